@@ -8,6 +8,7 @@ use std::sync::Arc;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::judge::finding::Finding;
 use glomer_test::internal::results::Ending;
@@ -48,7 +49,7 @@ pub struct Args {
     pub yes: bool,
 
     /// Budget for shrinking, in seconds, like --shrink-limit in `glomer test`
-    #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = glomer_test::internal::case::forms::positive::<u64>)]
+    #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = positive::<u64>)]
     pub limit: u64,
 
     /// Do not show progress

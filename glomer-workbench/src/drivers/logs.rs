@@ -11,13 +11,12 @@ use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::stored::folder::with_path;
-use glomer_test::internal::stored::logs::times_text;
+use glomer_test::internal::stored::logs::{LOG, TIMES, times_text};
 use nix::sys::signal::Signal;
 
 use super::log_file::LogFile;
 use super::process::NodeProcess;
 use super::stderr::{FOLLOWED, last_lines, take_lines};
-pub use glomer_test::internal::stored::logs::{LOG, TIMES, write_records};
 
 /// Number of lines of standard error that an explanation shows.
 pub(super) const STDERR_LINES: usize = 20;

@@ -9,7 +9,7 @@ use glomer_engine::internal::engine::Engine;
 use glomer_engine::internal::engine::limits::memory_limit;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::stored::journal_file::JournalFile;
-pub use glomer_test::internal::stored::save::HISTORIES as FILES;
+use glomer_test::internal::stored::save::HISTORIES;
 
 /// Size of the messages that go to their file at once.
 const BATCH: usize = 4 << 20;
@@ -106,7 +106,7 @@ impl Spool {
         };
         let begins = self.files.is_none();
         if begins {
-            let [edn, json] = FILES.map(|name| File::create(self.folder.join(name)));
+            let [edn, json] = HISTORIES.map(|name| File::create(self.folder.join(name)));
             let files = [edn.map_err(named)?, json.map_err(named)?];
             self.files = Some(files.map(BufWriter::new));
         }

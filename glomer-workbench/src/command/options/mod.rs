@@ -10,13 +10,13 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use clap::{Args, Command};
 use glomer_engine::internal::Workloads;
 use glomer_engine::internal::limits::MAX_JOBS;
+use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::forms::positive_up_to;
 use glomer_test::internal::results::Ending;
 
 pub use self::case::CaseOptions;
 pub(super) use self::case::DEFAULT_WORKLOAD;
 pub use self::given::Given;
-pub(super) use glomer_test::internal::case::forms::positive;
 
 /// Default limit of shrinking, in seconds.
 pub(super) const SHRINK_LIMIT: u64 = 30;

@@ -25,7 +25,7 @@ use crate::command::options::SHRINK_LIMIT;
 use crate::command::stored::{consent, page_cache};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::disks::Disks;
-use crate::drivers::{NodeKind, node_names, spool};
+use crate::drivers::{NodeKind, node_names};
 use crate::report::store::RunDir;
 use crate::report::{self, compare};
 
@@ -320,7 +320,10 @@ fn adopt_logs(tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
 fn copy_logs(nodes: &[NodeName], from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     Disks::new(from, nodes)?.copy(&Disks::new(to, nodes)?)?;
-    for name in spool::FILES.iter().filter(|name| from.join(name).exists()) {
+    for name in save::HISTORIES
+        .iter()
+        .filter(|name| from.join(name).exists())
+    {
         fs::copy(from.join(name), to.join(name))?;
     }
     for node in nodes {
