@@ -1,4 +1,8 @@
 //! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
+//!
+//! A run that Glomer stored is judged as a whole, with its nodes and probes ([`stored`]). Any other
+//! input, or a run with options that need another checker, is judged by its history file alone
+//! ([`check_file`]).
 
 mod caveats;
 pub(super) mod checker;
@@ -24,7 +28,7 @@ use glomer_test::internal::explanation::Explanation;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::stored::summary::RunSummary;
 
-use self::checker::{Checker, Requirements};
+use self::checker::Checker;
 use self::page::Page;
 use crate::command::stored::settings::{self, CheckOptions};
 use crate::command::terminal::brief::Paint;
@@ -49,86 +53,128 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if file != args.history {
         print_error(&format!("Checking {}", file.display()));
     }
-    let args = match file.parent().filter(|_| args.history.is_dir()) {
-        Some(dir) if page::is_report(dir) => {
-            return Err(io::Error::other(format!(
-                "{}: this is a report of `glomer check`. Check the log itself, or show the report \
-                 with `glomer explain`",
-                dir.display()
-            )));
-        }
-        Some(dir) => &args.clone().with_options_of_run(dir)?,
-        None => args,
-    };
-    let refusal = |error: String| io::Error::other(format!("{}: {error}", file.display()));
-    let mut recording = args.reader().map_err(io::Error::other)?.open(&file)?;
-    let run = workload_of_run(&file, workloads).filter(|_| !recording.is_own_log());
-    if run.is_some() && recording.is_cut() {
-        let error = "the history of this run is truncated: copy the whole file";
-        return Err(refusal(error.to_owned()));
+    match file.parent().filter(|_| args.history.is_dir()) {
+        Some(dir) if page::is_report(dir) => Err(io::Error::other(format!(
+            "{}: this is a report of `glomer check`. Check the log itself, or show the report \
+             with `glomer explain`",
+            dir.display()
+        ))),
+        Some(dir) => check_file(&file, &args.clone().with_options_of_run(dir)?, workloads),
+        None => check_file(&file, args, workloads),
     }
-    let lacks_final_phase = stored::lacks_final_phase(&file, &recording.history)?;
-    let name = args.workload.as_deref().or(run);
-    let Some(name) = name.or_else(|| guess(&recording.history)) else {
-        print_mapping("Read", &recording.mapping());
-        print_warnings(&recording.warnings);
-        return Err(refusal(no_workload(args, &recording)));
-    };
-    if Object::named(name).is_ok_and(|object| object.name() == LinKv::NAME)
-        && let Some(key) = key_of(&file).filter(|_| !recording.is_own_log())
-    {
-        objects::with_key(&mut recording.history, &key);
-    }
-    let requirements = Requirements {
-        expected: args.expected(),
-        availability: args.availability,
-        has_models: !args.has_default_models,
-        has_initial_value: args.initial_value.is_some(),
-        has_bank: args.total_amount.is_some() || args.allow_negative_balances,
-        is_run: run.is_some(),
-        is_guessed: args.workload.is_none() && run.is_none(),
-    };
-    let checker = Checker::new(name, requirements, &recording, workloads);
-    let checker = checker.map_err(io::Error::other)?;
+}
+
+/// Reads a history file, chooses its checker, checks it, and reports the verdict.
+fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
+    let Input {
+        recording,
+        workload,
+        is_run,
+        lacks_final_phase,
+    } = Input::read(file, args, workloads)?;
+
+    let checker = Checker::new(workload, args.requirements(is_run), &recording, workloads)
+        .map_err(io::Error::other)?;
     let mut mapping = recording.mapping();
     mapping.insert(0, format!("model: {}", checker.model(&recording.history)));
     if recording.history.client_ops().next().is_some() {
-        print_mapping(&format!("Checking as {name}"), &mapping);
+        print_mapping(&format!("Checking as {workload}"), &mapping);
     }
-    let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
 
-    let mut checked = checker.check(&recording.history);
-    let hint = checker.confirm(&recording, &checked);
+    let mut verdicts = checker.check(&recording.history);
+    // The reader may have guessed what a field means. No verdict may depend on such a guess.
+    let confirmation = checker.confirm(&recording, &verdicts);
     if lacks_final_phase {
-        stored::excuse(&mut checked);
+        stored::excuse(&mut verdicts);
     }
-    // A refusal repeats the warning about its guess.
-    warnings.retain(|warning| !hint.as_ref().is_err_and(|error| error.contains(warning)));
+
+    let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+    if let Err(error) = &confirmation {
+        // The error already quotes the warning about its guess.
+        warnings.retain(|warning| !error.contains(warning));
+    }
     print_warnings(&warnings);
-    let hint = hint.map_err(refusal)?;
-    // The page of a run numbers its operations, so the reasons of a run keep these numbers.
-    print_answer(args, &recording, &checked, hint.as_slice(), run.is_none())?;
+    let hint = confirmation.map_err(|error| file_error(file, &error))?;
+
+    // A run's page numbers its operations, so its reasons cite these numbers instead of the file.
+    let cites_file = !is_run;
+    print_answer(args, &recording, &verdicts, hint.as_slice(), cites_file)?;
     if let Some(dir) = &args.report {
         warnings.extend(hint);
         let page = Page {
-            file: &file,
-            workload: name,
+            file,
+            workload,
             mapping: &mapping,
             warnings,
         };
-        let page = page.write(dir, recording, &checked)?;
-        print_error(&format!("Full report: {}", page.display()));
+        let path = page.write(dir, recording, &verdicts)?;
+        print_error(&format!("Full report: {}", path.display()));
     }
-    let then = run
-        .and(file.parent())
-        .and_then(|dir| RunSummary::read(dir).verdict);
-    if let Some(then) = then.filter(|verdict| *verdict != checked.validity().to_string()) {
+    if is_run && let Some(dir) = file.parent() {
+        warn_if_stored_verdict_differs(dir, &verdicts);
+    }
+    Ok(Ending::of(None, verdicts.validity()).exit_code())
+}
+
+/// A parsed history file, and what the options and the files beside it say about it.
+struct Input<'a> {
+    recording: Recording,
+    /// From `--workload`, or else from the stored run, or else inferred from the operations.
+    workload: &'a str,
+    /// Whether the file belongs to a stored run that names its workload.
+    is_run: bool,
+    /// Whether the run ended early, so that values may still have been in flight.
+    lacks_final_phase: bool,
+}
+
+impl<'a> Input<'a> {
+    fn read(file: &Path, args: &'a Args, workloads: &'a Workloads) -> io::Result<Self> {
+        let mut recording = args.reader().map_err(io::Error::other)?.open(file)?;
+        let is_custom_log = recording.is_own_log();
+        let stored_workload = workload_of_run(file, workloads).filter(|_| !is_custom_log);
+        let is_run = stored_workload.is_some();
+        if is_run && recording.is_cut() {
+            let error = "the history of this run is truncated: copy the whole file";
+            return Err(file_error(file, error));
+        }
+        let lacks_final_phase = stored::lacks_final_phase(file, &recording.history)?;
+
+        let named = args.workload.as_deref().or(stored_workload);
+        let Some(workload) = named.or_else(|| guess(&recording.history)) else {
+            print_mapping("Read", &recording.mapping());
+            print_warnings(&recording.warnings);
+            return Err(file_error(file, &no_workload(args, &recording)));
+        };
+
+        // In Jepsen's per-key histories, only the directory name has the key.
+        if !is_custom_log
+            && Object::named(workload).is_ok_and(|object| object.name() == LinKv::NAME)
+            && let Some(key) = key_of(file)
+        {
+            objects::with_key(&mut recording.history, &key);
+        }
+        Ok(Input {
+            recording,
+            workload,
+            is_run,
+            lacks_final_phase,
+        })
+    }
+}
+
+fn file_error(file: &Path, error: &str) -> io::Error {
+    io::Error::other(format!("{}: {error}", file.display()))
+}
+
+fn warn_if_stored_verdict_differs(dir: &Path, verdicts: &Verdicts) {
+    if let Some(stored) = RunSummary::read(dir).verdict
+        && stored != verdicts.validity().to_string()
+    {
         print_warnings(&[format!(
-            "this verdict is only about the history. The whole run, with its nodes and probes, was {then}; \
-             see `glomer explain`"
+            "this verdict is only about the history. The whole run, with its nodes and probes, was \
+             {stored}; see `glomer explain`"
         )]);
     }
-    Ok(Ending::of(None, checked.validity()).exit_code())
 }
 
 fn print_mapping(heading: &str, lines: &[String]) {

@@ -13,6 +13,7 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
 use glomer_test::internal::results::Ending;
 
+use super::checker::Requirements;
 use crate::command::stored::settings::CheckOptions;
 use crate::command::terminal::layout::print_error;
 
@@ -146,7 +147,20 @@ impl Args {
         Ok(self)
     }
 
-    pub(super) fn expected(&self) -> Expected {
+    /// `is_run` says whether the history belongs to a stored run that names its workload.
+    pub(super) fn requirements(&self, is_run: bool) -> Requirements {
+        Requirements {
+            expected: self.expected(),
+            availability: self.availability,
+            has_models: !self.has_default_models,
+            has_initial_value: self.initial_value.is_some(),
+            has_bank: self.total_amount.is_some() || self.allow_negative_balances,
+            is_run,
+            is_guessed: self.workload.is_none() && !is_run,
+        }
+    }
+
+    fn expected(&self) -> Expected {
         let mut bank = match self.total_amount {
             Some(total) => Bank::new().total(total),
             None => Bank::new(),
