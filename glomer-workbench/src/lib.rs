@@ -1,18 +1,27 @@
 //! The workbench behind the `glomer` command. It runs nodes on a simulated network and checks the
 //! history of the run.
 //!
-//! The feature `command`, on by default, adds the command: its options, nodes in processes of their own,
-//! and the report. The other items come from [`glomer-test`](https://docs.rs/glomer-test). A crate that
-//! only tests its nodes with [`Test`] builds faster with that crate.
+//! Depend on this crate to build the command with a custom workload: see `Cli` and the [`prelude`].
+//! The `command` feature, on by default, provides the command's options, node processes and report.
+//! The [`guide`] explains how to use the command.
 //!
-//! [`guide`] explains the command, and [`workloads`] how to write a custom workload.
+//! Import everything else from [`glomer_test`], which builds faster:
+//!
+//! | to | import |
+//! | --- | --- |
+//! | test nodes in `cargo test` | [`glomer_test::Test`] |
+//! | write a custom workload | [`glomer_test::workloads`] |
+//! | check a workload's history | [`glomer_test::checker`] |
+//! | inject faults | [`glomer_test::faults`](mod@glomer_test::faults) |
+//!
+//! To check a history file without running nodes, use [`glomer_checkers`].
 //!
 //! # Stability
 //!
-//! The documented items follow semantic versioning. These are [`Workload`](workloads::Workload),
-//! [`Test`], `Cli`, the [checkers](checker) with their input ([`history::typed`]) and output
-//! ([`verdict`]), [faults](mod@faults), and [schedules](faults::schedule). All other public items
-//! serve Glomer's own commands and may change with any version.
+//! `Cli` and the prelude follow semantic versioning. So do the re-exports of `Workload`, `Test`, the
+//! checkers with their input (`history::typed`) and output (`verdict`), faults, and schedules, which
+//! this reference omits. All other public items serve Glomer's commands and may change with any
+//! version.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
@@ -31,8 +40,10 @@ mod report;
 #[cfg(feature = "command")]
 pub use command::cli::Cli;
 pub use former::*;
+// Hidden so that the API reference shows one path to each item.
+#[doc(hidden)]
 pub use glomer_checkers::history;
-#[doc(inline)]
+#[doc(hidden)]
 pub use glomer_test::{
     Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects, record, replica,
     verdict, workloads,
