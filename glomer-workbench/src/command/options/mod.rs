@@ -81,7 +81,8 @@ impl TestOptions {
     }
 }
 
-/// The options that select the runs of a command. The command that reproduces one of them needs only its seed.
+/// The options that select the runs of a command. The command that reproduces one of them needs
+/// only its seed.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Selection {
     /// Random seed of the run

@@ -108,7 +108,8 @@ mod tests {
         fn check_value(map: &BTreeMap<String, u64>, edits: &[Applied<Edit>]) {
             for key in ["k0", "k1", "k2"] {
                 let writes = || edits.iter().filter(|write| write.edit.key == key);
-                let mut sources = writes().filter(|write| write.edit.value == map.get(key).copied());
+                let mut sources =
+                    writes().filter(|write| write.edit.value == map.get(key).copied());
                 let is_latest = sources.any(|source| !writes().any(|other| other.saw(source)));
                 assert!(is_latest || writes().count() == 0, "{key} lost a write");
             }
