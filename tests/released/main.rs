@@ -1,16 +1,6 @@
 //! Programs that were written for released commits build and work with today's crates.
 //!
-//! The programs come out of the history. `commands` compares today's commands with these lists:
-//!
-//! | file | one line is | a line fails when |
-//! | --- | --- | --- |
-//! | `options.txt` | an option of `glomer` or `glomer-nats`, one of its values, or its default | the option or value is gone, or the default differs |
-//! | `lines.txt` | a command line that is understood | it is refused |
-//! | `exit-codes.txt` | an exit code and a command that ends with it | the command ends with another code |
-//! | `results.txt` | a key of the results as JSON, and the type of its value | no result has the key |
-//!
-//! Never remove or change a line: scripts rely on it. `RELEASE=1 .ci/full released`
-//! adds new options and keys.
+//! The programs come from the Git history. The package in `commands` checks the lists in this folder.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -19,7 +9,6 @@ use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
-const LISTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 
 /// A released commit, and its programs.
 struct Release {
@@ -29,7 +18,7 @@ struct Release {
 
 /// `tests/released/2026-11-26` has the nodes, the examples and the documentation of the release
 /// before this one, c3d6cfb, and uses every public item of that release.
-const SECOND: Release = Release {
+const AT_7F13285: Release = Release {
     commit: "7f13285",
     packages: &[
         "broadcast",
@@ -37,11 +26,10 @@ const SECOND: Release = Release {
         "examples/locks",
         "examples/tutorial",
         "tests/released/2026-11-26",
-        COMMANDS,
     ],
 };
 
-const THIRD: Release = Release {
+const AT_1705490: Release = Release {
     commit: "1705490",
     packages: &[
         "broadcast",
@@ -51,20 +39,28 @@ const THIRD: Release = Release {
     ],
 };
 
-const FOURTH: Release = Release {
+const AT_DAA55856: Release = Release {
     commit: "daa55856",
-    packages: THIRD.packages,
+    packages: AT_1705490.packages,
 };
 
-const FIFTH: Release = Release {
+const AT_8BC24369: Release = Release {
     commit: "8bc24369",
-    packages: THIRD.packages,
+    packages: AT_1705490.packages,
 };
 
-/// The package that compares today's commands with the lists.
-const COMMANDS: &str = "tests/released/commands";
+const AT_A9FA16F6: Release = Release {
+    commit: "a9fa16f6",
+    packages: &[
+        "broadcast",
+        "challenges",
+        "examples/latest",
+        "examples/locks",
+        "examples/tutorial",
+    ],
+};
 
-/// A package without code, on which the programs of [`THIRD`] depend. It turns on features of
+/// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
 
@@ -74,7 +70,9 @@ const DATA: &str = "glomer-workbench/tests/histories";
 /// A test that compares an explanation word for word, and does not run: the words may improve.
 const WORDS: &str = "the_test_finds_a_node_that_trusts_its_clock";
 
-/// A test that expects a path from the root of its workspace. Here, that path begins with the commit.
+/// A test that expects a path from the root of its workspace. Here, that path begins with the commit,
+/// because Cargo would confuse packages with equal paths in the shared build folder. The test is patched, since
+/// `--remap-path-prefix` would rebuild every dependency.
 const NAMES_A_PATH: &str = "challenges/tests/raft/owner.rs";
 
 fn succeeds(command: &mut Command) -> bool {
@@ -104,7 +102,11 @@ fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
     let _ = fs::remove_dir_all(place);
     let programs = place.join(commit);
     check_out(commit, &[packages, &[DATA]].concat(), &programs);
-    check_out(THIRD.commit, &[FEATURES], &place.join(THIRD.commit));
+    check_out(
+        AT_1705490.commit,
+        &[FEATURES],
+        &place.join(AT_1705490.commit),
+    );
     if let Ok(test) = fs::read_to_string(programs.join(NAMES_A_PATH)) {
         let moved: String = test.replace(" at challenges/", &format!(" at {commit}/challenges/"));
         fs::write(programs.join(NAMES_A_PATH), moved).unwrap();
@@ -116,17 +118,7 @@ fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
             symlink(file, place.join(name)).unwrap();
         }
     }
-    if packages.contains(&COMMANDS) {
-        let commands = programs.join(COMMANDS);
-        for list in fs::read_dir(LISTS).unwrap() {
-            let (list, name) = list.map(|list| (list.path(), list.file_name())).unwrap();
-            if list.extension().is_some_and(|extension| extension == "txt") {
-                fs::remove_file(commands.join(&name)).unwrap();
-                symlink(list, commands.join(name)).unwrap();
-            }
-        }
-    }
-    let features = format!("{}/{FEATURES}", THIRD.commit);
+    let features = format!("{}/{FEATURES}", AT_1705490.commit);
     let members = packages.iter().map(|package| format!("{commit}/{package}"));
     let members: Vec<String> = members.chain([features.clone()]).collect();
     let today = fs::read_to_string(Path::new(ROOT).join("Cargo.toml")).unwrap();
@@ -161,9 +153,15 @@ fn released_programs_work() {
 
 fn for_each_release(args: &[&str]) {
     // One after the other, because their programs have the same names.
-    static PLACE: Mutex<()> = Mutex::new(());
-    let _alone = PLACE.lock().unwrap_or_else(PoisonError::into_inner);
-    for release in [SECOND, THIRD, FOURTH, FIFTH] {
+    static WORKSPACE: Mutex<()> = Mutex::new(());
+    let _alone = WORKSPACE.lock().unwrap_or_else(PoisonError::into_inner);
+    for release in [
+        AT_7F13285,
+        AT_1705490,
+        AT_DAA55856,
+        AT_8BC24369,
+        AT_A9FA16F6,
+    ] {
         run_cargo(&release, args);
     }
 }
@@ -197,8 +195,6 @@ fn run_cargo(release: &Release, args: &[&str]) {
         }
     }
     let output = cargo
-        // The results have other lines of a node only if the node prints a backtrace.
-        .env("RUST_BACKTRACE", "1")
         .args(args)
         .current_dir(&place)
         // Today's programs of the same names stay as they are.

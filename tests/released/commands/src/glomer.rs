@@ -1,0 +1,5 @@
+//! The command `glomer`.
+
+fn main() -> std::process::ExitCode {
+    glomer_workbench::Cli::new().run()
+}
