@@ -4,18 +4,11 @@
 //! Writes the table and the plot of `docs/explanation/spread.md`. Time is virtual and the seed is
 //! fixed, so the results are the same on every machine.
 
-// A test of glomer-spread checks the table with the same code, and Cargo cannot share it otherwise.
-#[path = "../glomer-spread/tests/spread/cost.rs"]
-mod cost;
-#[path = "../glomer-spread/tests/spread/support.rs"]
-#[allow(dead_code, reason = "the tests need more of it")]
-mod support;
-
 use std::error::Error;
 use std::fmt::Write;
 use std::path::Path;
 
-use cost::Cost;
+use glomer_spread_support::cost::Cost;
 use plotters::prelude::*;
 
 const SIZES: [usize; 5] = [5, 25, 100, 1_000, 5_000];

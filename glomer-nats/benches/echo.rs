@@ -16,21 +16,11 @@ use std::time::{Duration, Instant};
 use async_nats::{Client, Subscriber};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
+use glomer_nats_support::{Server, TIMEOUT};
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::runtime::Runtime;
-
-use self::support::{Server, TIMEOUT};
-
-// The bench starts servers as the tests do, and Cargo has no other way to share code between them.
-#[path = "../tests/nats/support/mod.rs"]
-#[expect(
-    dead_code,
-    unused_imports,
-    reason = "only the tests use the other parts"
-)]
-mod support;
 
 /// The environment variable that selects the role of this process.
 const ROLE: &str = "GLOMER_BENCH_ROLE";

@@ -117,9 +117,3 @@ pub use self::subject::{BadName, Cluster, Name};
 
 /// The result of a function whose errors end as a line of text for the user.
 type Result<T, E = Box<dyn std::error::Error + Send + Sync>> = std::result::Result<T, E>;
-
-// Unit tests check the services on a log with faults, and the test program checks them on real
-// servers. Both need this model, and neither can import from the other.
-#[cfg(test)]
-#[path = "../tests/nats/registers.rs"]
-mod registers;

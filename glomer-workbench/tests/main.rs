@@ -12,7 +12,3 @@ mod report;
 mod run_engine;
 mod search;
 mod stats;
-// Tests of both crates write histories in this notation, and neither can import from the other.
-#[allow(dead_code, reason = "the tables of the checkers use the rest")]
-#[path = "../../glomer-checkers/tests/tables/support.rs"]
-mod support;

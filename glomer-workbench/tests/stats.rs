@@ -1,13 +1,12 @@
 //! Statistics, availability and exceptions, and the overall verdict
 
+use glomer_checkers_support::{assert_has, edn, history};
 use glomer_workbench::checker::{self, Availability, Validity, merge_validity};
 use glomer_workbench::edn::Edn;
 use glomer_workbench::history::History;
 use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::outcome::checks::verdicts::check_history;
 use glomer_workbench::workloads::Setting;
-
-use crate::support::{assert_has, edn, history};
 
 fn stats(history: &History) -> Edn {
     glomer_workbench::internal::stats(history).to_edn(history)

@@ -6,9 +6,9 @@ use glomer_test::faults::{self, Kill, SlowDisk};
 use glomer_test::replica::{Replica, replay};
 use glomer_test::verdict::Validity;
 use glomer_test::{Test, Tests};
+use glomer_test_support::crdts::*;
+use glomer_test_support::or_set::{self, LOSES_ADDITION, NEEDS_CAUSES, OrSet, RIGHT, calls_in};
 
-use crate::crdts::*;
-use crate::or_set::{self, LOSES_ADDITION, NEEDS_CAUSES, OrSet, RIGHT, calls_in};
 use crate::tally::{Check, Tally};
 
 /// The share of the seeds that have a case.

@@ -4,14 +4,11 @@ use std::env;
 use std::process::Command;
 
 use glomer_runtime::sim::ms;
+use glomer_test_support::or_set;
 use glomer_tests::place::Place;
 use glomer_workbench::Test;
 
 use crate::explained::{explained, read, stored};
-
-#[path = "../../glomer-test/tests/replica/or_set.rs"]
-#[allow(dead_code, reason = "one mistake is enough")]
-mod or_set;
 
 #[test]
 fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {

@@ -2,10 +2,9 @@
 
 use glomer_checkers::edn::Edn;
 use glomer_checkers::verdict::Validity;
+use glomer_checkers_support::{STRICTER, assert_has, assert_table, check, history};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::Setting;
-
-use super::support::{STRICTER, assert_has, assert_table, check, history};
 
 #[test]
 fn a_final_read_of_the_sum_is_valid() {

@@ -1,6 +1,6 @@
 //! echo
 
-use super::support::{assert_has, assert_table, check};
+use glomer_checkers_support::{assert_has, assert_table, check};
 
 #[test]
 fn a_reply_equal_to_its_request_is_valid() {

@@ -3,12 +3,12 @@
 use glomer_checkers::checker::Validity;
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::{History, Op, OpType};
+use glomer_checkers_support as support;
 use glomer_engine::workloads::Setting;
 use glomer_runtime::Rng;
 use proptest::prelude::*;
 
 use super::models::{Counter, FailureRates, Ids, Logs, Model, Registers, Set, Transactions, run};
-use super::support;
 
 const FAILURE_RATES: FailureRates = FailureRates {
     info: 0.03,

@@ -1,9 +1,8 @@
 //! kafka
 
 use glomer_checkers::edn::Edn;
+use glomer_checkers_support::{STRICTER, assert_has, check, edn, verdict, warning};
 use glomer_engine::workloads::Setting;
-
-use super::support::{STRICTER, assert_has, check, edn, verdict, warning};
 
 fn kafka(lines: &str) -> Edn {
     check("kafka", lines)

@@ -3,10 +3,9 @@
 use glomer_checkers::checker::Validity;
 use glomer_checkers::edn::Edn;
 use glomer_checkers::history::History;
+use glomer_checkers_support::{assert_has, assert_table, check, history, verdict};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::Setting;
-
-use super::support::{assert_has, assert_table, check, history, verdict};
 
 fn lin_kv(lines: &str) -> Edn {
     check("lin-kv", lines)

@@ -134,7 +134,7 @@ fn ours(operations: &[Span]) -> Validity {
     }
     moments.sort_by_key(|(moment, _)| *moment);
     let history: History = moments.into_iter().map(|(_, op)| op).collect();
-    Validity::of(&super::support::verdict(
+    Validity::of(&glomer_checkers_support::verdict(
         "lin-kv",
         &history,
         &Setting::new(1),

@@ -9,6 +9,5 @@ mod lin_kv;
 mod linearizability;
 mod models;
 mod set_full;
-mod support;
 mod txn;
 mod unique_ids;

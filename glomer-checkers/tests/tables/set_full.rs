@@ -1,8 +1,7 @@
 //! broadcast and g-set
 
+use glomer_checkers_support::{STRICTER, assert_has, assert_table, check, history, verdict};
 use glomer_engine::workloads::Setting;
-
-use super::support::{STRICTER, assert_has, assert_table, check, history, verdict};
 
 #[test]
 fn an_element_in_all_later_reads_is_stable() {

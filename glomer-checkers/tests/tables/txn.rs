@@ -4,9 +4,8 @@
 //! valid under the strongest model that allows it.
 use glomer_checkers::checker::ConsistencyModel;
 use glomer_checkers::edn::Edn;
+use glomer_checkers_support::{Row, assert_has, edn, history, verdict, warning};
 use glomer_engine::workloads::Setting;
-
-use super::support::{Row, assert_has, edn, history, verdict, warning};
 
 /// Checks the history together with two other transactions that depend on each other, because a
 /// history without dependencies is not valid.

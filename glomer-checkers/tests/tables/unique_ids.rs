@@ -1,6 +1,6 @@
 //! unique-ids
 
-use super::support::{assert_has, assert_table, check};
+use glomer_checkers_support::{assert_has, assert_table, check};
 
 #[test]
 fn distinct_ids_of_any_type_are_valid() {

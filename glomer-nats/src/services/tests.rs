@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use glomer_checkers_core::history::typed::TypedHistory;
+use glomer_nats_support::registers::{Answer, Clients, Op, answered, check};
 use glomer_runtime::Rng;
 use glomer_runtime::sim::service::{Flavour, KvRequest};
 use tokio::time::sleep;
@@ -14,7 +15,6 @@ use tokio::time::sleep;
 use super::linear::Linear;
 use super::log::{Appended, LoadError, Log, Record};
 use super::tso::Timestamps;
-use crate::registers::{Answer, Clients, Op, answered, check};
 
 /// The probability of each fault.
 #[derive(Clone, Copy)]

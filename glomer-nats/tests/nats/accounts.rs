@@ -1,11 +1,12 @@
 //! Tests users and accounts with restricted rights.
 
 use async_nats::jetstream;
+use glomer_nats_support::{Output, Running, Server, glomer_nats};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
+use crate::cluster::PLAIN;
 use crate::limits::configured;
-use crate::support::{Output, PLAIN, Running, Server, glomer_nats};
 
 /// Returns the configuration of a server with users who may publish and subscribe only to these
 /// subjects. The name of a user is the password.

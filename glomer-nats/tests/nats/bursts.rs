@@ -4,10 +4,11 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 
 use glomer_nats::control::Request;
+use glomer_nats_support::{Server, free_port, until};
 use nix::sys::signal::Signal;
 use serde_json::json;
 
-use crate::support::{PLAIN, Server, TestClient, carrier, free_port, until};
+use crate::cluster::{PLAIN, TestClient, carrier};
 
 /// Returns the numbers of messages that a carrier has passed to its node, and has dropped.
 fn counts(address: &str) -> [u64; 2] {

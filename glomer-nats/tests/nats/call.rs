@@ -1,6 +1,6 @@
 //! Tests `glomer-nats call` without a node or a server.
 
-use crate::support::{Output, Server, fake_server};
+use glomer_nats_support::{Output, Server, fake_server};
 
 #[test]
 fn an_unreachable_server_is_an_error_with_its_address() {

@@ -3,12 +3,13 @@
 use std::fs;
 use std::io::Write;
 
+use glomer_nats_support::Running;
 use nkeys::KeyPair;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
 
+use crate::cluster::PLAIN;
 use crate::limits::configured;
-use crate::support::{PLAIN, Running};
 
 /// Encodes bytes as base64url without padding.
 fn base64(bytes: &[u8]) -> String {

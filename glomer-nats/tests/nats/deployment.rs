@@ -5,10 +5,9 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use glomer_nats_support::{Server, glomer_nats};
 use tempfile::TempDir;
 use yaml_rust2::{Yaml, YamlLoader};
-
-use crate::support::{Server, glomer_nats};
 
 fn file(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))

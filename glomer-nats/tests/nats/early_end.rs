@@ -2,13 +2,14 @@
 
 use std::fs;
 
+use glomer_nats_support::{Running, Server, glomer_nats};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::cluster::{PLAIN, carrier, carriers, scripted};
 use crate::limits::configured;
 use crate::second_test::test;
-use crate::support::{PLAIN, Running, Server, carrier, carriers, glomer_nats, scripted};
 
 /// A test that outlasts each timeout of these tests, unless something ends it.
 struct LongTest {

@@ -1,9 +1,10 @@
 //! Tests the faults and the journal of carriers.
 
 use glomer_nats::control::{Drop, Event, Faults, Life, Reply, Request};
+use glomer_nats_support::{Server, until};
 use serde_json::{Value, json};
 
-use crate::support::{PLAIN, Server, TestClient, carrier, carriers, until};
+use crate::cluster::{PLAIN, TestClient, carrier, carriers};
 
 /// A time in milliseconds that is longer than any test.
 const FOREVER: u64 = 600_000;

@@ -3,11 +3,12 @@
 use std::process::Command;
 
 use glomer_nats::control::{Life, Reply, Request};
+use glomer_nats_support::{Running, Server, example, until};
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::support::{PLAIN, Running, Server, TestClient, carrier, example, until};
+use crate::cluster::{PLAIN, TestClient, carrier};
 
 /// Starts the example as n1, next to n2, with its data in this folder.
 fn start(server: &Server, disk: &TempDir) -> Running {

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_nats::jetstream;
+use glomer_nats_support::{Running, Server};
 use serde_json::json;
 use tempfile::NamedTempFile;
 use tokio::task::JoinSet;
 
 use crate::services::{Instances, ask};
-use crate::support::{Running, Server};
 
 /// Starts a server with this configuration, besides the usual options.
 pub(crate) fn configured(text: &str) -> Option<(Server, NamedTempFile)> {

@@ -2,13 +2,12 @@
 
 use std::fs;
 
+use glomer_nats_support::{Output, Running, Server, example, solution, until};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::{
-    Output, PLAIN, Running, Server, TestClient, carrier, carriers, example, solution, until,
-};
+use crate::cluster::{PLAIN, TestClient, carrier, carriers};
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 

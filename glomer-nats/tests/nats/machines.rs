@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::process::{self, Command};
 
+use glomer_nats_support::{Running, Server, example, until};
 use serde_json::json;
 
-use crate::support::{Running, Server, TestClient, example, until};
+use crate::cluster::TestClient;
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 

@@ -3,6 +3,7 @@
 mod accounts;
 mod bursts;
 mod call;
+mod cluster;
 mod credentials;
 mod deployment;
 #[cfg(feature = "test")]
@@ -16,13 +17,11 @@ mod machines;
 mod node;
 mod outages;
 mod pause;
-mod registers;
 mod restarts;
 #[cfg(feature = "test")]
 mod second_test;
 mod services;
 mod stored;
-mod support;
 mod tls;
 mod up;
 mod versions;

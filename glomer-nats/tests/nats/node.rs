@@ -3,10 +3,11 @@
 use std::fs;
 use std::path::Path;
 
+use glomer_nats_support::{Output, Server, until};
 use nix::sys::signal::Signal;
 use serde_json::json;
 
-use crate::support::{Output, PLAIN, Server, TestClient, carrier, carriers, until};
+use crate::cluster::{PLAIN, TestClient, carrier, carriers};
 
 #[test]
 fn a_program_replies_to_clients_and_ends_with_its_input() {

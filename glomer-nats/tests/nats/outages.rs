@@ -8,11 +8,10 @@ use std::sync::mpsc;
 use std::thread;
 
 use glomer_nats::control::{Reply, Request};
+use glomer_nats_support::{Running, Server, example, free_port, until};
 use serde_json::json;
 
-use crate::support::{
-    PLAIN, Running, Server, TestClient, carrier, carriers, example, free_port, until,
-};
+use crate::cluster::{PLAIN, TestClient, carrier, carriers};
 
 /// Returns the peak memory of a process, in MiB.
 fn peak(process: &Running) -> usize {

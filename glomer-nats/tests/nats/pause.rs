@@ -4,10 +4,11 @@ use std::process::Command;
 use std::thread;
 
 use glomer_nats::control::{Event, Reply, Request};
+use glomer_nats_support::{Running, Server, example, until};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::support::{Running, Server, TestClient, carrier, example, until};
+use crate::cluster::{TestClient, carrier};
 
 /// Makes n1 send a request to n2, and pauses n1 for longer than its timeout. The reply arrives
 /// during the pause.

@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use async_nats::RequestErrorKind;
 use futures_util::StreamExt;
+use glomer_nats_support::{Running, Server, delayed};
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tokio::task::{JoinSet, spawn_blocking};
 
+use crate::cluster::{PLAIN, carriers};
 use crate::services::{Instances, ask};
-use crate::support::{PLAIN, Running, Server, carriers, delayed};
 
 /// Runs `change` while this many clients of a server send requests. Every request must get a reply.
 async fn under_load<T: Send + 'static>(

@@ -1,12 +1,11 @@
 //! A test starts from empty nodes, or is refused before it touches any.
 
+use glomer_nats_support::{Output, Running, Server, example, glomer_nats};
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::support::{
-    Output, PLAIN, Running, Server, TestClient, carriers, example, glomer_nats, scripted,
-};
+use crate::cluster::{PLAIN, TestClient, carriers, scripted};
 
 /// Runs a short test with these options.
 pub(crate) fn test(server: &Server, options: &str) -> Output {

@@ -5,11 +5,10 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use async_nats::{Client, Request, ServerAddr, jetstream};
+use glomer_nats_support::registers::{Clients, answered, check};
+use glomer_nats_support::{Output, Running, Server, TIMEOUT};
 use glomer_runtime::Rng;
 use serde_json::{Value, json};
-
-use crate::registers::{Clients, answered, check};
-use crate::support::{Output, Running, Server, TIMEOUT};
 
 /// Instances of the services, each in a process. They end with the test.
 pub(crate) struct Instances(pub(crate) Vec<Running>);

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 
 use async_nats::jetstream::{self, context::Context};
 use async_nats::{Client, HeaderMap};
+use glomer_nats_support::{Running, Server};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::services::{Instances, ask, ask_text};
-use crate::support::{Running, Server};
 
 #[derive(Deserialize)]
 struct Stored {

@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 use std::process::Command;
 
+use glomer_nats_support::{Output, Running, Server, until};
 use tempfile::TempDir;
 
-use crate::support::{Output, PLAIN, Running, Server, until};
+use crate::cluster::PLAIN;
 
 /// A certificate authority, and its certificates for the servers' address and for a client.
 struct Certificates {

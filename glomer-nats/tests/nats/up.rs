@@ -5,11 +5,12 @@ use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
+use glomer_nats_support::{Output, Running, Server, glomer_nats, until};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 
-use crate::support::{Output, PLAIN, Running, Server, glomer_nats, until};
+use crate::cluster::PLAIN;
 
 /// Returns the URL of the server that `up` started.
 fn server_url(up: &Running) -> String {

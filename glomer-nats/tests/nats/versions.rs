@@ -1,6 +1,6 @@
 //! Tests servers that do not support the guarantees of the services.
 
-use crate::support::{Output, Running, fake_server};
+use glomer_nats_support::{Output, Running, fake_server};
 
 #[test]
 fn a_cluster_of_outdated_servers_is_rejected() {

@@ -2,9 +2,8 @@
 //! Maelstrom's broadcast challenges.
 
 use glomer_runtime::sim::{Latency, ms, secs};
-
-use crate::cost::Cost;
-use crate::support::{Figures, measure};
+use glomer_spread_support::cost::Cost;
+use glomer_spread_support::{Figures, measure};
 
 /// Returns the means over a few runs, and the longest latency of all.
 fn figures(nodes: usize, rate: f64, latency: Latency, time: u64) -> Figures {

@@ -7,8 +7,7 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{Cluster, Delivery, EntryKind, Latency, check, ms, secs};
-
-use crate::support::{Load, Read, State};
+use glomer_spread_support::{Load, Read, State};
 
 /// A cluster with its load and its faults.
 struct FaultyCluster {

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Cluster, EntryKind, Latency, check, ms, secs};
-
-use crate::support::{Broadcast, Load, Read, State};
+use glomer_spread_support::{Broadcast, Load, Read, State};
 
 type Nodes = [String];
 

@@ -1,7 +1,6 @@
 //! Tests of `Spread`: cost, speed, faults and restarts.
 
 mod budget;
-mod cost;
 mod disk;
 mod faults;
 mod healing;
@@ -9,4 +8,3 @@ mod inexact;
 mod panics;
 mod part;
 mod several;
-mod support;

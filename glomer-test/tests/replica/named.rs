@@ -8,10 +8,10 @@ use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::replica::{Applied, Replica, ReplicaNode, Rng, replay};
 use glomer_test::{Test, Tests};
+use glomer_test_support::crdts::{CAUSAL, CORRECT, Map, SAVE_LOSES_TOMBSTONES};
+use glomer_test_support::or_set::*;
 use serde_json::json;
 
-use crate::crdts::{CAUSAL, CORRECT, Map, SAVE_LOSES_TOMBSTONES};
-use crate::or_set::*;
 use crate::{BRIEFLY, assert_has, failure, panic_of, with_all_faults};
 
 /// A smallest run from before edits had names.

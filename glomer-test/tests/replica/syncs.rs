@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use glomer_test::replica::{Applied, Replica, replay};
 use glomer_test::{Test, Tests};
+use glomer_test_support::or_set::calls_in;
 
-use crate::or_set::calls_in;
 use crate::{BRIEFLY, assert_has, panic_of};
 
 /// A set that only grows. If it `IS_SLOW`, only every fifth sync brings a member.

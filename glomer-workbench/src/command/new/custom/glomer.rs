@@ -1,5 +1,6 @@
 //! The `glomer` command with the workload of this crate.
 
+// Shared with the tests by path, so that the node's own build needs no workbench.
 #[path = "../tests/tickets/workload.rs"]
 mod workload;
 

@@ -6,7 +6,7 @@ use std::thread;
 
 /// Starts a server that accepts a connection, and returns its address. It sends one message to each
 /// subscription.
-pub(crate) fn fake_server(info: &str) -> String {
+pub fn fake_server(info: &str) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = listener.local_addr().unwrap().to_string();
     let info = format!("INFO {info}\r\n");

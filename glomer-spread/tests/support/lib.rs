@@ -1,6 +1,8 @@
 //! A broadcast node that records when each value arrived, and the load of Maelstrom's broadcast
 //! workload.
 
+pub mod cost;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
@@ -11,7 +13,7 @@ use glomer_runtime::sim::{Cluster, Latency, Pending};
 use glomer_spread::{News, Spread};
 
 #[derive(Default)]
-pub(crate) struct State {
+pub struct State {
     values: Spread<u64>,
     /// The arrival time of each value in microseconds, if a test needs it.
     arrived: Option<BTreeMap<u64, u64>>,
@@ -20,14 +22,14 @@ pub(crate) struct State {
 }
 
 impl State {
-    pub(crate) fn timed() -> Self {
+    pub fn timed() -> Self {
         Self {
             arrived: Some(BTreeMap::new()),
             ..Self::default()
         }
     }
 
-    pub(crate) fn ignoring(ignored: Option<&'static str>) -> Self {
+    pub fn ignoring(ignored: Option<&'static str>) -> Self {
         Self {
             ignored,
             ..Self::default()
@@ -47,18 +49,18 @@ impl State {
 }
 
 #[handler("init")]
-pub(crate) fn init(state: &mut State, cx: &Context) {
+pub fn init(state: &mut State, cx: &Context) {
     state.values.start(cx);
 }
 
 #[handler("broadcast")]
-pub(crate) fn broadcast(state: &mut State, cx: &Context, message: u64) {
+pub fn broadcast(state: &mut State, cx: &Context, message: u64) {
     state.values.insert(cx, message);
     state.note(cx);
 }
 
 #[handler("spread")]
-pub(crate) fn hear(state: &mut State, cx: &Context, Body(news): Body<News<u64>>) {
+pub fn hear(state: &mut State, cx: &Context, Body(news): Body<News<u64>>) {
     let news = match state.ignored {
         Some(part) => without(part, &news),
         None => news,
@@ -74,30 +76,30 @@ fn without(part: &str, news: &News<u64>) -> News<u64> {
 }
 
 #[handler("read", reply = "messages")]
-pub(crate) fn read(state: &State) -> Vec<u64> {
+pub fn read(state: &State) -> Vec<u64> {
     state.values.iter().copied().collect()
 }
 
 #[handler("arrivals", reply = "arrived")]
-pub(crate) fn arrivals(state: &State) -> BTreeMap<u64, u64> {
+pub fn arrivals(state: &State) -> BTreeMap<u64, u64> {
     state.arrived.clone().unwrap_or_default()
 }
 
 /// The load of a run. As in Maelstrom, half of the operations are broadcasts and half are reads.
 /// Each goes to a random node, at random intervals around the rate.
-pub(crate) struct Load {
-    pub(crate) rate: f64,
+pub struct Load {
+    pub rate: f64,
     rng: Rng,
-    pub(crate) operations: u64,
+    pub operations: u64,
     /// The time of each broadcast. The index is the value.
-    pub(crate) broadcasts: Vec<Duration>,
+    pub broadcasts: Vec<Duration>,
     requests: Vec<(usize, Pending<Broadcast>)>,
     /// The time and the node of each read.
     reads: Vec<(Duration, usize)>,
 }
 
 impl Load {
-    pub(crate) fn new(rate: f64, seed: u64) -> Self {
+    pub fn new(rate: f64, seed: u64) -> Self {
         Self {
             rate,
             rng: Rng::seeded(seed),
@@ -109,7 +111,7 @@ impl Load {
     }
 
     /// Advances the time under load.
-    pub(crate) fn run(&mut self, cluster: &mut Cluster<State>, time: Duration) {
+    pub fn run(&mut self, cluster: &mut Cluster<State>, time: Duration) {
         let end = cluster.now() + time;
         loop {
             let gap = Duration::from_secs_f64(2.0 * self.rng.unit() / self.rate);
@@ -128,7 +130,7 @@ impl Load {
         }
     }
 
-    pub(crate) fn broadcast(&mut self, cluster: &mut Cluster<State>) {
+    pub fn broadcast(&mut self, cluster: &mut Cluster<State>) {
         let node = self.rng.below(cluster.nodes().len() as u64) as usize;
         let message = self.broadcasts.len() as u64;
         self.broadcasts.push(cluster.now());
@@ -138,7 +140,7 @@ impl Load {
 
     /// Returns when the last node got the last of the values that were sent before `time`. Also
     /// returns the acknowledged values that no node has, with their nodes.
-    pub(crate) fn last_arrival(
+    pub fn last_arrival(
         &self,
         cluster: &mut Cluster<State>,
         time: Duration,
@@ -163,7 +165,7 @@ impl Load {
 
     /// Returns two sorted lists in milliseconds: the time until each value was on all nodes, and
     /// the time until the last read that lacked it, which the `set-full` checker reports.
-    pub(crate) fn latencies(&self, cluster: &mut Cluster<State>) -> (Vec<f64>, Vec<f64>) {
+    pub fn latencies(&self, cluster: &mut Cluster<State>) -> (Vec<f64>, Vec<f64>) {
         let arrivals = arrivals_everywhere(cluster);
         let (mut everywhere, mut stable) = (Vec::new(), Vec::new());
         for (value, sent) in self.broadcasts.iter().enumerate() {
@@ -197,24 +199,24 @@ fn arrivals_everywhere(cluster: &mut Cluster<State>) -> Vec<BTreeMap<u64, u64>> 
     nodes.iter().map(arrivals).collect()
 }
 
-pub(crate) fn quantile(sorted: &[f64], q: f64) -> f64 {
+pub fn quantile(sorted: &[f64], q: f64) -> f64 {
     sorted[((sorted.len() as f64 * q) as usize).min(sorted.len() - 1)]
 }
 
 /// The cost and the speed of a run.
 #[derive(Default)]
-pub(crate) struct Figures {
+pub struct Figures {
     /// Messages between nodes per operation, and their bytes.
-    pub(crate) per_op: f64,
-    pub(crate) bytes_per_op: f64,
+    pub per_op: f64,
+    pub bytes_per_op: f64,
     /// The number of broadcast values.
-    pub(crate) values: f64,
-    pub(crate) operations: f64,
+    pub values: f64,
+    pub operations: f64,
     /// The median time until a value was on all nodes, in milliseconds.
-    pub(crate) median: f64,
-    pub(crate) max: f64,
+    pub median: f64,
+    pub max: f64,
     /// The median that the `set-full` checker reports.
-    pub(crate) stable: f64,
+    pub stable: f64,
 }
 
 impl fmt::Display for Figures {
@@ -229,13 +231,7 @@ impl fmt::Display for Figures {
 }
 
 /// Does a run like Maelstrom: load, then 10 s of recovery, then a read by each client.
-pub(crate) fn measure(
-    nodes: usize,
-    rate: f64,
-    latency: Latency,
-    seed: u64,
-    time: Duration,
-) -> Figures {
+pub fn measure(nodes: usize, rate: f64, latency: Latency, seed: u64, time: Duration) -> Figures {
     let mut cluster = Cluster::with(nodes, |_| State::timed())
         .seed(seed)
         .latency(latency)

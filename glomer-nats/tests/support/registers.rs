@@ -1,10 +1,10 @@
 //! Checks whether a key-value store is linearizable. This check is stricter than the workload
 //! `lin-kv`: an error about a missing key or another value is a claim about the state too.
 
+use glomer_checkers_core::checker::{Effect, Model, linearizable};
+use glomer_checkers_core::history::typed::{Operation, Outcome, TypedHistory};
+use glomer_checkers_core::verdict::Validity;
 use glomer_runtime::Rng;
-use glomer_workbench::checker::{Effect, Model, linearizable};
-use glomer_workbench::history::typed::{Operation, Outcome, TypedHistory};
-use glomer_workbench::verdict::Validity;
 use serde_json::{Value, json};
 use std::future::Future;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Op {
+pub struct Op {
     key: u64,
     f: Function,
 }
@@ -26,7 +26,7 @@ enum Function {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Answer {
+pub enum Answer {
     Done,
     Value(u64),
     Missing,
@@ -142,13 +142,13 @@ impl Clock {
 }
 
 /// Concurrent clients that send a number of requests.
-pub(crate) struct Clients<M> {
-    pub(crate) count: u64,
+pub struct Clients<M> {
+    pub count: u64,
     /// The number of keys at a time. Clients leave a key after a while, because checking a long
     /// history of one key is slow.
-    pub(crate) keys: u64,
+    pub keys: u64,
     /// Returns whether a client continues after this many requests.
-    pub(crate) more: M,
+    pub more: M,
 }
 
 /// The number of requests after which a client changes its keys.
@@ -156,7 +156,7 @@ const ROUNDS: u64 = 40;
 
 impl<M: Fn(u64) -> bool + Clone + Send + 'static> Clients<M> {
     /// Runs the clients, each with one request at a time, and returns the history.
-    pub(crate) async fn ask<F>(
+    pub async fn ask<F>(
         &self,
         rng: Rng,
         ask: impl Fn(u64, String) -> F + Clone + Send + 'static,
@@ -204,13 +204,13 @@ impl<M: Fn(u64) -> bool + Clone + Send + 'static> Clients<M> {
 }
 
 /// Returns the number of requests with a known outcome.
-pub(crate) fn answered(history: &TypedHistory<Op, Answer>) -> usize {
+pub fn answered(history: &TypedHistory<Op, Answer>) -> usize {
     let answered = |operation: &&Operation<Op, Answer>| operation.output().is_some();
     history.operations().iter().filter(answered).count()
 }
 
 /// Checks whether the history is that of linearizable registers, and returns the reason if not.
-pub(crate) fn check(history: &TypedHistory<Op, Answer>) -> Result<(), String> {
+pub fn check(history: &TypedHistory<Op, Answer>) -> Result<(), String> {
     let verdict = linearizable(history, &Registers);
     if verdict.validity() == Validity::True {
         Ok(())

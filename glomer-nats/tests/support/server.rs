@@ -18,7 +18,7 @@ use super::{Running, delayed};
 const LOOPBACK: &str = "127.0.0.1";
 
 /// A nats-server with JetStream. It ends with the test.
-pub(crate) struct Server {
+pub struct Server {
     address: &'static str,
     port: u16,
     options: Vec<String>,
@@ -35,12 +35,12 @@ impl Server {
     /// # Panics
     ///
     /// Panics without a nats-server if `GLOMER_REQUIRE_NATS` is set.
-    pub(crate) fn start() -> Option<Self> {
+    pub fn start() -> Option<Self> {
         Self::with(&[])
     }
 
     /// Starts a server with more options.
-    pub(crate) fn with(options: &[&str]) -> Option<Self> {
+    pub fn with(options: &[&str]) -> Option<Self> {
         if !available() {
             return None;
         }
@@ -51,7 +51,7 @@ impl Server {
     }
 
     /// Starts a server at another address of this host.
-    pub(crate) fn at(address: &'static str) -> Option<Self> {
+    pub fn at(address: &'static str) -> Option<Self> {
         if !available() {
             return None;
         }
@@ -61,22 +61,22 @@ impl Server {
     }
 
     /// Returns the program, if it is installed.
-    pub(crate) fn program() -> Option<OsString> {
+    pub fn program() -> Option<OsString> {
         available().then(program)
     }
 
     /// Starts a cluster of servers.
-    pub(crate) fn cluster(count: usize) -> Option<Vec<Self>> {
+    pub fn cluster(count: usize) -> Option<Vec<Self>> {
         Self::cluster_with(count, &[])
     }
 
     /// Starts a cluster of servers with more options.
-    pub(crate) fn cluster_with(count: usize, more: &[&str]) -> Option<Vec<Self>> {
+    pub fn cluster_with(count: usize, more: &[&str]) -> Option<Vec<Self>> {
         Self::linked(count, more, None)
     }
 
     /// Starts a cluster of servers with this delay between them, in each direction.
-    pub(crate) fn slow_cluster(count: usize, delay: Duration) -> Option<Vec<Self>> {
+    pub fn slow_cluster(count: usize, delay: Duration) -> Option<Vec<Self>> {
         Self::linked(count, &[], Some(delay))
     }
 
@@ -125,29 +125,29 @@ impl Server {
     }
 
     /// Returns the URL.
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         format!("nats://{}:{}", self.address, self.port)
     }
 
     /// Pauses the process, which keeps its connections but sends nothing.
-    pub(crate) fn pause(&self) {
+    pub fn pause(&self) {
         self.process.as_ref().unwrap().signal(Signal::SIGSTOP);
     }
 
     /// Ends the process in lame duck mode, and waits for its end.
-    pub(crate) fn end_as_lame_duck(&mut self) {
+    pub fn end_as_lame_duck(&mut self) {
         let mut process = self.process.take().unwrap();
         process.signal(Signal::SIGUSR2);
         process.ends();
     }
 
     /// Kills the process, like a power failure.
-    pub(crate) fn kill(&mut self) {
+    pub fn kill(&mut self) {
         self.process = None;
     }
 
     /// Starts the server again at the same address with the same data, and waits until it is ready.
-    pub(crate) fn serve(&mut self) {
+    pub fn serve(&mut self) {
         let mut command = Command::new(program());
         command
             .args([
@@ -192,7 +192,7 @@ fn program() -> OsString {
 
 /// Returns a port that is probably free, and stays free for a moment. Each port is returned once,
 /// and is outside the range from which the system selects ports.
-pub(crate) fn free_port() -> u16 {
+pub fn free_port() -> u16 {
     static RETURNED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
         let port = u16::try_from(10_000 + random() % 20_000).unwrap();

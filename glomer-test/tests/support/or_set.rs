@@ -6,12 +6,12 @@ use glomer_test::replica::{Applied, Replica, Rng};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Edit {
+pub enum Edit {
     Add(u64),
     Remove(u64),
 }
 
-pub(crate) fn draw(rng: &Rng) -> Edit {
+pub fn draw(rng: &Rng) -> Edit {
     if rng.chance(0.6) {
         Edit::Add(rng.below(4))
     } else {
@@ -19,21 +19,21 @@ pub(crate) fn draw(rng: &Rng) -> Edit {
     }
 }
 
-pub(crate) const RIGHT: u8 = 0;
+pub const RIGHT: u8 = 0;
 /// The addition of a member does nothing, so all replicas lose it to a concurrent removal.
-pub(crate) const LOSES_ADDITION: u8 = 1;
+pub const LOSES_ADDITION: u8 = 1;
 /// The copy of an addition undoes its removal.
-pub(crate) const REVIVES: u8 = 2;
+pub const REVIVES: u8 = 2;
 /// An addition that arrives after its removal stays.
-pub(crate) const NEEDS_CAUSES: u8 = 3;
+pub const NEEDS_CAUSES: u8 = 3;
 
 /// The id of a replica, and the number of its edit.
 type Tag = (u64, u64);
 
-pub(crate) struct OrSet<const MISTAKE: u8> {
+pub struct OrSet<const MISTAKE: u8> {
     last: Tag,
     added: BTreeMap<Tag, u64>,
-    pub(crate) removed: BTreeSet<Tag>,
+    pub removed: BTreeSet<Tag>,
 }
 
 impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
@@ -98,7 +98,7 @@ impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
 }
 
 /// Returns the list of calls in an explanation, as a user would paste it.
-pub(crate) fn calls_in(text: &str) -> &str {
+pub fn calls_in(text: &str) -> &str {
     let calls = text
         .split_once("#\"\n")
         .and_then(|(_, rest)| rest.split_once("\n  \"#"));

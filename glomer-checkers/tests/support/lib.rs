@@ -12,7 +12,7 @@ use glomer_engine::workloads::Setting;
 /// 0 ok read [1 2] final
 /// nemesis info start-partition
 /// ```
-pub(crate) fn history(lines: &str) -> History {
+pub fn history(lines: &str) -> History {
     let lines = lines.lines().map(str::trim);
     lines
         .filter(|line| !line.is_empty())
@@ -47,12 +47,12 @@ pub(crate) fn history(lines: &str) -> History {
 }
 
 /// Returns the results of the workload's checker.
-pub(crate) fn check(workload: &str, lines: &str) -> Edn {
+pub fn check(workload: &str, lines: &str) -> Edn {
     verdict(workload, &history(lines), &Setting::new(1))
 }
 
 /// Returns the results of the workload's checker for a run with this setting.
-pub(crate) fn verdict(workload: &str, history: &History, setting: &Setting) -> Edn {
+pub fn verdict(workload: &str, history: &History, setting: &Setting) -> Edn {
     let workloads = Workloads::default();
     let workload = workloads.get(workload).unwrap();
     let verdict = workload.check(setting, history);
@@ -64,13 +64,13 @@ pub(crate) fn verdict(workload: &str, history: &History, setting: &Setting) -> E
 }
 
 /// Parses an EDN value.
-pub(crate) fn edn(text: &str) -> Edn {
+pub fn edn(text: &str) -> Edn {
     Edn::parse(text).unwrap()
 }
 
 /// Asserts that the map has these entries, among others.
 #[track_caller]
-pub(crate) fn assert_has(map: &Edn, entries: &str) {
+pub fn assert_has(map: &Edn, entries: &str) {
     for (key, value) in edn(entries).as_map().unwrap() {
         let found = map.get(key.name().unwrap());
         assert_eq!(found, Some(value), "{key} in {}", map.pretty(100));
@@ -79,15 +79,15 @@ pub(crate) fn assert_has(map: &Edn, entries: &str) {
 
 /// A row of a table of verdicts: the replies that clients received, the function of Maelstrom,
 /// Jepsen, Elle or Knossos that determines the verdict, the verdict, and the history.
-pub(crate) type Row<'a> = (&'a str, &'a str, &'a str, &'a str);
+pub type Row<'a> = (&'a str, &'a str, &'a str, &'a str);
 
 /// The source of a verdict that is stricter than Maelstrom's: a client was promised something that
 /// did not hold.
-pub(crate) const STRICTER: &str = "no function of Maelstrom";
+pub const STRICTER: &str = "no function of Maelstrom";
 
 /// Asserts the verdict of each row.
 #[track_caller]
-pub(crate) fn assert_table(workload: &str, rows: &[Row<'_>]) {
+pub fn assert_table(workload: &str, rows: &[Row<'_>]) {
     for (replies, source, valid, lines) in rows {
         let results = check(workload, lines);
         let found = results.get("valid?");
@@ -98,7 +98,7 @@ pub(crate) fn assert_table(workload: &str, rows: &[Row<'_>]) {
 
 /// Returns the only warning in the results of a checker.
 #[track_caller]
-pub(crate) fn warning(map: &Edn) -> String {
+pub fn warning(map: &Edn) -> String {
     let warnings = map.get("warnings").and_then(Edn::as_seq);
     match warnings {
         Some([warning]) => warning.name().unwrap().to_owned(),

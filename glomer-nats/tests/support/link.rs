@@ -7,7 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// Returns an address that forwards to `to`, with this delay in each direction.
-pub(crate) fn delayed(to: &str, delay: Duration) -> String {
+pub fn delayed(to: &str, delay: Duration) -> String {
     let to = to.trim_start_matches("nats://").to_owned();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap().to_string();

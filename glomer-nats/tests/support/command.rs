@@ -15,18 +15,18 @@ use tokio::time::timeout;
 use wait_timeout::ChildExt;
 
 /// The time limit for everything. It is far longer than necessary.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The output of a command that has ended.
 #[derive(Debug)]
-pub(crate) struct Output {
-    pub(crate) code: i32,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
+pub struct Output {
+    pub code: i32,
+    pub stdout: String,
+    pub stderr: String,
 }
 
 /// Repeats a check until it succeeds.
-pub(crate) fn until(what: &str, mut condition: impl FnMut() -> bool) {
+pub fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let start = Instant::now();
     while !condition() {
         assert!(start.elapsed() < TIMEOUT, "not within {TIMEOUT:?}: {what}");
@@ -38,24 +38,30 @@ fn clean_environment(command: &mut Command) -> &mut Command {
     command.env_remove("NATS_URL").env("NO_COLOR", "1")
 }
 
+/// Returns a path in Cargo's output folder. `CARGO_BIN_EXE_…` is not set for a library.
+fn built(name: &str) -> PathBuf {
+    let test = std::env::current_exe().unwrap();
+    test.parent().and_then(Path::parent).unwrap().join(name)
+}
+
 /// Returns the command with these arguments.
-pub(crate) fn glomer_nats(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_glomer-nats"));
+pub fn glomer_nats(args: &[&str]) -> Command {
+    let mut command = Command::new(built("glomer-nats"));
     command.args(args);
     command
 }
 
-/// Returns the path of an example of this crate, which cargo builds with the tests.
-pub(crate) fn example(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_BIN_EXE_glomer-nats")).with_file_name("examples");
+/// Returns the path of an example of `glomer-nats`, which cargo builds with the tests.
+pub fn example(name: &str) -> PathBuf {
+    let folder = built("examples");
     let program = folder.join(name);
     assert!(program.exists(), "cargo build -p glomer-nats --examples");
     program
 }
 
 /// Returns the path of a program of the package `challenges`, and builds it if it is missing.
-pub(crate) fn solution(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_BIN_EXE_glomer-nats")).with_file_name("examples");
+pub fn solution(name: &str) -> PathBuf {
+    let folder = built("examples");
     if !folder.join(name).exists() {
         let mut build = std::process::Command::new(env!("CARGO"));
         build.args(["build", "--package", "challenges", "--example", name]);
@@ -66,7 +72,7 @@ pub(crate) fn solution(name: &str) -> PathBuf {
 
 impl Output {
     /// Runs the command to its end.
-    pub(crate) fn of(args: &[&str]) -> Self {
+    pub fn of(args: &[&str]) -> Self {
         let mut command = glomer_nats(args);
         clean_environment(&mut command);
         let mut command = tokio::process::Command::from(command);
@@ -89,7 +95,7 @@ impl Output {
 }
 
 /// A running command. It ends with the test.
-pub(crate) struct Running {
+pub struct Running {
     child: Child,
     printed: Arc<Printed>,
 }
@@ -103,12 +109,12 @@ struct Printed {
 
 impl Running {
     /// Starts the command.
-    pub(crate) fn start(args: &[&str]) -> Self {
+    pub fn start(args: &[&str]) -> Self {
         Self::of(glomer_nats(args))
     }
 
     /// Starts another command.
-    pub(crate) fn of(mut command: Command) -> Self {
+    pub fn of(mut command: Command) -> Self {
         let mut child = clean_environment(&mut command)
             .stderr(Stdio::piped())
             .stdout(Stdio::piped())
@@ -133,7 +139,7 @@ impl Running {
     }
 
     /// Waits until the output contains this text, and returns the output.
-    pub(crate) fn prints(&self, text: &str) -> String {
+    pub fn prints(&self, text: &str) -> String {
         let printed = self.printed.text.lock().unwrap();
         let (printed, over) = self
             .printed
@@ -147,11 +153,11 @@ impl Running {
         printed.clone()
     }
 
-    pub(crate) fn id(&self) -> i32 {
+    pub fn id(&self) -> i32 {
         self.child.id().try_into().unwrap()
     }
 
-    pub(crate) fn signal(&self, signal: Signal) {
+    pub fn signal(&self, signal: Signal) {
         let pid = Pid::from_raw(self.id());
         kill(pid, signal).unwrap();
         // Its other threads run on until the process has stopped.
@@ -162,7 +168,7 @@ impl Running {
     }
 
     /// Waits for the end, and returns the exit code, or `None` if a signal ended it.
-    pub(crate) fn ends(&mut self) -> Option<i32> {
+    pub fn ends(&mut self) -> Option<i32> {
         let ended = self.child.wait_timeout(4 * TIMEOUT).unwrap();
         ended.expect("the command ends").code()
     }

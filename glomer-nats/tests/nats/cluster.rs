@@ -5,11 +5,10 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use glomer_nats::Cluster;
 use glomer_nats::control::{Reply, Request};
+use glomer_nats_support::{Running, Server, TIMEOUT};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 use tokio::time::timeout;
-
-use super::{Running, Server, TIMEOUT};
 
 /// The command of the Python node.
 pub(crate) const PLAIN: [&str; 2] = [

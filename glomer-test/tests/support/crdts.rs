@@ -4,16 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_test::replica::{Order, Replica, Rng};
 
-pub(crate) const ANY: u8 = 0;
-pub(crate) const BY_SENDER: u8 = 1;
-pub(crate) const CAUSAL: u8 = 2;
+pub const ANY: u8 = 0;
+pub const BY_SENDER: u8 = 1;
+pub const CAUSAL: u8 = 2;
 
 const fn order(number: u8) -> Order {
     [Order::Any, Order::BySender, Order::Causal][number as usize]
 }
 
 /// A counter that needs each update once.
-pub(crate) struct Counter<const ORDER: u8>(u64);
+pub struct Counter<const ORDER: u8>(u64);
 
 impl<const ORDER: u8> Replica for Counter<ORDER> {
     type Update = u64;
@@ -40,7 +40,7 @@ impl<const ORDER: u8> Replica for Counter<ORDER> {
 }
 
 /// The last status of each replica. It tolerates copies, and needs the updates of a replica in their order.
-pub(crate) struct Statuses<const ORDER: u8> {
+pub struct Statuses<const ORDER: u8> {
     id: u64,
     seen: BTreeSet<u64>,
     last: BTreeMap<u64, u64>,
@@ -75,7 +75,7 @@ impl<const ORDER: u8> Replica for Statuses<ORDER> {
 
 /// A list of each replica. It shows an entry that arrives too early only if the one before it is there, so
 /// its value depends on the order for as long as an entry is missing.
-pub(crate) struct Lazy {
+pub struct Lazy {
     next: Dot,
     entries: BTreeSet<Dot>,
     shown: BTreeSet<Dot>,
@@ -120,7 +120,7 @@ impl Replica for Lazy {
 type Dot = (u64, u64);
 
 /// A set without tombstones. It needs each addition before its removal, and ids that no replica has had.
-pub(crate) struct Set<const ORDER: u8> {
+pub struct Set<const ORDER: u8> {
     next: Dot,
     elements: BTreeMap<Dot, u64>,
 }
@@ -158,22 +158,22 @@ impl<const ORDER: u8> Replica for Set<ORDER> {
     }
 }
 
-pub(crate) const CORRECT: u8 = 0;
-pub(crate) const TIES: u8 = 1;
-pub(crate) const SAVE_LOSES_A_KEY: u8 = 2;
-pub(crate) const SAVE_LOSES_TOMBSTONES: u8 = 3;
-pub(crate) const SYNC_OMITS_TOMBSTONES: u8 = 4;
-pub(crate) const PANICS: u8 = 5;
-pub(crate) const HIDES_ITS_VALUE: u8 = 6;
+pub const CORRECT: u8 = 0;
+pub const TIES: u8 = 1;
+pub const SAVE_LOSES_A_KEY: u8 = 2;
+pub const SAVE_LOSES_TOMBSTONES: u8 = 3;
+pub const SYNC_OMITS_TOMBSTONES: u8 = 4;
+pub const PANICS: u8 = 5;
+pub const HIDES_ITS_VALUE: u8 = 6;
 /// Not a mistake: a sync may bring only a part.
-pub(crate) const SYNCS_ONE_KEY: u8 = 7;
+pub const SYNCS_ONE_KEY: u8 = 7;
 
 /// The version of a write, and its value unless it removes the key.
 type Write = ((u64, u64), Option<u64>);
 type Writes = BTreeMap<u64, Write>;
 
 /// A map in which the last write wins. It can save, load and sync.
-pub(crate) struct Map<const MISTAKE: u8, const ORDER: u8 = ANY> {
+pub struct Map<const MISTAKE: u8, const ORDER: u8 = ANY> {
     id: u64,
     writes: Writes,
 }
@@ -238,14 +238,14 @@ impl<const MISTAKE: u8, const ORDER: u8> Replica for Map<MISTAKE, ORDER> {
     }
 }
 
-pub(crate) const NO_LOAD: u8 = 0;
-pub(crate) const NO_SYNC_REPLY: u8 = 1;
-pub(crate) const NO_JSON: u8 = 2;
-pub(crate) const NO_EMPTY_SAVE: u8 = 3;
-pub(crate) const NO_EMPTY_SYNC: u8 = 4;
+pub const NO_LOAD: u8 = 0;
+pub const NO_SYNC_REPLY: u8 = 1;
+pub const NO_JSON: u8 = 2;
+pub const NO_EMPTY_SAVE: u8 = 3;
+pub const NO_EMPTY_SYNC: u8 = 4;
 
 /// A set that only grows, with an incomplete implementation of the trait.
-pub(crate) struct Incomplete<const LACK: u8>(BTreeMap<Dot, ()>);
+pub struct Incomplete<const LACK: u8>(BTreeMap<Dot, ()>);
 
 impl<const LACK: u8> Replica for Incomplete<LACK> {
     type Update = (Dot, BTreeMap<Dot, ()>);
@@ -281,7 +281,7 @@ impl<const LACK: u8> Replica for Incomplete<LACK> {
 }
 
 /// A register that all edits set to a value that JSON loses: infinity, or else NaN.
-pub(crate) struct Float<const IS_INFINITE: bool>(Option<f64>);
+pub struct Float<const IS_INFINITE: bool>(Option<f64>);
 
 impl<const IS_INFINITE: bool> Replica for Float<IS_INFINITE> {
     type Update = Option<f64>;

@@ -4,23 +4,23 @@
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_spread::STRETCH;
 
-use crate::support::measure;
+use crate::measure;
 
 const LINK: Latency = Latency::constant(ms(100));
 const LINK_SECONDS: f64 = 0.1;
 
 /// The cost for one cluster size and load.
-pub(crate) struct Cost {
-    pub(crate) nodes: usize,
-    pub(crate) rate: f64,
-    pub(crate) messages: f64,
+pub struct Cost {
+    pub nodes: usize,
+    pub rate: f64,
+    pub messages: f64,
     bytes: f64,
     median: f64,
     max: f64,
 }
 
 impl Cost {
-    pub(crate) fn measure(nodes: usize, rate: f64) -> Self {
+    pub fn measure(nodes: usize, rate: f64) -> Self {
         // Measure some hundred values, for at least a few seconds.
         let time = secs((300.0 / rate).clamp(4.0, 200.0) as u64);
         // Half of the operations are reads.
@@ -38,14 +38,14 @@ impl Cost {
 
     /// Returns the messages per value for a hub that always batches: the messages that it receives,
     /// and those that it sends to all nodes.
-    pub(crate) fn expected(nodes: usize, rate: f64) -> f64 {
+    pub fn expected(nodes: usize, rate: f64) -> f64 {
         let others = nodes as f64 - 1.0;
         let gathered = 1.0 + rate * 2.0 * LINK_SECONDS * STRETCH;
         let handed = (others / nodes as f64).min(8.0 * others / gathered);
         handed + others / gathered
     }
 
-    pub(crate) fn row(&self) -> String {
+    pub fn row(&self) -> String {
         let Self { nodes, rate, .. } = self;
         format!(
             "| {nodes} | {rate} | {:.2} | {:.2} | {:.0} | {:.1} | {:.1} |",
