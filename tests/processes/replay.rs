@@ -16,7 +16,7 @@ use serde_json::Value;
 fn a_node_answers_every_request_of_a_recorded_run() {
     let mut reads = 0;
     for node_id in ["n0", "n1", "n2", "n3", "n4"] {
-        let file = format!("recordings/{node_id}.in.jsonl");
+        let file = format!("processes/recordings/{node_id}.in.jsonl");
         let input = fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap();
 
         // The correct replies, by client and `msg_id`.

@@ -3,14 +3,14 @@
 use std::panic::catch_unwind;
 use std::time::Duration;
 
+use glomer_engine::internal::drivers::node_errors::NodeErrors;
+use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_runtime::Node;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Delivery, Latency, ms, secs};
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Kill, Pause};
-use glomer_workbench::internal::drivers::node_errors::NodeErrors;
-use glomer_workbench::internal::engine::journal::{EventKind, NetEvent};
-use glomer_workbench::{Test, Tested, workloads};
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{Kill, Pause};
+use glomer_test::{Test, Tested, workloads};
 use serde_json::Value;
 
 /// Answers each message at once, so its answers show when and in which order it handled them.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::workloads::TxnRwRegister;
+use glomer_test::Test;
+use glomer_test::workloads::TxnRwRegister;
 
 type Access = (String, u64, Option<u64>);
 

@@ -2,7 +2,7 @@
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Turn, ms};
-use glomer_workbench::faults::Kill;
+use glomer_test::faults::Kill;
 use serde_json::Value;
 
 use super::{echoes, failure};

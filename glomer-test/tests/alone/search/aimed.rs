@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
-use glomer_workbench::faults::Aimed;
-use glomer_workbench::faults::schedule::NamedEffect;
+use glomer_test::faults::Aimed;
+use glomer_test::faults::schedule::NamedEffect;
 use serde_json::Value;
 
 use super::echoes;

@@ -3,8 +3,8 @@
 use glomer_runtime::Foreign;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::faults::OneMessage;
+use glomer_test::Test;
+use glomer_test::faults::OneMessage;
 use serde_json::Value;
 
 use super::{echoes, failure};

@@ -2,10 +2,10 @@
 
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Cluster, Health, Turn};
-use glomer_workbench::Tests;
-use glomer_workbench::faults::{Effect, Fault, LateCopy, Strike, plan::Plan};
-use glomer_workbench::faults::{FailingDisk, Faults, LyingDisk, OneWayPartition, SlowDisk, Wipe};
-use glomer_workbench::workloads::Topology;
+use glomer_test::Tests;
+use glomer_test::faults::{Effect, Fault, LateCopy, Strike, plan::Plan};
+use glomer_test::faults::{FailingDisk, Faults, LyingDisk, OneWayPartition, SlowDisk, Wipe};
+use glomer_test::workloads::Topology;
 use serde_json::{Value, json};
 
 use super::*;

@@ -10,10 +10,10 @@ use std::thread;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, ms, secs};
-use glomer_workbench::faults::{Aimed, Loss, OneMessage};
-use glomer_workbench::prelude::*;
-use glomer_workbench::verdict::Carried;
-use glomer_workbench::{Test, workloads};
+use glomer_test::faults::{Aimed, Loss, OneMessage};
+use glomer_test::prelude::*;
+use glomer_test::verdict::Carried;
+use glomer_test::{Test, workloads};
 use serde_json::Value;
 
 // Nodes report finished jobs to `n0` once, without retries, and so lose jobs with their messages.
@@ -222,7 +222,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let cargo = place.path().join("cargo");
     let program = std::env::current_exe().unwrap();
     let script = format!(
-        "#!/bin/sh\n[ \"$1 $2 $3 $5\" = \"test -p glomer-workbench --\" ] && exec {:?} \"$4\" \"$6\"\n",
+        "#!/bin/sh\n[ \"$1 $2 $3 $5\" = \"test -p glomer-test --\" ] && exec {:?} \"$4\" \"$6\"\n",
         program.display()
     );
     fs::write(&cargo, script).unwrap();

@@ -4,9 +4,9 @@ use std::hash::{BuildHasher, RandomState};
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::ms;
-use glomer_workbench::Test;
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Kill, Pause, Wipe};
+use glomer_test::Test;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{Kill, Pause, Wipe};
 use serde_json::Value;
 
 use super::echoes;

@@ -1,7 +1,7 @@
 //! Tests that try all runs with a few deviations.
 
 use glomer_runtime::sim::Turn;
-use glomer_workbench::Tests;
+use glomer_test::Tests;
 
 use super::*;
 

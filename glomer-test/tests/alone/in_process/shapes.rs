@@ -53,7 +53,7 @@ where
     }
 
     fn check(&self, history: &TypedHistory<Op, u64>) -> Verdict {
-        glomer_workbench::checker::unique(history)
+        glomer_test::checker::unique(history)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Runs with few operations, and the shrinking of runs.
 
-use glomer_workbench::prelude::Reason;
-use glomer_workbench::workloads::{TxnListAppend, TxnRwRegister};
+use glomer_test::prelude::Reason;
+use glomer_test::workloads::{TxnListAppend, TxnRwRegister};
 use serde_json::{Value, json};
 
 use super::*;

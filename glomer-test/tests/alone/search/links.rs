@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{
+use glomer_test::Test;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{
     Aimed, Duplicate, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
 };
 use serde_json::Value;

@@ -2,9 +2,9 @@
 
 use std::process::Command;
 
-use glomer_workbench::Tests;
-use glomer_workbench::verdict::Reason;
-use glomer_workbench::workloads::TxnListAppend;
+use glomer_test::Tests;
+use glomer_test::verdict::Reason;
+use glomer_test::workloads::TxnListAppend;
 use serde_json::{Value, json};
 
 use super::*;

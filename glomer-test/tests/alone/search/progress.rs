@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::faults::{LinkKind, Partition};
-use glomer_workbench::workloads::{LinKv, TxnListAppend};
+use glomer_test::Test;
+use glomer_test::faults::{LinkKind, Partition};
+use glomer_test::workloads::{LinKv, TxnListAppend};
 use serde_json::{Value, json};
 
 use super::{echoes, failure};

@@ -1,4 +1,7 @@
-//! This crate in a program that has neither the workbench nor the reader of histories.
+//! Tests of `Test`, in a program that has neither the workbench nor the reader of histories.
+
+mod in_process;
+mod search;
 
 use std::fs;
 use std::panic::catch_unwind;

@@ -12,8 +12,8 @@ mod repeats;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use glomer_runtime::sim::secs;
-use glomer_workbench::workloads::Echo;
-use glomer_workbench::{Test, Tests};
+use glomer_test::workloads::Echo;
+use glomer_test::{Test, Tests};
 
 /// Returns a short test of three nodes that echo.
 fn echoes() -> Test {

@@ -2,8 +2,8 @@
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Program, secs};
-use glomer_workbench::workloads::GCounter;
-use glomer_workbench::{Test, Tests};
+use glomer_test::workloads::GCounter;
+use glomer_test::{Test, Tests};
 
 struct Counter {
     sum: i64,

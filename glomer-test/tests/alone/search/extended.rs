@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use glomer_engine::internal::AnyWorkload;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
-use glomer_workbench::Test;
-use glomer_workbench::history::typed::TypedHistory;
-use glomer_workbench::internal::AnyWorkload;
-use glomer_workbench::verdict::{Reason, Validity, Verdict};
-use glomer_workbench::workloads::{self, Client, Extended, LinKv, OpContext, Setting, Workload};
+use glomer_test::Test;
+use glomer_test::history::typed::TypedHistory;
+use glomer_test::verdict::{Reason, Validity, Verdict};
+use glomer_test::workloads::{self, Client, Extended, LinKv, OpContext, Setting, Workload};
 use serde::{Deserialize, Serialize};
 
 use super::failure;

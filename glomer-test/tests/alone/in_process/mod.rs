@@ -1,7 +1,6 @@
 //! Runs workloads against nodes in this process with the public type `Test`.
 
 mod after_cut;
-mod diagrams;
 mod disks;
 mod exhaustive;
 mod failing;
@@ -22,14 +21,14 @@ use std::time::Duration;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
-use glomer_workbench::checker::{Availability, Model, linearizable};
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{Duplicate, Kill, Loss, OneMessage, Partition, Pause, Skew, Slow};
-use glomer_workbench::history::OpType;
-use glomer_workbench::history::typed::TypedHistory;
-use glomer_workbench::verdict::{Validity, Verdict};
-use glomer_workbench::workloads::{self, Client, GCounter, LinKv, OpContext, UniqueIds, Workload};
-use glomer_workbench::{Test, Tested};
+use glomer_test::checker::{Availability, Model, linearizable};
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{Duplicate, Kill, Loss, OneMessage, Partition, Pause, Skew, Slow};
+use glomer_test::history::OpType;
+use glomer_test::history::typed::TypedHistory;
+use glomer_test::verdict::{Validity, Verdict};
+use glomer_test::workloads::{self, Client, GCounter, LinKv, OpContext, UniqueIds, Workload};
+use glomer_test::{Test, Tested};
 use serde::{Deserialize, Serialize};
 
 /// A store on `n0`. With `each`, every node has its own store, which is not linearizable.
@@ -226,7 +225,7 @@ fn a_failure_names_the_smallest_seed_and_a_command_that_repeats_it() {
         "lin-kv is invalid with seed 0, the smallest seed that fails: ",
         " invalid",
         " clients, turn latency up to 2 ms\n",
-        "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-workbench \
+        "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-test \
          in_process::a_failure_names_the_smallest_seed_and_a_command_that_repeats_it",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
@@ -269,7 +268,7 @@ fn a_panic_fails_the_test_unless_tolerated() {
     let text = panic_message(|| echo_test().run_with(fragile).assert_valid());
     for part in [
         " reported an error: ",
-        "handler `echo` at glomer-workbench/tests/in_process/mod.rs:",
+        "handler `echo` at glomer-test/tests/alone/in_process/mod.rs:",
         ": too much to repeat",
         "`.tolerate_panics()`",
     ] {

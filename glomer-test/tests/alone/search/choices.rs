@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use glomer_engine::internal::ScheduleExt;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Turn, ms};
-use glomer_workbench::faults::Kill;
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::internal::ScheduleExt;
-use glomer_workbench::{Test, workloads};
+use glomer_test::faults::Kill;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::{Test, workloads};
 use serde_json::Value;
 
 use super::{echoes, failure};

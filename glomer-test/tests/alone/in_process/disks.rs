@@ -5,20 +5,20 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use glomer_engine::internal::engine::Hits;
 use glomer_runtime::Rng;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Health, Latency, ms, secs};
-use glomer_workbench::edn::Edn;
-use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::faults::{
+use glomer_test::edn::Edn;
+use glomer_test::faults::plan::Plan;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{
     Effect, FailingDisk, Fault, Faults, Kill, LyingDisk, Needs, Pause, SlowDisk, Strike, Wipe,
 };
-use glomer_workbench::history::{Op, OpType};
-use glomer_workbench::internal::engine::Hits;
-use glomer_workbench::verdict::Validity;
-use glomer_workbench::workloads::GSet;
-use glomer_workbench::{Test, Tested};
+use glomer_test::history::{Op, OpType};
+use glomer_test::verdict::Validity;
+use glomer_test::workloads::GSet;
+use glomer_test::{Test, Tested};
 
 /// A set that stores each element on the disk before it replies.
 #[derive(Default)]

@@ -2,8 +2,8 @@
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Turn, ms};
-use glomer_workbench::record::EventKind;
-use glomer_workbench::{Test, workloads};
+use glomer_test::record::EventKind;
+use glomer_test::{Test, workloads};
 
 #[derive(Debug, Default)]
 struct Ringing(u64);
