@@ -24,7 +24,7 @@ pub(crate) enum Source {
     Broadcast,
     /// `tests/planted/nodes`.
     Planted,
-    /// `nodes/witness.rs` as a process, and `nodes/small.rs` in a `Test`.
+    /// `nodes/witness.rs` as a process, and `small.rs` in a `Test`.
     Witness,
 }
 

@@ -64,9 +64,6 @@ const AT_A9FA16F6: Release = Release {
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
 
-/// What the tests of the packages read.
-const DATA: &str = "glomer-workbench/tests/histories";
-
 /// A test that compares an explanation word for word, and does not run: the words may improve.
 const WORDS: &str = "the_test_finds_a_node_that_trusts_its_clock";
 
@@ -101,7 +98,7 @@ fn check_out(commit: &str, folders: &[&str], place: &Path) {
 fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
     let _ = fs::remove_dir_all(place);
     let programs = place.join(commit);
-    check_out(commit, &[packages, &[DATA]].concat(), &programs);
+    check_out(commit, packages, &programs);
     check_out(
         AT_1705490.commit,
         &[FEATURES],
