@@ -141,7 +141,7 @@ fn main() -> ExitCode {
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
-    let is_picked = |name: &str| picked.is_empty() || picked.iter().any(|it| name.contains(it));
+    let is_picked = |name: &str| picked.is_empty() || picked.iter().any(|filter| name.contains(filter));
     let baseline = std::env::var("ECHO_BASELINE")
         .ok()
         .map(|program| Contestant {
@@ -181,7 +181,7 @@ fn main() -> ExitCode {
         }
     }
     print_table(&measured);
-    let mut ours = measured.iter().filter(|it| !it.0.is_peer);
+    let mut ours = measured.iter().filter(|entry| !entry.0.is_peer);
     if ours.all(|(_, measured)| measured.lost_nothing()) {
         ExitCode::SUCCESS
     } else {
@@ -218,12 +218,12 @@ fn print_table(contestants: &[(&Contestant, Measured)]) {
 
 /// Prints how many times as fast as each peer the node of Glomer is.
 fn print_leads(contestants: &[(&Contestant, Measured)]) {
-    let is_glomer = |it: &&(&Contestant, Measured)| it.0.name == CONTESTANTS[1].name;
+    let is_glomer = |entry: &&(&Contestant, Measured)| entry.0.name == CONTESTANTS[1].name;
     let Some((_, glomer)) = contestants.iter().find(is_glomer) else {
         return;
     };
     println!();
-    for (peer, measured) in contestants.iter().filter(|it| it.0.is_peer) {
+    for (peer, measured) in contestants.iter().filter(|entry| entry.0.is_peer) {
         let (lead, spread) = (glomer.rate() / measured.rate(), glomer.spread(measured));
         let loses = if measured.lost_nothing() {
             ""

@@ -1056,7 +1056,10 @@ fn versions_of_a_queue_are_listed_as_not_read() {
     ]);
     let (_, said) = judge(&reader("--field version=version"), &queue);
     assert!(!said.contains("version=version"), "{said}");
-    assert!(said.lines().any(|it| it == "not read: version"), "{said}");
+    assert!(
+        said.lines().any(|line| line == "not read: version"),
+        "{said}"
+    );
 }
 
 #[test]

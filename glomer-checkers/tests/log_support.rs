@@ -45,7 +45,9 @@ pub(crate) fn judge(reader: &Reader, log: &str) -> (Option<bool>, String) {
         Some(name @ "fenced-lock") => Object::named(name).unwrap().check(other, &expected),
         _ => check(other),
     };
-    if let Err(refusal) = recording.confirm(verdict.validity(), |it| check_other(it).validity()) {
+    if let Err(refusal) = recording.confirm(verdict.validity(), |reading| {
+        check_other(reading).validity()
+    }) {
         return (REFUSED, refusal);
     }
     let mut said = vec![format!(

@@ -58,7 +58,8 @@ impl Model for Registers {
             RegisterOp::Cas(from, to) if from == *value => (1, to),
             RegisterOp::Cas(..) => (0, *value),
         };
-        let fits = matches!(op, RegisterOp::Write(_)) || output.is_none_or(|&it| it == returned);
+        let fits =
+            matches!(op, RegisterOp::Write(_)) || output.is_none_or(|&seen| seen == returned);
         fits.then_some(after)
     }
 
@@ -123,7 +124,7 @@ impl Model for Mutex {
             LockOp::Release(client) => (*holder == Some(client), None),
         };
         let after = if succeeds { after } else { *holder };
-        output.is_none_or(|it| *it == succeeds).then_some(after)
+        output.is_none_or(|seen| *seen == succeeds).then_some(after)
     }
 
     fn effect(&self, _: &LockOp, output: Option<&bool>) -> Effect {
@@ -179,7 +180,7 @@ impl Model for Counter {
 
     fn step(&self, sum: &u8, add: &u8, output: Option<&u8>) -> Option<u8> {
         let after = sum + add;
-        output.is_none_or(|it| *it == after).then_some(after)
+        output.is_none_or(|seen| *seen == after).then_some(after)
     }
 
     fn effect(&self, add: &u8, _: Option<&u8>) -> Effect {

@@ -33,7 +33,7 @@ impl Model for Queue {
             return Some(after);
         }
         let front = (!after.is_empty()).then(|| after.remove(0));
-        output.is_none_or(|it| *it == front).then_some(after)
+        output.is_none_or(|seen| *seen == front).then_some(after)
     }
 }
 

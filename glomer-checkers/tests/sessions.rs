@@ -62,7 +62,9 @@ fn comes_before(
         "monotonic-writes" => same && a.writes() && b.writes(),
         "writes-follow-reads" => {
             let mut accesses = accesses[..other].iter();
-            b.writes() && a.writes() && accesses.any(|it| it.process == b.process && saw(it, a))
+            b.writes()
+                && a.writes()
+                && accesses.any(|access| access.process == b.process && saw(access, a))
         }
         "PRAM" => same && (own || a.writes() && b.writes()),
         "causal" => same || saw(b, a),
@@ -348,7 +350,11 @@ fn every_model_is_checked() {
         }
     }
     let verdict = list_append(&history, &["read-your-writes".parse().unwrap()]);
-    let headlines: Vec<&str> = verdict.reasons().iter().map(|it| it.headline()).collect();
+    let headlines: Vec<&str> = verdict
+        .reasons()
+        .iter()
+        .map(|reason| reason.headline())
+        .collect();
     assert_eq!(
         headlines,
         [

@@ -162,7 +162,7 @@ fn the_strict_form_gets_the_verdict_of_the_checker() {
             verdicts.push(own);
         }
         for validity in [Validity::True, Validity::False] {
-            let count = verdicts.iter().filter(|it| **it == validity).count();
+            let count = verdicts.iter().filter(|found| **found == validity).count();
             assert!(count >= 5, "{object:?}: only {count} are {validity}");
         }
     }

@@ -459,7 +459,7 @@ fn the_pages_on_logs_show_what_happens() {
     );
     assert!(text(&output.stderr).contains(&refusal), "{output:?}");
     assert_eq!(
-        [output, run(2, 1), run(3, 2)].map(|it| it.status.code()),
+        [output, run(2, 1), run(3, 2)].map(|output| output.status.code()),
         [255, 0, 1].map(Some)
     );
 }

@@ -202,7 +202,7 @@ fn a_history_without_reads_is_unknown() {
     let history = |f: &str, values: [&str; 2]| {
         let entry = |kind, value| format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}");
         values
-            .map(|it| entry("invoke", it) + &entry("ok", it))
+            .map(|value| entry("invoke", value) + &entry("ok", value))
             .concat()
     };
     let sent = "[[:send 1 [0 5]]]";
@@ -322,7 +322,10 @@ fn a_terminal_gets_sentences_in_the_terms_of_the_file() {
     for (log, caveat) in [(shelves.as_str(), "shelf"), (overlapping, "no order")] {
         let shown = shown(log);
         let closing = shown.split_once("\nValid, but ");
-        assert!(closing.is_some_and(|it| it.1.contains(caveat)), "{shown}");
+        assert!(
+            closing.is_some_and(|halves| halves.1.contains(caveat)),
+            "{shown}"
+        );
     }
 }
 

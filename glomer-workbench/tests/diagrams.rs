@@ -127,12 +127,12 @@ fn the_first_exchange_after_the_fault_follows_a_dropped_message() {
 fn a_reason_about_states_shows_the_last_message_to_each_node() {
     let never = |nodes: &BTreeMap<&str, &Offering>| assert!(nodes.is_empty());
     let tests = sets().eventually(never).run::<Offering>();
-    let run = &tests.smallest().map(|it| &it.outcome);
+    let run = &tests.smallest().map(|shrunk| &shrunk.outcome);
     let events = run.or(tests.refused()).unwrap().run.journal.events();
     let last = ["n0", "n1"].map(|node| {
         let mut pulses = events.iter().rev();
-        let pulse = pulses.find(|it| {
-            it.kind == EventKind::Recv && *it.dest == *node && it.body.contains("pulse")
+        let pulse = pulses.find(|event| {
+            event.kind == EventKind::Recv && *event.dest == *node && event.body.contains("pulse")
         });
         format!(" → {node} #{} pulse", pulse.unwrap().id)
     });
@@ -150,7 +150,7 @@ fn a_dropped_message_has_the_time_that_the_reason_gives() {
     let (diagram, why) = text.split_once("\nWhy: ").unwrap();
     let cited = why
         .lines()
-        .rfind(|it| it.contains(", dropped by a partition: "));
+        .rfind(|line| line.contains(", dropped by a partition: "));
     let (time, _) = cited.expect(&text).trim().split_once(" #").unwrap();
     assert_has(diagram, &[&format!("by a partition at {time}")]);
 }
@@ -161,7 +161,7 @@ fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
     let text = failure(sets().rate(0.0).always(early).run::<Listening>());
     let run = text
         .split_whitespace()
-        .find(|it| it.contains("glomer-reports"));
+        .find(|word| word.contains("glomer-reports"));
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .args(["explain", run.expect(&text).trim_end_matches("index.html")])
         .output()
@@ -211,7 +211,7 @@ fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
     let marked = tested.reasons().next().unwrap().messages();
     let mut events = tested.run.journal.events().iter();
     let empty = events
-        .rfind(|it| it.body.contains(r#""value":[]"#))
+        .rfind(|event| event.body.contains(r#""value":[]"#))
         .unwrap();
     assert!(
         marked.contains(&empty.id),
@@ -230,7 +230,11 @@ fn operations_are_counted_also_if_none_is_listed() {
 #[test]
 fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
     let once = |nodes: &BTreeMap<&str, &Offering>| {
-        assert!(nodes.values().all(|it| it.offers <= it.elements.len()));
+        assert!(
+            nodes
+                .values()
+                .all(|node| node.offers <= node.elements.len())
+        );
     };
     let text = with_subjects(sets().nemesis(LateCopy).eventually(once).run::<Offering>());
     let parts = [

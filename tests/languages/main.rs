@@ -258,7 +258,8 @@ fn faults_disks_and_logs_work_for_any_program() {
     let faults = "--nemesis kill,pause,skew,partition --nemesis-interval 3 --seed 3 --log-stderr";
     let (code, printed) = place.test(&node, faults);
     assert_eq!(code, Some(0), "{printed}");
-    let logs = ["n0", "n1", "n2", "n3", "n4"].map(|it| place.kept(&format!("node-logs/{it}.log")));
+    let logs =
+        ["n0", "n1", "n2", "n3", "n4"].map(|node| place.kept(&format!("node-logs/{node}.log")));
     let logs = logs.concat();
     assert!(logs.lines().count() > 5, "{logs}");
     assert!(logs.lines().any(|line| line != "starts with 0"), "{logs}");

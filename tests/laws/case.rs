@@ -319,7 +319,10 @@ impl Case {
 
     /// Raises the concurrency as `--require-progress` demands.
     pub(crate) fn give_each_node_a_client(&mut self) {
-        if self.get("concurrency").is_some_and(|it| !it.ends_with('n')) {
+        if self
+            .get("concurrency")
+            .is_some_and(|value| !value.ends_with('n'))
+        {
             self.set("concurrency", "1n");
         }
     }

@@ -150,7 +150,7 @@ impl Node {
             (SPARING_DISKS, Survives::Memory),
             (SPARING_NOTHING, Survives::Disk),
         ];
-        let groups = groups.iter().filter(|(_, it)| *it <= self.survives);
+        let groups = groups.iter().filter(|(_, needed)| *needed <= self.survives);
         let mut faults: Vec<&str> = groups.flat_map(|(names, _)| names.split(' ')).collect();
         // The planted two-phase commit executes the copy of a `prepare` again.
         if self.name.starts_with("two-phase-") {

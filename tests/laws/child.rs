@@ -50,7 +50,7 @@ pub(crate) fn run(seed: u64) {
     };
     let tests = test.run_programs(|_| program(&case.node));
     let verdict = tests.refused().map(Tested::validity);
-    let verdict = verdict.map_or("valid".to_owned(), |it| it.to_string());
+    let verdict = verdict.map_or("valid".to_owned(), |validity| validity.to_string());
     fs::write(VERDICT_FILE, verdict).unwrap();
     tests.assert_valid();
 }
@@ -120,7 +120,9 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
     match option {
         "workload" | "latency-dist" | "runs" => test,
         "seed" => {
-            let runs: u64 = case.get("runs").map_or(1, |it| it.parse().expect("runs"));
+            let runs: u64 = case
+                .get("runs")
+                .map_or(1, |runs| runs.parse().expect("runs"));
             test.seeds(number() as u64..number() as u64 + runs)
         }
         "node-count" => test.nodes(number() as usize),

@@ -23,7 +23,7 @@ const NOT_DRAWN: &[(&str, &str)] = &[
 /// Returns each option as `--name` and as `--name value`, and each fault as `fault name`.
 fn drawn(seeds: impl Iterator<Item = u64>) -> BTreeSet<String> {
     let mut drawn = BTreeSet::new();
-    let options: Vec<BTreeMap<&str, String>> = seeds.map(|it| Case::draw(it).options).collect();
+    let options: Vec<BTreeMap<&str, String>> = seeds.map(|seed| Case::draw(seed).options).collect();
     for (option, value) in options.iter().flatten() {
         drawn.extend([format!("--{option}"), format!("--{option} {value}")]);
         if *option == "nemesis" {
@@ -38,14 +38,14 @@ fn options() -> Vec<String> {
     let command = grammar(&Workloads::default());
     let test = command.find_subcommand("test").expect("glomer test");
     let mut options = Vec::new();
-    for argument in test.get_arguments().filter(|it| !it.is_hide_set()) {
+    for argument in test.get_arguments().filter(|arg| !arg.is_hide_set()) {
         let Some(name) = argument.get_long() else {
             continue;
         };
         options.push(format!("--{name}"));
         let values = argument.get_possible_values().into_iter();
         let has_list = argument.get_action().takes_values() && name != "nemesis";
-        let values = values.filter(|it| has_list && !it.is_hide_set());
+        let values = values.filter(|value| has_list && !value.is_hide_set());
         options.extend(values.map(|value| format!("--{name} {}", value.get_name())));
     }
     options
@@ -54,9 +54,13 @@ fn options() -> Vec<String> {
 /// Returns the faults and sets of the command, and all types that implement `Fault`: `SlowDisk` as `slow-disk`.
 fn faults() -> BTreeSet<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../glomer-engine/src/faults");
-    let files = fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
+    let files = fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
     let files = files.filter(|file| file.is_file());
-    let source: String = files.map(|it| fs::read_to_string(it).unwrap()).collect();
+    let source: String = files
+        .map(|file| fs::read_to_string(file).unwrap())
+        .collect();
     let types = source.lines();
     let types = types.filter_map(|line| line.strip_prefix("impl Fault for ")?.split(' ').next());
     let letter = |c: char| {

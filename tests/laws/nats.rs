@@ -56,7 +56,9 @@ pub(crate) fn draw(case: &Case) -> Option<Case> {
         way: Way::Nats,
         ..case.clone()
     };
-    case.nodes = (1..=case.nodes.len()).map(|it| format!("n{it}")).collect();
+    case.nodes = (1..=case.nodes.len())
+        .map(|number| format!("n{number}"))
+        .collect();
     case.options.retain(|name, _| OPTIONS.contains(name));
     case.set("rate", pick(rng, "20 50"));
     case.set("time-limit", 3);

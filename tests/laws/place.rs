@@ -143,8 +143,8 @@ impl Place {
         shell.env("GLOMER_HOME", self.path().join("home"));
         shell.current_dir(self.path()).stdin(Stdio::null());
         let output = shell.output().expect("`timeout` of GNU coreutils");
-        let [stderr, stdout] =
-            [output.stderr, output.stdout].map(|it| String::from_utf8_lossy(&it).into_owned());
+        let [stderr, stdout] = [output.stderr, output.stdout]
+            .map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         let outcome = Rc::new(Outcome {
             line: line.to_owned(),
             code: output.status.code().unwrap_or(-1),

@@ -90,7 +90,7 @@ fn check_pair(wrong: Library, correct: Library, test: Test, tally: &mut Tally) {
         let tests: Tests = (library.run)(test);
         let run = tests
             .refused()
-            .filter(|it| it.validity() == Validity::False)?;
+            .filter(|tested| tested.validity() == Validity::False)?;
         Some((run.to_string(), run.run.schedule.clone()))
     };
     let blamed = invalid(correct, test.clone());
@@ -100,10 +100,11 @@ fn check_pair(wrong: Library, correct: Library, test: Test, tally: &mut Tally) {
     let Some((why, schedule)) = invalid(wrong, test.clone()) else {
         return;
     };
-    let [before, after] = [wrong, correct].map(|it| catch_failure(|| (it.replay)(calls_in(&why))));
+    let [before, after] =
+        [wrong, correct].map(|library| catch_failure(|| (library.replay)(calls_in(&why))));
     let repeats = before
         .as_ref()
-        .is_err_and(|(text, _)| text.lines().next().is_some_and(|it| why.contains(it)));
+        .is_err_and(|(text, _)| text.lines().next().is_some_and(|line| why.contains(line)));
     tally.check(Check::CallsRepeat, repeats, || format!("{before:?}\n{why}"));
     tally.check(Check::CallsPassAfterFix, after.is_ok(), || {
         format!("{after:?}\n{why}")

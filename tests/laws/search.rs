@@ -103,8 +103,13 @@ impl Totals {
 
     /// Returns what fails the search.
     fn failures(&self, scope: &Scope) -> Vec<String> {
-        let broken = self.broken.iter().filter(|(it, _)| !is_expected(**it));
-        let mut failures: Vec<String> = broken.map(|(it, seeds)| headline(*it, seeds[0])).collect();
+        let broken = self
+            .broken
+            .iter()
+            .filter(|(check, _)| !is_expected(**check));
+        let mut failures: Vec<String> = broken
+            .map(|(check, seeds)| headline(*check, seeds[0]))
+            .collect();
         if !matches!(scope, Scope::Fixed) {
             return failures;
         }
@@ -124,7 +129,9 @@ impl Totals {
 }
 
 fn is_expected(check: Check) -> bool {
-    EXPECTED_FAILURES.iter().any(|(it, _)| *it == check)
+    EXPECTED_FAILURES
+        .iter()
+        .any(|(expected, _)| *expected == check)
 }
 
 fn headline(check: Check, seed: u64) -> String {
@@ -142,7 +149,7 @@ fn check_case(case: &Case, keeps_files: bool) -> Tally {
     }
     let ended = panic::catch_unwind(AssertUnwindSafe(|| law::check(case, &place, &mut tally)));
     tally.check(Check::CaseEnds, ended.is_ok(), || {
-        let last = place.outcomes().last().map(|it| it.shown());
+        let last = place.outcomes().last().map(|outcome| outcome.shown());
         format!(
             "The panic is above. Last command:\n{}",
             last.unwrap_or_default()

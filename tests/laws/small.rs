@@ -121,7 +121,11 @@ pub(crate) fn add_invariants(test: Test, has_data: bool) -> Test {
         }
     });
     test.eventually(move |nodes: &BTreeMap<&str, &Witness>| {
-        let all = nodes.values().flat_map(|it| &it.values).copied().collect();
+        let all = nodes
+            .values()
+            .flat_map(|node| &node.values)
+            .copied()
+            .collect();
         for witness in nodes.values() {
             assert_none_missing(&all, &witness.values, has_data);
         }

@@ -129,7 +129,7 @@ impl Stored {
     /// Returns the names of the nodes that are stuck.
     pub(crate) fn stuck(&self) -> Vec<String> {
         let stuck = list(&self.summary["findings"]["epilogue"]["stuck"]).iter();
-        stuck.map(|it| text(&it["node"])).collect()
+        stuck.map(|entry| text(&entry["node"])).collect()
     }
 
     pub(crate) fn has_probes(&self) -> bool {
@@ -156,18 +156,22 @@ impl Stored {
 
     /// Returns the events of this kind, in their order.
     pub(crate) fn events<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a Value> {
-        self.events.iter().filter(move |it| it["event"] == kind)
+        self.events
+            .iter()
+            .filter(move |event| event["event"] == kind)
     }
 
     /// Returns the numbers of the first request of an operation, and of its replies.
     pub(crate) fn messages_of(&self, operation: &Operation) -> Vec<u64> {
-        let requests = self.messages.iter().filter(|(_, it)| {
-            it.sent == operation.began && it.dest == operation.node && !self.is_node(&it.src)
+        let requests = self.messages.iter().filter(|(_, message)| {
+            message.sent == operation.began
+                && message.dest == operation.node
+                && !self.is_node(&message.src)
         });
         let mut ids = Vec::new();
         for (id, request) in requests {
-            let replies = self.messages.iter().filter(|(_, it)| {
-                it.dest == request.src && it.body["in_reply_to"] == request.body["msg_id"]
+            let replies = self.messages.iter().filter(|(_, reply)| {
+                reply.dest == request.src && reply.body["in_reply_to"] == request.body["msg_id"]
             });
             ids.push(*id);
             ids.extend(replies.map(|(id, _)| *id));
@@ -215,7 +219,9 @@ fn read(folder: &Path, name: &str) -> String {
 
 fn json_lines(text: &str) -> Vec<Value> {
     let lines = text.lines();
-    lines.map(|it| serde_json::from_str(it).unwrap()).collect()
+    lines
+        .map(|line| serde_json::from_str(line).unwrap())
+        .collect()
 }
 
 /// Returns the items of an array, and none for a missing one.

@@ -129,12 +129,14 @@ pub(crate) fn claims(line: &str) -> Vec<Claim> {
     let mut claims = Vec::new();
     let mut latest = i64::MIN;
     for sentence in line.split_inclusive(". ") {
-        let times = sentence.split(" s").filter_map(|it| it.rsplit(' ').next());
+        let times = sentence
+            .split(" s")
+            .filter_map(|before| before.rsplit(' ').next());
         latest = latest.max(times.filter_map(nanos).max().unwrap_or(latest));
         claims.extend(claim_of_operation(sentence));
         let sent = ["at", "only at", "again only at"]
             .map(|at| format!("{{}} sent it to {{}} {at} {{}} s"));
-        if let Some([src, dest, time]) = sent.iter().find_map(|it| fill(it, sentence)) {
+        if let Some([src, dest, time]) = sent.iter().find_map(|pattern| fill(pattern, sentence)) {
             claims.extend(nanos(&time).map(|time| Claim::Sent(src, dest, time)));
         }
         if let Some([node]) = fill("obody sent it to {} again.", sentence) {

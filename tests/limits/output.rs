@@ -32,7 +32,7 @@ fn size(folder: &Path) -> u64 {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let sizes = entries.map(|entry| match entry.metadata() {
         Ok(it) if it.is_dir() => size(&entry.path()),
-        other => other.map_or(0, |it| it.len()),
+        other => other.map_or(0, |metadata| metadata.len()),
     });
     sizes.sum()
 }
@@ -43,8 +43,11 @@ fn nameless(process: u32) -> u64 {
     let files = fs::read_dir(format!("/proc/{process}/fd"))
         .into_iter()
         .flatten();
-    let files = files.filter_map(|it| fs::metadata(it.ok()?.path()).ok());
-    files.filter(|it| it.nlink() == 0).map(|it| it.len()).sum()
+    let files = files.filter_map(|entry| fs::metadata(entry.ok()?.path()).ok());
+    files
+        .filter(|file| file.nlink() == 0)
+        .map(|file| file.len())
+        .sum()
 }
 
 /// Returns the peak memory of a running process, in bytes.

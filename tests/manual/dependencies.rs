@@ -39,7 +39,7 @@ fn tests_and_the_command_add_no_feature_to_what_is_built_already() {
 fn tests_build_nothing_that_only_reads_logs() {
     let [tests, command] = ["glomer-test", "glomer-workbench"].map(built_with);
     for name in ["glomer-checkers ", "csv ", "jiff "] {
-        let has = |built: &BTreeSet<String>| built.iter().any(|it| it.starts_with(name));
+        let has = |built: &BTreeSet<String>| built.iter().any(|package| package.starts_with(name));
         assert!(has(&command) && !has(&tests), "{name}");
     }
 }

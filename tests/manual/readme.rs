@@ -348,11 +348,14 @@ fn the_runs_of_the_readme_end_as_it_says() {
     let store = tempfile::tempdir().unwrap();
     let readme = read("README.md");
     let commands = commands(&readme);
-    let runs = commands.iter().filter(|it| it.complete).filter_map(|it| {
-        let start = it.words.iter().position(|word| word == "glomer")? + 1;
-        let args = &it.words[start..];
-        matches!(args[0].as_str(), "test" | "challenge").then_some(args)
-    });
+    let runs = commands
+        .iter()
+        .filter(|command| command.complete)
+        .filter_map(|command| {
+            let start = command.words.iter().position(|word| word == "glomer")? + 1;
+            let args = &command.words[start..];
+            matches!(args[0].as_str(), "test" | "challenge").then_some(args)
+        });
     let runs: Vec<&[String]> = runs.collect();
     assert_eq!(runs.len(), 3);
     for run in runs {

@@ -29,7 +29,7 @@ fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
             if entry.file_name() != "target" {
                 found.extend(files(&path, extension));
             }
-        } else if path.extension().is_some_and(|it| it == extension) {
+        } else if path.extension().is_some_and(|actual| actual == extension) {
             found.push(path);
         }
     }
@@ -76,19 +76,19 @@ fn options() -> String {
             about.unwrap_or_default().trim_end_matches('.')
         )
         .unwrap();
-        let arguments = command.get_arguments().filter(|it| !it.is_hide_set());
+        let arguments = command.get_arguments().filter(|arg| !arg.is_hide_set());
         let mut arguments: Vec<_> = arguments.collect();
         // Positional arguments come first, and those after `--` last.
-        arguments.sort_by_key(|it| {
+        arguments.sort_by_key(|arg| {
             (
-                it.is_last_set(),
-                !it.is_positional(),
-                it.get_display_order(),
+                arg.is_last_set(),
+                !arg.is_positional(),
+                arg.get_display_order(),
             )
         });
         // Options of one heading stay together, as in `--help`.
-        let headings: Vec<_> = arguments.iter().map(|it| it.get_help_heading()).collect();
-        arguments.sort_by_key(|it| headings.iter().position(|h| *h == it.get_help_heading()));
+        let headings: Vec<_> = arguments.iter().map(|arg| arg.get_help_heading()).collect();
+        arguments.sort_by_key(|arg| headings.iter().position(|h| *h == arg.get_help_heading()));
         for argument in arguments {
             let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
             let takes_values = argument.get_action().takes_values();
@@ -96,7 +96,7 @@ fn options() -> String {
             let is_optional: bool = !argument.is_positional()
                 && argument
                     .get_num_args()
-                    .is_some_and(|it| it.min_values() == 0);
+                    .is_some_and(|range| range.min_values() == 0);
             let value: String = match value {
                 Some(value) if is_optional => format!(" [{value}]"),
                 Some(value) => format!(" {value}"),
@@ -115,9 +115,11 @@ fn options() -> String {
             let possible = argument.get_possible_values();
             let possible = possible.iter().filter(|value| !value.is_hide_set());
             let possible: Vec<String> = possible
-                .map(|it| match it.get_help() {
-                    Some(help) => format!("<br>`{}`: {}.", it.get_name(), cell(&help.to_string())),
-                    None => format!(" `{}`,", it.get_name()),
+                .map(|value| match value.get_help() {
+                    Some(help) => {
+                        format!("<br>`{}`: {}.", value.get_name(), cell(&help.to_string()))
+                    }
+                    None => format!(" `{}`,", value.get_name()),
                 })
                 .collect();
             if takes_values && !possible.is_empty() {
@@ -132,7 +134,7 @@ fn options() -> String {
             let defaults = argument.get_default_values().iter();
             let defaults: Vec<String> = defaults
                 .filter(|_| takes_values && !argument.is_hide_default_value_set())
-                .map(|it| format!("`{}`", it.to_string_lossy()))
+                .map(|value| format!("`{}`", value.to_string_lossy()))
                 .collect();
             writeln!(page, "| {name} | {meaning} | {} |", defaults.join(" ")).unwrap();
         }
@@ -222,6 +224,6 @@ fn anchor(heading: &str) -> String {
     let text = heading.trim_start_matches('#').trim().to_lowercase();
     let kept = text
         .chars()
-        .filter(|it| it.is_alphanumeric() || " -_".contains(*it));
+        .filter(|c| c.is_alphanumeric() || " -_".contains(*c));
     kept.collect::<String>().replace(' ', "-")
 }

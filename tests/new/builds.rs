@@ -84,6 +84,8 @@ fn the_workbench_without_features_has_tests_and_the_reader() {
 
     let args = "test --package earlier --features glomer-workbench/command";
     let (_, printed) = try_cargo(TARGET.1.as_ref(), workspace.path(), args);
-    let report = printed.lines().find_map(|it| it.strip_prefix("Report: "));
+    let report = printed
+        .lines()
+        .find_map(|line| line.strip_prefix("Report: "));
     assert!(Path::new(report.expect(&printed)).is_file(), "{printed}");
 }

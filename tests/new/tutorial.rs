@@ -30,7 +30,7 @@ fn mistake(page: &str) -> Option<(&str, &str)> {
 fn create(workspace: &Workspace, page: &str) -> String {
     let args = page
         .lines()
-        .find_map(|it| it.strip_prefix("glomer new ../"));
+        .find_map(|line| line.strip_prefix("glomer new ../"));
     let args: Vec<&str> = args.unwrap().split(' ').collect();
     workspace.add(&args);
     args[0].to_owned()

@@ -13,7 +13,7 @@ struct State {
 }
 
 fn has(argument: &str) -> bool {
-    std::env::args().any(|it| it == argument)
+    std::env::args().any(|arg| arg == argument)
 }
 
 #[handler("echo", reply = "echo")]

@@ -20,7 +20,7 @@ struct State {
 }
 
 fn does(what: &str) -> bool {
-    std::env::args().any(|it| it == what)
+    std::env::args().any(|arg| arg == what)
 }
 
 #[handler("init")]
@@ -75,7 +75,7 @@ fn gossip(state: &State, cx: &Context) {
 
 fn spread(state: &State, cx: &Context) {
     let mut values: BTreeSet<u64> = state.values.clone();
-    values.retain(|it| *it != 9 || !does("keeps-9"));
+    values.retain(|value| *value != 9 || !does("keeps-9"));
     for peer in cx.peers() {
         cx.send(
             peer,

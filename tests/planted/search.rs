@@ -186,7 +186,11 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
     let seed = seed.unwrap_or_else(|| panic!("{name}: no replay of the correct node is valid"));
 
     // The command does not know the fault of this file.
-    if schedule.faults.iter().all(|it| it.fault != Drift.name()) {
+    if schedule
+        .faults
+        .iter()
+        .all(|entry| entry.fault != Drift.name())
+    {
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
             .args([

@@ -274,7 +274,7 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     assert!(code == Some(1) && has_why(&again), "{command}\n{again}");
 
     let is_check = |word: &&str| ["--eventually", "./check.py"].contains(word);
-    let without: Vec<&str> = words.into_iter().filter(|it| !is_check(it)).collect();
+    let without: Vec<&str> = words.into_iter().filter(|word| !is_check(word)).collect();
     let (code, again) = place.glomer(&without);
     assert_eq!(code, Some(0), "{again}");
     assert!(again.contains("recorded with --eventually"), "{again}");

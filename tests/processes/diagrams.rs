@@ -19,7 +19,8 @@ fn glomer(place: &Path, args: &str) -> (String, String) {
         .current_dir(place)
         .output()
         .unwrap();
-    let [out, errors] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+    let [out, errors] =
+        [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     assert_eq!(output.status.code(), Some(1), "{out}{errors}");
     (out, errors)
 }
@@ -38,8 +39,8 @@ fn explain_draws_the_subjects_of_a_large_run_and_all_of_it_on_request() {
     let (_, diagram) = text.split_once("     seconds n0  n1  n2").expect(&text);
     let operations = subjects("operations")
         .iter()
-        .map(|it| format!(" operation {it}: "));
-    let messages = subjects("messages").iter().map(|it| format!(" #{it} "));
+        .map(|index| format!(" operation {index}: "));
+    let messages = subjects("messages").iter().map(|id| format!(" #{id} "));
     for subject in operations.chain(messages) {
         assert!(diagram.contains(&subject), "{subject:?} is not in:\n{text}");
     }

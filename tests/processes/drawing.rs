@@ -35,7 +35,7 @@ fn of_seeds<T: Send + 'static>(test: Test, value: fn(&Tested) -> T) -> (BTreeMap
 }
 
 fn names(faults: &Faults) -> BTreeSet<String> {
-    faults.iter().map(|it| it.name().to_owned()).collect()
+    faults.iter().map(|fault| fault.name().to_owned()).collect()
 }
 
 /// Returns a test that no fault can fail, because it has only the final reads.
@@ -60,7 +60,7 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
     let test = without_values().nemesis(faults::all()).seeds(0..90);
     let (runs, _) = of_seeds(test, |tested| {
         let faults = tested.run.schedule.faults.iter();
-        let first: Duration = faults.map(|it| it.begin).min().unwrap();
+        let first: Duration = faults.map(|fault| fault.begin).min().unwrap();
         (names(&tested.plan.faults), first)
     });
     let runs: Vec<(BTreeSet<String>, Duration)> = runs.into_values().collect();
@@ -79,8 +79,8 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
 fn listed_faults_with_a_given_interval_all_begin_at_once() {
     let test = without_values().nemesis((Pause, Skew, Loss, Slow, Partition));
     let test = test.nemesis_interval(secs(2)).seeds(0..10);
-    let (runs, _) = of_seeds(test, |it| {
-        let faults = it.run.schedule.faults.iter();
+    let (runs, _) = of_seeds(test, |tested| {
+        let faults = tested.run.schedule.faults.iter();
         faults.filter(|fault| fault.begin.is_zero()).count()
     });
     assert_eq!(Vec::from_iter(runs.into_values()), [5; 10]);
@@ -108,7 +108,9 @@ fn a_failure_says_that_all_nodes_were_dead() {
 #[test]
 fn the_evidence_names_the_faults_that_no_seed_drew() {
     let test = without_values().nemesis(faults::all());
-    let (runs, tests) = of_seeds(test.clone().seeds(0..1), |it| names(&it.plan.faults));
+    let (runs, tests) = of_seeds(test.clone().seeds(0..1), |tested| {
+        names(&tested.plan.faults)
+    });
     let evidence = tests.evidence();
     let (_, left_out) = evidence.split_once("no seed drew").expect(&evidence);
     for name in names(&faults::all()) {
@@ -156,7 +158,7 @@ fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
     assert!(code == Some(0) && text.contains(note), "{text}");
     let began = |place: &Place| {
         let schedule = Schedule::from_json(&place.kept("schedule.json")).unwrap();
-        BTreeSet::from_iter(schedule.faults.into_iter().map(|it| it.fault))
+        BTreeSet::from_iter(schedule.faults.into_iter().map(|entry| entry.fault))
     };
     assert_eq!(began(&place).len(), 5);
 
@@ -177,13 +179,20 @@ fn assert_same_runs(test: Test, options: &str) {
     let place = Place::new();
     let mut sizes = BTreeSet::new();
     for seed in 0..6 {
-        let (runs, _) = of_seeds(test.clone().seeds([seed]), |it| it.run.schedule.clone());
+        let (runs, _) = of_seeds(test.clone().seeds([seed]), |tested| {
+            tested.run.schedule.clone()
+        });
         let common = "--clock virtual --node-count 3 --time-limit 4 --nemesis all";
         let (_, text) = flood(&place, &format!("{common} {options} --seed {seed}"));
         let stored = Schedule::from_json(&place.kept("schedule.json")).expect(&text);
-        let parts = |it: &Schedule| {
-            let (operations, faults) = (it.operations.clone(), it.faults.clone());
-            (it.nodes.clone(), it.concurrency, operations, faults)
+        let parts = |schedule: &Schedule| {
+            let (operations, faults) = (schedule.operations.clone(), schedule.faults.clone());
+            (
+                schedule.nodes.clone(),
+                schedule.concurrency,
+                operations,
+                faults,
+            )
         };
         assert_eq!(parts(&stored), parts(&runs[&seed]), "seed {seed}");
         sizes.insert(stored.nodes.len());
@@ -220,11 +229,15 @@ fn a_test_draws_the_same_runs_as_a_swarm() {
 fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
     let test = without_values().swarm().latency(Latency::constant(ms(50)));
     for (options, mean) in [("--latency 7 --latency-dist uniform", 7), ("--rate 5", 0)] {
-        let (mut schedules, _) = of_seeds(test.clone().seeds([1]), |it| it.run.schedule.clone());
+        let (mut schedules, _) = of_seeds(test.clone().seeds([1]), |tested| {
+            tested.run.schedule.clone()
+        });
         let mut schedule: Schedule = schedules.remove(&1).unwrap();
         let words = format!("test --workload broadcast {options}");
         schedule.arguments = words.split(' ').map(str::to_owned).collect();
-        let (latencies, _) = of_seeds(test.clone().schedule(schedule), |it| it.plan.latency.mean());
+        let (latencies, _) = of_seeds(test.clone().schedule(schedule), |tested| {
+            tested.plan.latency.mean()
+        });
         assert_eq!(
             Vec::from_iter(latencies.into_values()),
             [ms(mean)],

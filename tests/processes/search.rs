@@ -47,8 +47,8 @@ fn panics_at_two_places_are_two_kinds_and_each_is_explained_by_its_first_seed() 
         assert_eq!(text.matches("To repeat this run:").count(), 2, "{text}");
         let lines = text
             .lines()
-            .filter(|it| it.starts_with("seed ") || it.starts_with("Why:"));
-        Vec::from_iter(lines.map(|it| it[..6].to_owned()))
+            .filter(|line| line.starts_with("seed ") || line.starts_with("Why:"));
+        Vec::from_iter(lines.map(|line| line[..6].to_owned()))
     });
     assert_eq!(one, four);
 }

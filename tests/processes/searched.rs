@@ -212,7 +212,7 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
         for run in std::fs::read_dir(place.0.path().join("store/broadcast")).unwrap() {
             let schedule = Schedule::open(run.unwrap().path().join("schedule.json")).unwrap();
             for fault in ["loss", "duplicate"] {
-                let mut words = schedule.arguments.iter().flat_map(|it| it.split(','));
+                let mut words = schedule.arguments.iter().flat_map(|arg| arg.split(','));
                 let has_fault = words.any(|word| word == fault);
                 assert_eq!(
                     schedule.arguments.contains(&format!("--p-{fault}")),

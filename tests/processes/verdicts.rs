@@ -114,7 +114,9 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         let all_runs = |test: Test| test.seeds([seed]).exhaustive(0);
         let exhaustive = || match name {
             STOPS => of_test(test_with(name, all_runs)),
-            _ => of_test(test_with(name, |it| all_runs(it).recovery_time(secs(10)))),
+            _ => of_test(test_with(name, |test| {
+                all_runs(test).recovery_time(secs(10))
+            })),
         };
         let workload = if name == STOPS {
             "unique-ids"

@@ -70,7 +70,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     // The diagram may break the line.
     let words: Vec<&str> = text
         .split(['│', ' ', '\n'])
-        .filter(|it| !it.is_empty())
+        .filter(|word| !word.is_empty())
         .collect();
     assert!(words.join(" ").contains(" drops messages from n"), "{text}");
     let saving = text.split("Try it: --what-if ").nth(1).expect(&text);

@@ -15,7 +15,7 @@ const TEST: &str = "test -w broadcast --clock virtual --bin planted --node-count
 
 fn lines(text: &str) -> Vec<Value> {
     text.lines()
-        .map(|it| serde_json::from_str(it).unwrap())
+        .map(|line| serde_json::from_str(line).unwrap())
         .collect()
 }
 
@@ -31,15 +31,15 @@ fn events_have_their_causes() {
         .unwrap()
         .stdout;
     let events: Vec<Value> = lines(&String::from_utf8(text).unwrap());
-    let has_cause = |cause: &str| events.iter().any(|it| it["cause"] == cause);
+    let has_cause = |cause: &str| events.iter().any(|event| event["cause"] == cause);
     assert!(has_cause("connection") && !has_cause("loss"));
 
     let history: Vec<Value> = lines(&place.read("store/latest/history.jsonl"));
-    for invoked in history.iter().filter(|it| it["type"] == "invoke") {
+    for invoked in history.iter().filter(|op| op["type"] == "invoke") {
         let requests = events
             .iter()
-            .filter(|it| it["operation"] == invoked["index"]);
-        let sent = requests.map(|it| (&it["time"], &it["body"]["message"]));
+            .filter(|event| event["operation"] == invoked["index"]);
+        let sent = requests.map(|event| (&event["time"], &event["body"]["message"]));
         assert!(
             sent.eq([(&invoked["time"], &invoked["value"])]),
             "{invoked}"

@@ -14,7 +14,9 @@ fn the_list_keeps_the_thousand_programs_that_the_user_named_last() {
     let test = format!("{TEST} --time-limit 2 {NODE}");
     place.expect(&test, 0, "looks good");
     let own = place.read(list);
-    let others: Vec<String> = (0..1_200).map(|it| format!("[\"{it}\"]\n")).collect();
+    let others: Vec<String> = (0..1_200)
+        .map(|number| format!("[\"{number}\"]\n"))
+        .collect();
     fs::write(place.path(list), own.clone() + &others.concat()).unwrap();
     place.expect(&test, 0, "looks good");
     assert_eq!(place.read(list), others[201..].concat() + &own);

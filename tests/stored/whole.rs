@@ -41,7 +41,7 @@ fn explain_finds_the_stored_verdicts_and_states() {
                 let name = file.unwrap().file_name().into_string().unwrap();
                 if name.ends_with(".log") || name.ends_with(".js") {
                     let [stored, today] = ["", "explained/"]
-                        .map(|it| place.read(&format!("{run}/{it}node-logs/{name}")));
+                        .map(|prefix| place.read(&format!("{run}/{prefix}node-logs/{name}")));
                     assert_eq!(stored, today, "{store}/{run}: {name}");
                 }
             }

@@ -10,6 +10,6 @@ pub(crate) const MEAN_LATENCY: Duration = Duration::from_millis(5);
 
 /// Returns the time to simulate, from the program's argument.
 pub(crate) fn duration() -> Duration {
-    let seconds: Option<u64> = std::env::args().nth(1).and_then(|it| it.parse().ok());
+    let seconds: Option<u64> = std::env::args().nth(1).and_then(|arg| arg.parse().ok());
     Duration::from_secs(seconds.expect("pass the number of seconds to simulate"))
 }

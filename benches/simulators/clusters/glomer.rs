@@ -17,7 +17,7 @@ struct Chatter {
 
 #[handler("init")]
 fn init(state: &mut Chatter, cx: &Context) {
-    let own: Option<usize> = cx.node_ids().iter().position(|it| it == cx.node_id());
+    let own: Option<usize> = cx.node_ids().iter().position(|id| id == cx.node_id());
     state.next = (own.expect("a node is in its cluster") + 1) % NODES;
 }
 

@@ -1257,7 +1257,7 @@ fn function_key_and_value_of_a_reply_must_match_the_request() {
         assert!(
             warnings
                 .iter()
-                .any(|it| it.name().unwrap().contains(&replies)),
+                .any(|warning| warning.name().unwrap().contains(&replies)),
             "{asked} {answered}: {results}"
         );
     }

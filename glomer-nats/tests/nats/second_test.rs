@@ -155,7 +155,7 @@ fn printed_commands_are_not_refused() {
     let run = |printed: &str| {
         let line: &str = printed
             .lines()
-            .find(|it| it.contains(" test -w "))
+            .find(|line| line.contains(" test -w "))
             .expect(printed);
         let words: Vec<String> = shlex::split(line).unwrap();
         let mut words: Vec<&str> = words[1..].iter().map(String::as_str).collect();

@@ -150,9 +150,12 @@ impl Load {
         let (mut last, mut lost) = (0, Vec::new());
         for (value, (node, request)) in self.requests[..sent].iter().enumerate() {
             let value = value as u64;
-            let got = arrivals.iter().filter_map(|it| it.get(&value));
+            let got = arrivals.iter().filter_map(|times| times.get(&value));
             match got.clone().count() {
-                0 if cluster.result(*request).is_some_and(|it| it.is_ok()) => {
+                0 if cluster
+                    .result(*request)
+                    .is_some_and(|result| result.is_ok()) =>
+                {
                     lost.push((*node, value));
                 }
                 0 => {}

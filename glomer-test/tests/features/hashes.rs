@@ -67,9 +67,9 @@ fn hash(_: &Keys, Body(_body): Body<serde_json::Value>) {}
 
 fn hashes(tests: &Tests) -> BTreeSet<String> {
     let events = tests.refused().unwrap().run.journal.events().iter();
-    let bodies = events.map(|it| it.body.to_string());
+    let bodies = events.map(|event| event.body.to_string());
     bodies
-        .filter(|it| it.contains("\"hash\":"))
+        .filter(|body| body.contains("\"hash\":"))
         .take(50)
         .collect()
 }

@@ -76,7 +76,7 @@ fn the_lines_are_in_the_stored_log_and_with_a_seed_between_the_messages() {
     let text: String = output("logs::fails", None);
     let folder = text
         .lines()
-        .find_map(|it| it.strip_prefix("For a report, run: glomer explain "));
+        .find_map(|line| line.strip_prefix("For a report, run: glomer explain "));
     let folder = Path::new(folder.expect(&text).trim_matches('\''));
     let log: String = fs::read_to_string(folder.join("node-logs/n0.log")).unwrap();
     for line in lines {

@@ -249,7 +249,13 @@ impl<E: Amount> Replica<E> for Sum {
     }
 
     fn check_value(value: &u64, edits: &[Applied<E>]) {
-        assert_eq!(*value, edits.iter().map(|it| it.edit.amount()).sum::<u64>());
+        assert_eq!(
+            *value,
+            edits
+                .iter()
+                .map(|applied| applied.edit.amount())
+                .sum::<u64>()
+        );
     }
 }
 
@@ -303,6 +309,9 @@ impl Replica<u8> for Curious {
 
     fn check_value((): &(), edits: &[Applied<u8>]) {
         let last = edits.last().unwrap();
-        panic!("{}", edits.iter().filter(|it| last.saw(it)).count());
+        panic!(
+            "{}",
+            edits.iter().filter(|applied| last.saw(applied)).count()
+        );
     }
 }

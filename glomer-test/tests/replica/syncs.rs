@@ -48,7 +48,7 @@ impl<const LOSES: bool, const IS_SLOW: bool> Replica<u64> for Growing<LOSES, IS_
     }
 
     fn sync_reply(&self, request: &[u8]) -> Self::Update {
-        self.requests.update(|it| it + 1);
+        self.requests.update(|count| count + 1);
         let most: usize = if IS_SLOW {
             self.requests.get().is_multiple_of(5).into()
         } else {
@@ -66,7 +66,7 @@ impl<const LOSES: bool, const IS_SLOW: bool> Replica<u64> for Growing<LOSES, IS_
         if let [first, .., last] = edits {
             last.saw(first);
         }
-        assert_eq!(*value, edits.iter().map(|it| *it.edit).collect());
+        assert_eq!(*value, edits.iter().map(|applied| *applied.edit).collect());
     }
 }
 
@@ -109,6 +109,7 @@ fn the_schedule_of_a_slow_sync_fails_only_if_its_run_had_a_recovery_time() {
     assert_has(&text, &["did not converge"]);
 
     let (sender, schedules) = channel();
-    run(test().judge(move |it| sender.send(it.run.schedule.clone()).unwrap())).assert_valid();
+    run(test().judge(move |tested| sender.send(tested.run.schedule.clone()).unwrap()))
+        .assert_valid();
     run(Test::replicas().schedule(schedules.recv().unwrap())).assert_valid();
 }

@@ -209,7 +209,9 @@ impl<const MISTAKE: u8, const ORDER: u8> Replica for Map<MISTAKE, ORDER> {
 
     fn value(&self) -> Self::Value {
         let writes = self.writes.iter().filter(|_| MISTAKE != HIDES_ITS_VALUE);
-        writes.filter_map(|(key, it)| Some((*key, it.1?))).collect()
+        writes
+            .filter_map(|(key, write)| Some((*key, write.1?)))
+            .collect()
     }
 
     fn save(&self) -> Option<Vec<u8>> {

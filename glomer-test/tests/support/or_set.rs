@@ -58,7 +58,7 @@ impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
             }
             Edit::Add(member) => vec![(self.last, Some(*member))],
             Edit::Remove(member) => {
-                let seen = self.added.iter().filter(|(_, it)| *it == member);
+                let seen = self.added.iter().filter(|(_, added)| *added == member);
                 seen.map(|(tag, _)| (*tag, None)).collect()
             }
         };
@@ -88,7 +88,7 @@ impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
     }
 
     fn check_value(value: &BTreeSet<u64>, edits: &[Applied<Edit>]) {
-        let all = |edit: Edit| edits.iter().filter(move |it| *it.edit == edit);
+        let all = |edit: Edit| edits.iter().filter(move |applied| *applied.edit == edit);
         for member in 0..4 {
             let stays = |add| !all(Edit::Remove(member)).any(|remove| remove.saw(add));
             let is_member = all(Edit::Add(member)).any(stays);

@@ -60,7 +60,7 @@ fn arrows(svg: &Document<'_>) -> Vec<Arrow> {
                 class: node.attribute("class").unwrap().to_string(),
                 tooltip: child(node, "title").unwrap(),
                 label: child(node, "text"),
-                label_y: (node.children().filter(|it| it.has_tag_name("text")))
+                label_y: (node.children().filter(|child| child.has_tag_name("text")))
                     .find_map(|child| child.attribute("y")?.parse().ok()),
                 path: path
                     .split(['M', 'L', 'C', ' '])

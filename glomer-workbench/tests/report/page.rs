@@ -43,7 +43,10 @@ fn page(report: &Report) -> Html {
 fn the_verdict_its_reasons_and_the_messages_come_first() {
     let page = page(&Report::new());
     let sections = all(&page, "section:not([hidden])");
-    let sections: Vec<&str> = sections.iter().map(|it| it.attr("id").unwrap()).collect();
+    let sections: Vec<&str> = sections
+        .iter()
+        .map(|section| section.attr("id").unwrap())
+        .collect();
     assert_eq!(sections, ["time", "why", "follow", "messages", "selected"]);
     assert_eq!(texts(&page, "h1"), ["broadcast invalid"]);
     assert_eq!(texts(&page, ".closing"), ["Analysis invalid!"]);

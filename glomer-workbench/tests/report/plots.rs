@@ -55,7 +55,9 @@ fn assert_at(found: (f64, f64), expected: (f64, f64)) {
 /// Returns the points of each path with this class, without those of the legend.
 fn paths(svg: &Document<'_>, class: &str) -> Vec<Vec<(f64, f64)>> {
     let paths = nodes(svg, "path").into_iter().filter(|path| {
-        let is_legend = path.parent().is_some_and(|it| it.tag_name().name() == "g");
+        let is_legend = path
+            .parent()
+            .is_some_and(|parent| parent.tag_name().name() == "g");
         path.attribute("class") == Some(class) && !is_legend
     });
     let point = |text: &str| {

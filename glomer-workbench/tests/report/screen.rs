@@ -42,7 +42,7 @@ pub(super) fn look<const N: usize>(
     let scripts = scripts.map(|(at, script)| (at, format!("{SEEN}\n{script}")));
     let visits = scripts
         .each_ref()
-        .map(|(at, it)| (report, *at, it.as_str()));
+        .map(|(at, script)| (report, *at, script.as_str()));
     Some(run_scripts(&visits)?.try_into().unwrap())
 }
 

@@ -430,7 +430,10 @@ fn a_reply_that_matches_no_request_is_explained_once() {
                 "n0 did not reply to `{kind}` within {after}: it wrote `{kind}_ok`, whose in_reply_to is \
                  {found}; write the number "
             );
-            let explained = ran.warnings.iter().filter(|it| it.starts_with(&expected));
+            let explained = ran
+                .warnings
+                .iter()
+                .filter(|warning| warning.starts_with(&expected));
             assert_eq!(explained.count(), 1, "{expected}: {:?}", ran.warnings);
         }
     }

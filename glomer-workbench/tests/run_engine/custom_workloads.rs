@@ -471,7 +471,9 @@ fn a_node_that_does_not_exist_is_a_definite_error() {
 #[test]
 fn stale_reads_matter_in_the_same_workloads_as_in_maelstrom() {
     let workloads = Workloads::default();
-    let matters = workloads.iter().filter(|it| it.stale_reads_matter());
+    let matters = workloads
+        .iter()
+        .filter(|workload| workload.stale_reads_matter());
     let matters: Vec<&str> = matters.map(AnyWorkload::name).collect();
     assert_eq!(
         matters,
@@ -573,7 +575,9 @@ fn a_failed_setup_ends_the_run() {
             refuse(number, src, &body)
         },
     );
-    let Some(ProblemKind::SetupFailed { request, problem }) = ran.problem.map(|it| it.kind) else {
+    let Some(ProblemKind::SetupFailed { request, problem }) =
+        ran.problem.map(|problem| problem.kind)
+    else {
         panic!("the run went on");
     };
     assert_eq!(request, "second");

@@ -34,7 +34,7 @@ fn figures(delivery: Delivery, mut node: impl FnMut() -> Box<Node<'static>>) -> 
             .check(&Setting::new(NODES), &ran.history)
             .to_edn(&ran.history);
         assert_eq!(
-            results.get("lost-count").and_then(|it| it.as_int()),
+            results.get("lost-count").and_then(|count| count.as_int()),
             Some(0)
         );
         let latencies = results.get("stable-latencies").unwrap();

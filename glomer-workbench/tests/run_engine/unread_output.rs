@@ -32,7 +32,7 @@ fn warnings(warn: Option<Warn>, holds: bool) -> Vec<String> {
     };
     let watched = |engine: &mut Engine| {
         warn.into_iter()
-            .for_each(|it| engine.warn_of_unread_output(it))
+            .for_each(|warning| engine.warn_of_unread_output(warning))
     };
     run_with(plan, &mut node, watched).warnings
 }

@@ -20,7 +20,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let checked = trial.place.run_on("check", &run.folder, "");
     let shown = || {
         [trial.outcome, &explained, &checked]
-            .map(|it| it.shown())
+            .map(|outcome| outcome.shown())
             .join("\n")
     };
     if trial.outcome.code == 255 {
@@ -75,7 +75,7 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
             .runs
             .first()
             .into_iter()
-            .flat_map(|it| &it.operations);
+            .flat_map(|run| &run.operations);
         let difference = again
             .zip(&run.operations)
             .find(|(again, first)| again.content() != first.content());

@@ -30,9 +30,11 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     }
     let change = trial
         .smallest()
-        .and_then(|it| it.summary["remedy"].as_str());
+        .and_then(|run| run.summary["remedy"].as_str());
     let commands = terminal::commands(&trial.outcome.text);
-    let replay = commands.iter().find(|it| it.contains(" --schedule "));
+    let replay = commands
+        .iter()
+        .find(|command| command.contains(" --schedule "));
     if let Some((change, replay)) = change.zip(replay) {
         let option = format!(" test --what-if {change} ");
         let command = without_shrinking(replay).replacen(" test ", &option, 1);
@@ -47,26 +49,27 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 pub(super) fn holds(claim: &Claim, run: &Stored) -> Option<bool> {
     let mut operations = run.operations.iter().chain(&run.probes);
     let is_near = |exact: i64, stated: &i64| (exact - stated).abs() <= ROUNDING;
-    let fits = |given: &Option<String>, value: &str| given.as_ref().is_none_or(|it| it == value);
+    let fits =
+        |given: &Option<String>, value: &str| given.as_ref().is_none_or(|given| given == value);
     Some(match claim {
         Claim::NoneSucceeded(f) => !run.operations.iter().any(|op| op.is_ok() && op.f == *f),
         Claim::NoOperation => run.operations.is_empty(),
         Claim::NotServed(node, index) => {
             operations.any(|op| op.index == *index && op.node == *node && !op.is_ok())
         }
-        Claim::FaultNeverBegan(fault) => run.events("fault").all(|it| it["fault"] != *fault),
+        Claim::FaultNeverBegan(fault) => run.events("fault").all(|event| event["fault"] != *fault),
         Claim::FaultHadNoEffect(fault) => !had_effect(fault, run)?,
         Claim::OperationAt(index, time, node) => operations.any(|op| {
-            let is_then = is_near(op.began, time) || op.ended.is_some_and(|it| is_near(it, time));
+            let is_then = is_near(op.began, time) || op.ended.is_some_and(|end| is_near(end, time));
             op.index == *index && is_then && fits(node, &op.node)
         }),
-        Claim::Sent(src, dest, time) => {
-            carriers(run)?.any(|it| it.src == *src && it.dest == *dest && is_near(it.sent, time))
-        }
+        Claim::Sent(src, dest, time) => carriers(run)?.any(|message| {
+            message.src == *src && message.dest == *dest && is_near(message.sent, time)
+        }),
         Claim::NotSentTo(node, after) => {
-            !carriers(run)?.any(|it| it.dest == *node && it.sent > *after)
+            !carriers(run)?.any(|message| message.dest == *node && message.sent > *after)
         }
-        Claim::NotSentBy(node) => !carriers(run)?.any(|it| it.src == *node),
+        Claim::NotSentBy(node) => !carriers(run)?.any(|message| message.src == *node),
     })
 }
 
@@ -74,29 +77,34 @@ pub(super) fn holds(claim: &Claim, run: &Stored) -> Option<bool> {
 fn carriers(run: &Stored) -> Option<impl Iterator<Item = &Message>> {
     fn has(json: &Value, value: u64) -> bool {
         match json {
-            Value::Array(items) => items.iter().any(|it| *it == value || has(it, value)),
-            Value::Object(fields) => fields.values().any(|it| has(it, value)),
+            Value::Array(items) => items.iter().any(|item| *item == value || has(item, value)),
+            Value::Object(fields) => fields.values().any(|field| has(field, value)),
             _ => false,
         }
     }
     let value = terminal::lost_value(run.why_lines().first()?)?;
-    let is_between_nodes = |it: &&Message| run.is_node(&it.src) && run.is_node(&it.dest);
+    let is_between_nodes =
+        |message: &&Message| run.is_node(&message.src) && run.is_node(&message.dest);
     let messages = run.messages.values().filter(is_between_nodes);
     // In the messages of Raft, other numbers look like values.
-    let is_plain = messages.clone().all(|it| it.body["term"].is_null());
-    is_plain.then(|| messages.filter(move |it| has(&it.body, value)))
+    let is_plain = messages
+        .clone()
+        .all(|message| message.body["term"].is_null());
+    is_plain.then(|| messages.filter(move |message| has(&message.body, value)))
 }
 
 /// Returns whether a fault struck a message, or `None` if another fault may have done the same.
 fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
     let began = |names: &[&str]| {
         let mut faults = run.events("fault");
-        faults.any(|it| it["fault"] != fault && names.iter().any(|name| it["fault"] == *name))
+        faults.any(|event| {
+            event["fault"] != fault && names.iter().any(|name| event["fault"] == *name)
+        })
     };
-    let dropped = |cause: &str| run.events("drop").any(|it| it["cause"] == cause);
+    let dropped = |cause: &str| run.events("drop").any(|event| event["cause"] == cause);
     let is_changed = list(&run.schedule["faults"])
         .iter()
-        .any(|it| it["fault"] == "message");
+        .any(|entry| entry["fault"] == "message");
     match fault {
         "partition" | "one-way-partition" => {
             let others = ["partition", "one-way-partition", "isolate-holder"];
@@ -107,7 +115,7 @@ fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
             let mut seen = BTreeSet::new();
             Some(
                 run.events("receive")
-                    .any(|it| !seen.insert(number(&it["id"]))),
+                    .any(|event| !seen.insert(number(&event["id"]))),
             )
         }
         _ => None,

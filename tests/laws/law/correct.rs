@@ -21,7 +21,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     );
     for run in trial.runs() {
         check_counts(run, tally);
-        let lists = [&run.results, &run.summary].map(|it| list(&it["warnings"]));
+        let lists = [&run.results, &run.summary].map(|json| list(&json["warnings"]));
         let stored = lists.into_iter().flatten().filter_map(Value::as_str);
         // Some warnings are only in the terminal.
         let printed = outcome

@@ -40,7 +40,7 @@ impl Trial<'_> {
             .outcome
             .runs
             .iter()
-            .flat_map(|it| it.smallest.as_deref());
+            .flat_map(|run| run.smallest.as_deref());
         let is_described = !self.case.has("json") && !self.case.has("results");
         all.next().filter(|_| all.next().is_none() && is_described)
     }

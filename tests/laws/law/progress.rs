@@ -30,7 +30,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let node: &str = rng
         .choose(&case.nodes)
         .filter(|_| rng.chance(0.7))
-        .map_or("all", |it| it);
+        .map_or("all", |node| node);
     let is_stuck: bool = rng.chance(0.6);
     let flaw: String = if is_stuck {
         // The checker of registers takes error 20 for a result.
@@ -96,11 +96,13 @@ fn check_harmless_fault(trial: &Trial<'_>, mut case: Case, outcome: &Outcome, ta
         .case
         .get("nemesis")
         .into_iter()
-        .flat_map(|it| it.split(','))
+        .flat_map(|names| names.split(','))
         .collect();
     // One more fault would move those that share their time.
     let shares_time: bool = case.get("nemesis-timing") == Some("shared")
-        || faults.iter().any(|it| ["network", "all"].contains(it));
+        || faults
+            .iter()
+            .any(|fault| ["network", "all"].contains(fault));
     if case.node.source != Source::Witness
         || case.node.must_catch_up()
         || shares_time

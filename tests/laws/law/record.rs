@@ -52,11 +52,14 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 /// invariant. Its nodes may end before they read them.
 fn cut_turn(trial: &Trial<'_>, run: &Stored) -> Vec<u64> {
     let ended_early: bool = trial.outcome.code == 255 || !run.results["problem"].is_null();
-    let received = run.events.iter().filter(|it| it["event"] == "receive");
+    let received = run
+        .events
+        .iter()
+        .filter(|event| event["event"] == "receive");
     let received = received.filter(|_| ended_early);
     let last: Option<i64> = received.clone().map(time).max();
-    let cut = received.filter(|it| Some(time(it)) == last);
-    cut.map(|it| number(&it["id"])).collect()
+    let cut = received.filter(|event| Some(time(event)) == last);
+    cut.map(|event| number(&event["id"])).collect()
 }
 
 fn log(run: &Stored, node: &str) -> Vec<Entry> {
@@ -93,8 +96,11 @@ fn is_same(logged: &Value, message: &Message) -> bool {
 fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Result<(), String> {
     let events = run.events.iter().enumerate();
     let of_node = |kind: &'static str, end: fn(&Message) -> &str| {
-        let events = events.clone().filter(move |(_, it)| it["event"] == kind);
-        let events = events.map(|(place, it)| (place, time(it), &run.messages[&number(&it["id"])]));
+        let events = events
+            .clone()
+            .filter(move |(_, event)| event["event"] == kind);
+        let events =
+            events.map(|(place, event)| (place, time(event), &run.messages[&number(&event["id"])]));
         events.filter(move |(_, _, message)| end(message) == node)
     };
     let mut received = of_node("receive", |message| &message.dest);
@@ -144,7 +150,8 @@ fn check_arrivals(check: Check, run: &Stored, node: &str, ids: &[u64], tally: &m
     let mut entries = log.iter();
     let shown = ids.iter().map(|id| (id, &run.messages[id]));
     for (id, message) in shown.filter(|(_, message)| message.dest == node) {
-        let is_read = entries.any(|it| matches!(it, Entry::Read(it) if is_same(it, message)));
+        let is_read =
+            entries.any(|entry| matches!(entry, Entry::Read(read) if is_same(read, message)));
         tally.check(check, is_read, || {
             let folder = run.folder.display();
             format!(

@@ -33,7 +33,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 /// Returns the seeds, the identities and the operations of the stored runs and of their smallest runs.
 fn failures(outcome: &Outcome) -> Vec<impl PartialEq> {
     let runs = outcome.runs.iter().flat_map(Stored::with_smallest);
-    runs.map(|it| (&it.summary["seed"], &it.summary["failure"], content(it)))
+    runs.map(|run| (&run.summary["seed"], &run.summary["failure"], content(run)))
         .collect()
 }
 
@@ -53,7 +53,7 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
         .case
         .get("nemesis")
         .into_iter()
-        .flat_map(|it| it.split(','));
+        .flat_map(|names| names.split(','));
     if nemesis.any(|name| faults::set_or_fault(name).is_err()) {
         return;
     }
@@ -99,14 +99,14 @@ fn check_kinds(trial: &Trial<'_>, tally: &mut Tally) {
         let log: String = run.read(&format!("node-logs/{}.log", case.nodes[0]));
         ["first mistake", "second mistake"]
             .into_iter()
-            .find(|it| log.contains(it))
+            .find(|text| log.contains(text))
     };
     let met: Option<BTreeSet<&str>> = outcome.runs.iter().map(mistake).collect();
     if met.is_some_and(|met| met.len() == 2) {
         let kinds: BTreeSet<String> = outcome
             .runs
             .iter()
-            .map(|it| it.summary["failure"].to_string())
+            .map(|run| run.summary["failure"].to_string())
             .collect();
         let holds: bool = kinds.len() == 2 && terminal::kinds_of_failures(&outcome.text) == 2;
         tally.check(Check::TwoMistakesAreTwoKinds, holds, || outcome.shown());

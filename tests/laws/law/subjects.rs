@@ -22,7 +22,7 @@ impl Subjects<'_> {
         let lines = run.why_lines();
         let on_link = |src: &str, dest: &str| -> Vec<u64> {
             let all = run.messages.iter();
-            let all = all.filter(|(_, it)| it.src == src && it.dest == dest);
+            let all = all.filter(|(_, message)| message.src == src && message.dest == dest);
             all.map(|(id, _)| *id).collect()
         };
         let listed = list(&run.why()["messages"]).iter();
@@ -107,8 +107,8 @@ fn check_page(run: &Stored, tally: &mut Tally) {
     let (subjects, page) = (Subjects::of(run), Page::of(run));
     let is_cited = |index: &u64| subjects.operations.iter().any(|op| op.index == *index);
     let mut arrows = page.arrows.iter();
-    let opening = arrows.find(|it| {
-        page.opening.is_some() && [Some(it.steps.0), it.steps.1].contains(&page.opening)
+    let opening = arrows.find(|arrow| {
+        page.opening.is_some() && [Some(arrow.steps.0), arrow.steps.1].contains(&page.opening)
     });
     let opening = opening.map(|arrow| &run.messages[&arrow.id]);
     let holds = match (page.opening, opening) {
@@ -117,7 +117,7 @@ fn check_page(run: &Stored, tally: &mut Tally) {
         (None, _) => page.conflict.iter().any(is_cited),
         (Some(_), Some(message)) => {
             let mut ends = [&message.src, &message.dest].into_iter();
-            ends.all(|it| !run.is_node(it) || subjects.nodes.contains(&it.as_str()))
+            ends.all(|end| !run.is_node(end) || subjects.nodes.contains(&end.as_str()))
         }
         // The page has only the first messages of a long run.
         (Some(_), None) => return,

@@ -31,9 +31,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         let run = outcome
             .runs
             .iter()
-            .min_by_key(|it| it.schedule["seed"].as_u64())?;
+            .min_by_key(|run| run.schedule["seed"].as_u64())?;
         let verdict = (run.schedule["seed"].clone(), run.results["valid?"].clone());
-        Some((verdict, run.smallest.as_ref().map(|it| it.size())))
+        Some((
+            verdict,
+            run.smallest.as_ref().map(|smallest| smallest.size()),
+        ))
     };
     let ((verdict, size), (other_verdict, other_size)) =
         (first(outcome).unzip(), first(&other).unzip());

@@ -228,7 +228,7 @@ impl Witness {
         let began = Instant::now();
         let now = || began.elapsed().as_nanos() as u64;
         let (sender, messages) = mpsc::channel();
-        thread::spawn(move || std::iter::from_fn(read).try_for_each(|it| sender.send(it)));
+        thread::spawn(move || std::iter::from_fn(read).try_for_each(|line| sender.send(line)));
         self.handle(first, now());
         loop {
             let wait = self.next.map(|next| next.saturating_sub(now()));

@@ -28,7 +28,7 @@ struct Flaw<'a> {
 }
 
 fn is_client(name: &Value) -> bool {
-    name.as_str().is_some_and(|it| it.starts_with('c'))
+    name.as_str().is_some_and(|name| name.starts_with('c'))
 }
 
 fn sets_up(message: &Value) -> bool {
@@ -39,7 +39,7 @@ fn sets_up(message: &Value) -> bool {
 /// Returns the keys of a request. Requests without any share the key null.
 fn keys(body: &Value) -> Vec<&Value> {
     match body["txn"].as_array() {
-        Some(accesses) => accesses.iter().map(|it| &it[1]).collect(),
+        Some(accesses) => accesses.iter().map(|access| &access[1]).collect(),
         None => vec![&body["key"]],
     }
 }
@@ -114,7 +114,8 @@ fn main() -> io::Result<()> {
         if args[0] == "all" || turn["dest"] == args[0] {
             flaw.parts = args[1].split(':').collect();
         }
-        let [now, count] = ["now", "messages"].map(|it| turn["body"][it].as_u64().expect("a turn"));
+        let [now, count] =
+            ["now", "messages"].map(|key| turn["body"][key].as_u64().expect("a turn"));
         let mut lines: Vec<String> = Vec::new();
         for line in input.by_ref().take(count as usize) {
             let line: String = line?;

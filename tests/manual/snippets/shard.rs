@@ -2,7 +2,7 @@
 fn no_value_is_lost() {
     use glomer_test::{Test, faults, workloads};
 
-    let first: u64 = std::env::var("FIRST_SEED").map_or(0, |it| it.parse().unwrap());
+    let first: u64 = std::env::var("FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     Test::new(workloads::Broadcast::default())
         .nemesis(faults::network())
         .require_progress()

@@ -285,7 +285,10 @@ fn request_vote(raft: &mut Raft, cx: &Context, term: u64, last: (u64, usize)) {
         raft.follow(cx, term);
     }
     let candidate = cx.sender();
-    let free = raft.voted_for.as_deref().is_none_or(|it| it == candidate);
+    let free = raft
+        .voted_for
+        .as_deref()
+        .is_none_or(|voted| voted == candidate);
     if term == raft.term && free && last >= raft.last() {
         raft.voted_for = Some(candidate.to_owned());
         raft.keep_vote(cx);
@@ -427,7 +430,11 @@ async fn read_after_round(raft: &Shared<Raft>, cx: &Context) -> Result<BTreeSet<
                 "this is not the leader",
             )));
         }
-        let peers = raft.confirmed.values().filter(|it| **it >= round).count();
+        let peers = raft
+            .confirmed
+            .values()
+            .filter(|confirmed| **confirmed >= round)
+            .count();
         let is_current = peers >= raft.nodes / 2 && raft.term_of(raft.applied) == term;
         is_current.then(|| Ok(raft.set.clone()))
     });

@@ -219,7 +219,9 @@ fn decide(store: &mut Store, cx: &Context, id: u64, commit: bool) {
 fn ask(store: &mut Store, cx: &Context) {
     let late = |promise: &Promise| promise.since + TIMEOUT < cx.now();
     let late = store.promises.iter().filter(|(_, promise)| late(promise));
-    let late: Vec<(u64, String)> = late.map(|(id, it)| (*id, it.coordinator.clone())).collect();
+    let late: Vec<(u64, String)> = late
+        .map(|(id, promise)| (*id, promise.coordinator.clone()))
+        .collect();
     for (id, coordinator) in late {
         if store.has(Mistake::GivesUpAlone) {
             store.finish(cx, id, false);

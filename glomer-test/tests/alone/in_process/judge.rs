@@ -305,8 +305,9 @@ fn a_copy_counts_for_the_fault_that_made_it() {
 
 #[test]
 fn a_run_knows_whether_its_nodes_talked_to_each_other() {
-    let talked =
-        |expected: bool| move |it: &Tested| assert_eq!(it.run.impact.nodes_talked, expected);
+    let talked = |expected: bool| {
+        move |tested: &Tested| assert_eq!(tested.run.impact.nodes_talked, expected)
+    };
     let quiet = echo_test().nodes(2).judge(talked(false));
     quiet.run::<EchoNode>().assert_valid();
     let talking = lin_kv().seeds([0]).judge(talked(true));

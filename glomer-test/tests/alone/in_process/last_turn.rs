@@ -22,8 +22,8 @@ fn last_senders(change: fn(Test) -> Test) -> Vec<String> {
     let test = Test::new(workloads::Echo).nodes(2).rate(0.0).probes(false);
     let tests = change(test.turn_latency(ms(0)).seeds([1])).run::<Ringing>();
     let events = tests.refused().unwrap().run.journal.events().iter();
-    let last = events.filter(|it| it.kind == EventKind::Send && it.time == 200_000_000);
-    last.map(|it| it.src.to_string()).collect()
+    let last = events.filter(|event| event.kind == EventKind::Send && event.time == 200_000_000);
+    last.map(|event| event.src.to_string()).collect()
 }
 
 #[test]

@@ -68,17 +68,24 @@ fn check_with_faults(check: fn(&[NetEvent], &str)) {
 #[test]
 fn a_message_is_received_when_its_node_handles_it() {
     check_with_faults(|events, node| {
-        let received = events.iter().filter(|it| it.kind == EventKind::Recv);
-        let received = received.filter(|it| &*it.dest == node && is(it, &["init", "echo", "note"]));
-        let sent = events.iter().filter(|it| it.kind == EventKind::Send);
+        let received = events.iter().filter(|event| event.kind == EventKind::Recv);
+        let received =
+            received.filter(|event| &*event.dest == node && is(event, &["init", "echo", "note"]));
+        let sent = events.iter().filter(|event| event.kind == EventKind::Send);
         let answers =
-            sent.filter(|it| &*it.src == node && is(it, &["init_ok", "echo_ok", "noted"]));
-        let received: Vec<(i64, &str)> = received.map(|it| (it.time, &*it.src)).collect();
-        let mut answers: Vec<(i64, &str)> = answers.map(|it| (it.time, &*it.dest)).collect();
+            sent.filter(|event| &*event.src == node && is(event, &["init_ok", "echo_ok", "noted"]));
+        let received: Vec<(i64, &str)> = received.map(|event| (event.time, &*event.src)).collect();
+        let mut answers: Vec<(i64, &str)> =
+            answers.map(|event| (event.time, &*event.dest)).collect();
         assert!(!answers.is_empty());
         // The record ends with the last operation, and lacks the output of the turns at that moment.
         let end = events.last().unwrap().time;
-        answers.extend(received.iter().skip(answers.len()).filter(|it| it.0 == end));
+        answers.extend(
+            received
+                .iter()
+                .skip(answers.len())
+                .filter(|arrival| arrival.0 == end),
+        );
         assert_eq!(received, answers);
     });
 }
@@ -87,7 +94,7 @@ fn a_message_is_received_when_its_node_handles_it() {
 fn init_is_the_first_message_of_each_incarnation() {
     check_with_faults(|events, node| {
         let mut is_starting = false;
-        for event in events.iter().filter(|it| &*it.dest == node) {
+        for event in events.iter().filter(|event| &*event.dest == node) {
             match event.kind {
                 EventKind::Send => is_starting |= is(event, &["init"]),
                 EventKind::Recv if std::mem::take(&mut is_starting) => {
@@ -108,7 +115,7 @@ fn overtaking_requests(tested: &Tested) -> usize {
             (EventKind::Send, "n1", "n0") => in_flight.push(event.id),
             (_, "n1", "n0") => in_flight.retain(|id| *id != event.id),
             (EventKind::Send, _, "n0") => {
-                behind.extend(in_flight.first().map(|it| (event.id, *it)))
+                behind.extend(in_flight.first().map(|earlier| (event.id, *earlier)))
             }
             (_, _, "n0") => {
                 let overtakes = |first: &&u64| behind.contains(&(event.id, **first));
@@ -300,8 +307,8 @@ impl Chatter {
 
 #[test]
 fn the_answers_to_the_backlog_of_a_pause_are_not_a_storm() {
-    let echo = |it: u32| {
-        let at = f64::from(it) / 100.0;
+    let echo = |number: u32| {
+        let at = f64::from(number) / 100.0;
         serde_json::json!({"thread": 0, "at": at, "f": "echo", "value": "\"hello\""})
     };
     let pause = serde_json::json!({
@@ -325,6 +332,8 @@ fn a_restarted_node_is_not_blamed_when_its_init_waits_behind_a_slow_message() {
     let test = test.latency(Latency::constant(secs(20)));
     let test = test.nemesis(Kill).nemesis_interval(ms(300));
     let tests = test.run::<Witness>();
-    let problem = tests.refused().and_then(|it| it.run.problem.as_ref());
+    let problem = tests
+        .refused()
+        .and_then(|tested| tested.run.problem.as_ref());
     assert!(problem.is_none(), "{problem:?}");
 }

@@ -95,15 +95,19 @@ impl Workload for Keeping {
 
     fn check(&self, history: &TypedHistory<Ask, BTreeSet<u64>>) -> Verdict {
         let mut known: BTreeMap<u64, usize> = BTreeMap::new();
-        for operation in history.iter().filter(|it| it.output().is_some()) {
+        for operation in history.iter().filter(|op| op.output().is_some()) {
             let index = operation.invoked.index;
             match operation.op {
                 Ask::Keep(element) => {
                     known.insert(element, index);
                 }
                 Ask::Kept => {
-                    let has = |element| operation.output().is_some_and(|it| it.contains(element));
-                    if let Some((element, kept)) = known.iter().find(|(it, _)| !has(it)) {
+                    let has = |element| {
+                        operation
+                            .output()
+                            .is_some_and(|elements| elements.contains(element))
+                    };
+                    if let Some((element, kept)) = known.iter().find(|(element, _)| !has(element)) {
                         let reason = Reason::new(format!("element {element} is lost"));
                         let reason = reason.because("A later read lacks it.", [*kept, index]);
                         return Verdict::new(false).because(reason);

@@ -55,7 +55,7 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
     let text = failure(tests);
     let drew = text.lines().find(|line| line.starts_with("The seed drew"));
     assert!(
-        drew.is_some_and(|it| it.contains(", batch = ") && it.ends_with(", lies = true")),
+        drew.is_some_and(|line| line.contains(", batch = ") && line.ends_with(", lies = true")),
         "{text}"
     );
 

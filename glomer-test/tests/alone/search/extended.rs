@@ -77,7 +77,7 @@ impl Workload for Compactions {
     }
 
     fn check(&self, history: &TypedHistory<Op, usize>) -> Verdict {
-        if history.iter().any(|it| it.output() > Some(&self.0)) {
+        if history.iter().any(|op| op.output() > Some(&self.0)) {
             Verdict::new(false).because(Reason::new("too many keys"))
         } else {
             Verdict::new(true)

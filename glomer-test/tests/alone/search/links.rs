@@ -169,7 +169,7 @@ fn ordered_links_neither_reorder_nor_copy() {
                 assert!(numbers.is_sorted_by(|a, b| a < b), "out of order");
                 turn.sometimes(
                     "messages follow a gap",
-                    numbers.windows(2).any(|it| it[1] > it[0] + 1),
+                    numbers.windows(2).any(|pair| pair[1] > pair[0] + 1),
                 );
             }
         });
@@ -219,7 +219,7 @@ fn a_node_learns_of_a_new_connection_before_each_gap() {
             let last = numbers.len() - 1;
             let before = last.checked_sub(1).map_or(0, |place| numbers[place]);
             let connections = turn.state.connections.get(peer);
-            let is_new = connections.is_some_and(|it| it.contains(&last));
+            let is_new = connections.is_some_and(|starts| starts.contains(&last));
             assert!(
                 is_new || numbers[last] == before + 1,
                 "a gap in {numbers:?} of {peer}"
