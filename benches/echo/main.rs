@@ -141,7 +141,8 @@ fn main() -> ExitCode {
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
         .collect();
-    let is_picked = |name: &str| picked.is_empty() || picked.iter().any(|filter| name.contains(filter));
+    let is_picked =
+        |name: &str| picked.is_empty() || picked.iter().any(|filter| name.contains(filter));
     let baseline = std::env::var("ECHO_BASELINE")
         .ok()
         .map(|program| Contestant {
@@ -152,7 +153,7 @@ fn main() -> ExitCode {
     let mut measured: Vec<(&Contestant, Measured)> = CONTESTANTS
         .iter()
         .enumerate()
-        .filter(|(place, contestant)| *place == 0 || is_picked(contestant.name))
+        .filter(|(index, contestant)| *index == 0 || is_picked(contestant.name))
         .map(|(_, contestant)| contestant)
         .chain(&baseline)
         .map(|contestant| (contestant, Measured::default()))

@@ -295,7 +295,7 @@ fn a_client_may_send_several_requests_at_once() {
     assert_registers(&log.replace('3', "2"), Validity::True);
 }
 
-/// The owner of a lock is the client, also if its requests overlap.
+/// The owner of a lock is the client, even if its requests overlap.
 #[test]
 fn a_client_with_several_requests_owns_its_locks() {
     let log = |client: &str| {

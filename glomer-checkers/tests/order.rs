@@ -326,7 +326,7 @@ fn both<M: Sample>(model: &M, seed: u64, processes: u64, count: usize) -> [[Vali
 }
 
 /// Returns the results for registers with and without hints, and for the other models.
-fn of_all(seed: u64, processes: u64, count: usize) -> Vec<[[Validity; 2]; 2]> {
+fn all_verdicts(seed: u64, processes: u64, count: usize) -> Vec<[[Validity; 2]; 2]> {
     let mut all = Vec::new();
     for (keys, cas) in [(1, false), (1, true), (2, true)] {
         for effects in [true, false] {
@@ -353,7 +353,7 @@ proptest! {
         processes in 1_u64..6,
         count in 1_usize..10,
     ) {
-        for [[linearizable, in_time], [sequential, in_turn]] in of_all(seed, processes, count) {
+        for [[linearizable, in_time], [sequential, in_turn]] in all_verdicts(seed, processes, count) {
             prop_assert_eq!(linearizable, in_time);
             prop_assert_eq!(sequential, in_turn);
         }
@@ -365,7 +365,7 @@ proptest! {
 fn the_random_histories_include_valid_and_invalid_ones() {
     let mut valid = [[0; 2]; 9];
     for seed in 0..100 {
-        for (at, [[_, in_time], [_, in_turn]]) in of_all(seed, 4, 8).into_iter().enumerate() {
+        for (at, [[_, in_time], [_, in_turn]]) in all_verdicts(seed, 4, 8).into_iter().enumerate() {
             valid[at][0] += usize::from(in_time == Validity::True);
             valid[at][1] += usize::from(in_turn == Validity::True);
         }

@@ -184,14 +184,14 @@ fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<(u64, u64)>) {
             let what = if rng.chance(0.5) {
                 next += 1;
                 // Sometimes, other processes see the element at another position.
-                let place = list.len() - (rng.below(4) == 0 && !list.is_empty()) as usize;
-                list.insert(place, next);
+                let index = list.len() - (rng.below(4) == 0 && !list.is_empty()) as usize;
+                list.insert(index, next);
                 Ok(next)
             } else if register {
-                let place = rng.below(list.len() as u64 + 1) as usize;
-                Err(place
+                let index = rng.below(list.len() as u64 + 1) as usize;
+                Err(index
                     .checked_sub(1)
-                    .map(|place| list[place])
+                    .map(|index| list[index])
                     .into_iter()
                     .collect())
             } else {

@@ -305,7 +305,7 @@ fn anything_else_is_refused_with_its_line() {
 }
 
 #[test]
-fn a_bank_without_accounts_shows_nothing() {
+fn a_bank_without_accounts_is_inconclusive() {
     let log = log(&json!([{"f": "read", "key": null, "result": {}}]));
     let history = Reader::strict().read(&log).unwrap().history;
     let verdict = Object::named("bank")

@@ -9,11 +9,11 @@ use serde_json::Value;
 
 const GLOMER: &str = env!("CARGO_BIN_EXE_glomer");
 
-fn glomer(place: &Path, args: &[&str]) -> Output {
+fn glomer(dir: &Path, args: &[&str]) -> Output {
     Command::new(GLOMER)
         .arg("challenge")
         .args(args)
-        .current_dir(place)
+        .current_dir(dir)
         .output()
         .unwrap()
 }
@@ -28,8 +28,8 @@ fn stderr(output: &Output) -> String {
 
 /// Writes a broadcast node that speaks the clock protocol and sends new values once a second,
 /// except those that the Python expression `keep_back` selects.
-fn node(place: &Path, keep_back: &str) -> PathBuf {
-    let path = place.join("node.py");
+fn node(dir: &Path, keep_back: &str) -> PathBuf {
+    let path = dir.join("node.py");
     let text = include_str!("nodes/batch.py").replace("KEEP_BACK", keep_back);
     fs::write(&path, text).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
@@ -44,8 +44,8 @@ fn outcome(output: &Output) -> Value {
 
 #[test]
 fn completed_challenges_are_marked_in_the_list() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
     let args = [
         "3a",
         "--clock",
@@ -55,7 +55,7 @@ fn completed_challenges_are_marked_in_the_list() {
         "--bin",
         node.to_str().unwrap(),
     ];
-    let ran = glomer(place.path(), &args);
+    let ran = glomer(dir.path(), &args);
     assert_eq!(
         ran.status.code(),
         Some(0),
@@ -73,7 +73,7 @@ fn completed_challenges_are_marked_in_the_list() {
         "{printed}"
     );
 
-    let listed = stdout(&glomer(place.path(), &[]));
+    let listed = stdout(&glomer(dir.path(), &[]));
     let lines: Vec<&str> = listed.lines().collect();
     assert_eq!(lines.len(), 14, "{listed}");
     assert_eq!(lines[0], "1   Echo");
@@ -85,11 +85,11 @@ fn completed_challenges_are_marked_in_the_list() {
 
 #[test]
 fn virtual_time_tries_several_seeds() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
     let run = |args: &str| {
         let args = args.split(' ').chain(["--bin", node.to_str().unwrap()]);
-        stdout(&glomer(place.path(), &args.collect::<Vec<_>>()))
+        stdout(&glomer(dir.path(), &args.collect::<Vec<_>>()))
     };
     let printed = run("3a --clock virtual");
     assert!(printed.contains("all 20 runs passed"), "{printed}");
@@ -101,11 +101,11 @@ fn virtual_time_tries_several_seeds() {
 
 #[test]
 fn a_missed_target_is_reported_with_its_figure() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
     let args = ["--clock", "virtual", "--seed", "1", "--json", "--bin"];
     let args = [&["3d"], &args[..], &[node.to_str().unwrap()]].concat();
-    let ran = glomer(place.path(), &args);
+    let ran = glomer(dir.path(), &args);
     // The node misses the target for latency and meets the one for messages.
     assert_eq!(ran.status.code(), Some(1), "{}", stderr(&ran));
     let outcome = outcome(&ran);
@@ -122,7 +122,7 @@ fn a_missed_target_is_reported_with_its_figure() {
         outcome["targets"][1]["figure"].as_f64() > Some(400.0),
         "{outcome}"
     );
-    let listed = stdout(&glomer(place.path(), &[]));
+    let listed = stdout(&glomer(dir.path(), &[]));
     assert!(
         listed.lines().nth(5).unwrap().ends_with(" not yet"),
         "{listed}"
@@ -131,15 +131,15 @@ fn a_missed_target_is_reported_with_its_figure() {
 
 #[test]
 fn a_challenge_without_targets_prints_its_messages_per_operation() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
     let run = |challenge: &str| {
         let args = [challenge, "--clock", "virtual", "--seed", "1", "--bin"];
         let args = [&args[..], &[node.to_str().unwrap()]].concat();
-        stdout(&glomer(place.path(), &args))
+        stdout(&glomer(dir.path(), &args))
     };
     let printed = run("3b");
-    let results = fs::read(place.path().join("store/latest/results.json")).unwrap();
+    let results = fs::read(dir.path().join("store/latest/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     let each: f64 = results["net"]["servers"]["msgs-per-op"].as_f64().unwrap();
     let line = format!("\n  messages between nodes for an operation {each:.2} (no target)\n");
@@ -152,8 +152,8 @@ fn a_challenge_without_targets_prints_its_messages_per_operation() {
 
 #[test]
 fn an_invalid_challenge_is_explained() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "value == 109");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "value == 109");
     let args = [
         "3b",
         "--clock",
@@ -165,7 +165,7 @@ fn an_invalid_challenge_is_explained() {
         "--bin",
         node.to_str().unwrap(),
     ];
-    let ran = glomer(place.path(), &args);
+    let ran = glomer(dir.path(), &args);
     assert_eq!(ran.status.code(), Some(1), "{}", stderr(&ran));
     let printed = stdout(&ran);
     assert!(printed.contains("3b is invalid.\n"), "{printed}");
@@ -188,12 +188,12 @@ fn an_invalid_challenge_is_explained() {
 
 #[test]
 fn a_node_that_does_not_start_is_the_only_explanation() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
     fs::write(&node, "#!/usr/bin/env python3\nimport no_such_module\n").unwrap();
     for clock in ["real", "virtual"] {
         let args = ["3b", "--clock", clock, "--bin", node.to_str().unwrap()];
-        let ran = glomer(place.path(), &args);
+        let ran = glomer(dir.path(), &args);
         let printed = stdout(&ran) + &stderr(&ran);
         assert_eq!(ran.status.code(), Some(255), "{printed}");
         assert!(
@@ -207,8 +207,8 @@ fn a_node_that_does_not_start_is_the_only_explanation() {
 
 #[test]
 fn programs_are_found_by_name() {
-    let place = tempfile::tempdir().unwrap();
-    let ran = glomer(place.path(), &["1"]);
+    let dir = tempfile::tempdir().unwrap();
+    let ran = glomer(dir.path(), &["1"]);
     assert_eq!(ran.status.code(), Some(255));
     assert!(
         stderr(&ran).contains("select the program with --bin PATH"),
@@ -217,12 +217,12 @@ fn programs_are_found_by_name() {
     );
 
     let manifest = "[package]\nname = \"learner\"\nedition = \"2024\"\n[workspace]\n";
-    fs::write(place.path().join("Cargo.toml"), manifest).unwrap();
-    fs::create_dir_all(place.path().join("src/bin")).unwrap();
+    fs::write(dir.path().join("Cargo.toml"), manifest).unwrap();
+    fs::create_dir_all(dir.path().join("src/bin")).unwrap();
     // The program ends at once, and the error names the program.
-    let source = place.path().join("src/bin/maelstrom-unique-ids.rs");
+    let source = dir.path().join("src/bin/maelstrom-unique-ids.rs");
     fs::write(source, "fn main() {}").unwrap();
-    let ran = glomer(place.path(), &["1"]);
+    let ran = glomer(dir.path(), &["1"]);
     let text = stdout(&ran) + &stderr(&ran);
     assert!(
         text.contains("Testing maelstrom-unique-ids, the only"),
@@ -233,15 +233,15 @@ fn programs_are_found_by_name() {
         "{text}"
     );
 
-    fs::write(place.path().join("src/bin/other.rs"), "fn main() {}").unwrap();
-    let ran = glomer(place.path(), &["1"]);
+    fs::write(dir.path().join("src/bin/other.rs"), "fn main() {}").unwrap();
+    let ran = glomer(dir.path(), &["1"]);
     assert_eq!(ran.status.code(), Some(255));
     let text = stderr(&ran);
     assert!(
         text.contains("no binary or example with the name of challenge 1 (echo)"),
         "{text}"
     );
-    let ran = glomer(place.path(), &["2"]);
+    let ran = glomer(dir.path(), &["2"]);
     assert_eq!(ran.status.code(), Some(255), "{}", stderr(&ran));
     assert!(
         stdout(&ran).contains("The run of 2 could not be completed.\n"),
@@ -265,16 +265,16 @@ fn step(name: &str) -> String {
 
 #[test]
 fn the_workflow_installs_the_version_of_glomer_in_the_lock_file() {
-    let place = tempfile::tempdir().unwrap();
-    let cargo = place.path().join("cargo");
+    let dir = tempfile::tempdir().unwrap();
+    let cargo = dir.path().join("cargo");
     fs::write(&cargo, "#!/bin/sh\necho cargo \"$@\"\n").unwrap();
     fs::set_permissions(&cargo, fs::Permissions::from_mode(0o755)).unwrap();
     let path = std::env::var("PATH").unwrap();
     let install = |glomer: &str| {
         let output = Command::new("bash")
             .args(["-e", "-c", &step("Install")])
-            .current_dir(place.path())
-            .env("PATH", format!("{}:{path}", place.path().display()))
+            .current_dir(dir.path())
+            .env("PATH", format!("{}:{path}", dir.path().display()))
             .env("GLOMER", glomer)
             .output();
         stdout(&output.unwrap())
@@ -286,7 +286,7 @@ fn the_workflow_installs_the_version_of_glomer_in_the_lock_file() {
          source = \"git+{url}?rev=4cf1#4cf1b0c2\"\n\n\
          [[package]]\nname = \"other\"\nsource = \"git+https://example.org/other#1\"\n"
     );
-    fs::write(place.path().join("Cargo.lock"), lock).unwrap();
+    fs::write(dir.path().join("Cargo.lock"), lock).unwrap();
     assert_eq!(
         install(""),
         format!("cargo install --git {url} --rev 4cf1b0c2 --locked glomer-workbench\n")
@@ -299,16 +299,16 @@ fn the_workflow_installs_the_version_of_glomer_in_the_lock_file() {
 
 #[test]
 fn the_workflow_grades_the_existing_programs() {
-    let place = tempfile::tempdir().unwrap();
-    let node = node(place.path(), "False");
-    let read = |file| fs::read_to_string(place.path().join(file)).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
+    let read = |file| fs::read_to_string(dir.path().join(file)).unwrap();
     let script = step("Grade");
     let path = std::env::var("PATH").unwrap();
     let glomer = Path::new(GLOMER).parent().unwrap().display();
     let grade = |challenges: &str, program: &str| {
         Command::new("bash")
             .args(["-e", "-c", &script])
-            .current_dir(place.path())
+            .current_dir(dir.path())
             .env("PATH", format!("{glomer}:{path}"))
             .env("CHALLENGES", challenges)
             .env("PROGRAM", program)
@@ -338,7 +338,7 @@ fn the_workflow_grades_the_existing_programs() {
 }
 
 /// Writes a Python node without timers. `handle` is the body of its loop, which may add to `reply`.
-fn script(place: &Path, handle: &str) -> String {
+fn script(dir: &Path, handle: &str) -> String {
     let text = format!(
         "#!/usr/bin/env python3
 import json, sys
@@ -357,7 +357,7 @@ for line in sys.stdin:
         send(message['src'], reply)
 "
     );
-    let path = place.join("node.py");
+    let path = dir.join("node.py");
     fs::write(&path, text).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     path.to_str().unwrap().to_owned()
@@ -365,10 +365,10 @@ for line in sys.stdin:
 
 #[test]
 fn one_of_the_first_two_runs_ends_under_a_partition() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     // The node sends all values with each new one, so only the last partition loses any.
     let node = script(
-        place.path(),
+        dir.path(),
         "    if kind == 'read':
         reply['messages'] = list(data)
     if kind == 'gossip':
@@ -383,7 +383,7 @@ fn one_of_the_first_two_runs_ends_under_a_partition() {
             "3c", "--clock", "virtual", "--seed", "1", "--json", "--runs", runs,
         ];
         outcome(&glomer(
-            place.path(),
+            dir.path(),
             &[&args[..], &["--bin", &node]].concat(),
         ))
     };
@@ -393,11 +393,11 @@ fn one_of_the_first_two_runs_ends_under_a_partition() {
 
 #[test]
 fn a_crash_after_init_names_the_message() {
-    let place = tempfile::tempdir().unwrap();
-    let node = script(place.path(), "    else:\n        sys.exit(3)");
+    let dir = tempfile::tempdir().unwrap();
+    let node = script(dir.path(), "    else:\n        sys.exit(3)");
     for clock in ["real", "virtual"] {
         let text = stdout(&glomer(
-            place.path(),
+            dir.path(),
             &["3a", "--clock", clock, "--bin", &node],
         ));
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");

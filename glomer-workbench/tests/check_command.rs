@@ -147,9 +147,9 @@ fn exit_code_255_means_wrong_usage_with_an_explanation() {
 fn jepsens_history_of_a_single_key_can_be_checked() {
     let dir = tempfile::tempdir().unwrap();
     let keep = |key: &str, read: i64| {
-        let place = dir.path().join("independent").join(key);
-        std::fs::create_dir_all(&place).unwrap();
-        let file = place.join("history.edn");
+        let key_dir = dir.path().join("independent").join(key);
+        std::fs::create_dir_all(&key_dir).unwrap();
+        let file = key_dir.join("history.edn");
         let history = format!(
             "{{:index 4, :type :invoke, :process 0, :f :write, :value 3}}
              {{:index 5, :type :info, :process :nemesis, :f :start-partition, :value nil}}
@@ -246,11 +246,11 @@ fn a_value_that_was_only_written_to_another_key_is_not_called_unwritten() {
 #[test]
 fn a_single_register_can_be_checked_from_any_file() {
     let dir = tempfile::tempdir().unwrap();
-    let place = dir.path().join("independent/5");
-    std::fs::create_dir_all(&place).unwrap();
-    std::fs::write(place.join("history.edn"), REGISTER).unwrap();
-    let place = place.to_str().unwrap();
-    for (history, failures, key) in [("-", "[nil]", ""), (place, "[5]", " to key 5")] {
+    let key_dir = dir.path().join("independent/5");
+    std::fs::create_dir_all(&key_dir).unwrap();
+    std::fs::write(key_dir.join("history.edn"), REGISTER).unwrap();
+    let key_dir = key_dir.to_str().unwrap();
+    for (history, failures, key) in [("-", "[nil]", ""), (key_dir, "[5]", " to key 5")] {
         let output = check(&["-w", "lin-kv", history], REGISTER);
         assert_eq!(output.status.code(), Some(1), "{output:?}");
         let failures = format!(":failures {failures}");

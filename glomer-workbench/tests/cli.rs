@@ -33,17 +33,17 @@ done
 "#;
 
 /// A directory with the node and the stored runs.
-struct Place {
+struct Sandbox {
     dir: TempDir,
 }
 
-impl Place {
-    fn new() -> Place {
+impl Sandbox {
+    fn new() -> Sandbox {
         let dir = tempfile::tempdir().unwrap();
         let node = dir.path().join("node.sh");
         fs::write(&node, NODE).unwrap();
         fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
-        Place { dir }
+        Sandbox { dir }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -80,11 +80,11 @@ fn read(path: &Path) -> String {
 
 #[test]
 fn a_run_prints_its_results_and_stores_all_files() {
-    let place = Place::new();
-    let short = place.echo(&["--seed", "5"]);
+    let sandbox = Sandbox::new();
+    let short = sandbox.echo(&["--seed", "5"]);
     let text = stdout(&short);
     assert!(text.lines().count() < 10 && !text.contains('{'), "{text}");
-    let output = place.echo(&["--seed", "5", "--results"]);
+    let output = sandbox.echo(&["--seed", "5", "--results"]);
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(
@@ -96,7 +96,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     assert!(stderr(&output).contains("echo with seed 5"));
 
     for latest in ["store/latest", "store/echo/latest"] {
-        let dir = place.path(latest);
+        let dir = sandbox.path(latest);
         for file in [
             "results.edn",
             "results.json",
@@ -111,7 +111,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
         }
         assert_eq!(read(&dir.join("node-logs/n1.log")), "started with \n");
     }
-    let dir = place.path("store/latest");
+    let dir = sandbox.path("store/latest");
     assert!(text.starts_with(read(&dir.join("results.edn")).trim_end()));
     let results: Value = serde_json::from_str(&read(&dir.join("results.json"))).unwrap();
     assert_eq!(results["valid?"], true);
@@ -138,7 +138,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     // `glomer check` accepts the stored histories.
     for history in ["history.edn", "history.jsonl"] {
         let path = dir.join(history);
-        let checked = place.glomer(&["check", "-w", "echo", path.to_str().unwrap()]);
+        let checked = sandbox.glomer(&["check", "-w", "echo", path.to_str().unwrap()]);
         assert_eq!(
             checked.status.code(),
             Some(0),
@@ -150,11 +150,11 @@ fn a_run_prints_its_results_and_stores_all_files() {
 
 #[test]
 fn the_seed_repeats_operations() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let values = |seed: &str, store: &str| {
-        let output = place.echo(&["--seed", seed, "--store", store]);
+        let output = sandbox.echo(&["--seed", seed, "--store", store]);
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-        let history = read(&place.path(store).join("latest/history.jsonl"));
+        let history = read(&sandbox.path(store).join("latest/history.jsonl"));
         let ops = history
             .lines()
             .map(|line| serde_json::from_str::<Value>(line).unwrap());
@@ -175,12 +175,12 @@ fn the_seed_repeats_operations() {
 
 #[test]
 fn json_and_quiet_print_only_json() {
-    let place = Place::new();
-    let output = place.echo(&["--json", "--quiet"]);
+    let sandbox = Sandbox::new();
+    let output = sandbox.echo(&["--json", "--quiet"]);
     let results: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(results["workload"]["valid?"], true);
     assert_eq!(stderr(&output), "");
-    let kept = read(&place.path("store/latest/results.json"));
+    let kept = read(&sandbox.path("store/latest/results.json"));
     let mut kept: Value = serde_json::from_str(&kept).unwrap();
     assert_eq!(
         kept.as_object_mut().unwrap().remove("version"),
@@ -191,14 +191,14 @@ fn json_and_quiet_print_only_json() {
 
 #[test]
 fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let error = r#"echo "glomer error: \`echo\` at node.sh:9: no $id" >&2"#;
     let node = NODE.replace("*) text=", &format!("*) {error}; text="));
-    fs::write(place.path("node.sh"), node).unwrap();
-    let output = place.echo(&["--rate", "40"]);
+    fs::write(sandbox.path("node.sh"), node).unwrap();
+    let output = sandbox.echo(&["--rate", "40"]);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    let results = read(&place.path("store/latest/results.json"));
+    let results = read(&sandbox.path("store/latest/results.json"));
     let results: Value = serde_json::from_str(&results).unwrap();
     let errors = &results["node-errors"];
     let [first, second] = &errors["causes"].as_array().unwrap()[..] else {
@@ -220,25 +220,25 @@ fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
     }
     let others = &errors["other-lines"];
     assert_eq!(others[0]["last"][0], "started with", "{others}");
-    let page = read(&place.path("store/latest/index.html"));
+    let page = read(&sandbox.path("store/latest/index.html"));
     assert!(page.contains("Errors of nodes"));
     assert!(page.contains("×: `echo` at node.sh:9</p>"), "{page}");
 }
 
 #[test]
 fn the_reasons_of_failures_are_printed() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let refused = r#"*) body='"type":"error","code":10,"text":"no handler for echo"'"#;
     let node = NODE.replace("*) text=", &format!("{refused} ;;\n    no) text="));
-    fs::write(place.path("node.sh"), node).unwrap();
-    let output = place.echo(&[]);
+    fs::write(sandbox.path("node.sh"), node).unwrap();
+    let output = sandbox.echo(&[]);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(printed.contains(" × echo "), "{printed}");
     assert!(printed.contains("no handler for echo"), "{printed}");
-    let results = read(&place.path("store/latest/results.json"));
+    let results = read(&sandbox.path("store/latest/results.json"));
     let results: Value = serde_json::from_str(&results).unwrap();
-    let listed = read(&place.path("store/latest/run.json"));
+    let listed = read(&sandbox.path("store/latest/run.json"));
     let listed: Value = serde_json::from_str(&listed).unwrap();
     assert_eq!(listed["verdict"], "invalid");
     assert_eq!(
@@ -258,8 +258,8 @@ fn the_reasons_of_failures_are_printed() {
 
 #[test]
 fn arguments_are_passed_to_the_node_and_its_logs_are_printed() {
-    let place = Place::new();
-    let output = place.echo(&[
+    let sandbox = Sandbox::new();
+    let output = sandbox.echo(&[
         "--log-stderr",
         "--log-net-send",
         "--log-net-recv",
@@ -284,8 +284,8 @@ fn arguments_are_passed_to_the_node_and_its_logs_are_printed() {
 
 #[test]
 fn several_runs_have_consecutive_seeds_and_one_exit_code() {
-    let place = Place::new();
-    let output = place.echo(&["--runs", "2", "--seed", "10"]);
+    let sandbox = Sandbox::new();
+    let output = sandbox.echo(&["--runs", "2", "--seed", "10"]);
     assert_eq!(output.status.code(), Some(0));
     let printed = stderr(&output);
     assert!(
@@ -296,14 +296,14 @@ fn several_runs_have_consecutive_seeds_and_one_exit_code() {
         printed.contains("2 runs: 2 valid, 0 invalid, 0 unknown, 0 not completed"),
         "{printed}"
     );
-    let kept = fs::read_dir(place.path("store/echo")).unwrap().count();
+    let kept = fs::read_dir(sandbox.path("store/echo")).unwrap().count();
     assert_eq!(kept, 3, "not two runs and the link `latest`");
 }
 
 #[cfg(target_os = "linux")] // The node does not speak the clock protocol.
 #[test]
 fn runs_with_too_few_transactions_are_unknown() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // A run has a single transaction, which reads an unwritten register or writes one.
     let node = NODE.replace(
         r#"text=$(echo "$line" | sed 's/.*"echo":"\([^"]*\)".*/\1/')"#,
@@ -313,10 +313,10 @@ fn runs_with_too_few_transactions_are_unknown() {
         r#"\"type\":\"echo_ok\",\"echo\":\"$text\""#,
         r#"\"type\":\"txn_ok\",\"txn\":$txn"#,
     );
-    fs::write(place.path("node.sh"), node).unwrap();
+    fs::write(sandbox.path("node.sh"), node).unwrap();
     let test = "test -w txn-rw-register --bin node.sh --node-count 1 --concurrency 2n --rate 0.1 \
                 --time-limit 1 --max-txn-length 1 --clock virtual --runs 2 --seed 1 --probes false";
-    let output = place.glomer(&test.split_whitespace().collect::<Vec<_>>());
+    let output = sandbox.glomer(&test.split_whitespace().collect::<Vec<_>>());
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(2), "{printed}");
     assert!(
@@ -328,11 +328,11 @@ fn runs_with_too_few_transactions_are_unknown() {
 
 #[test]
 fn until_failure_stops_at_the_first_failing_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // A node that replies only to `init`.
     let silent = NODE.replace("*) text=", "*) continue; text=");
-    fs::write(place.path("node.sh"), silent).unwrap();
-    let output = place.echo(&["--until-failure", "--runs", "50", "--json"]);
+    fs::write(sandbox.path("node.sh"), silent).unwrap();
+    let output = sandbox.echo(&["--until-failure", "--runs", "50", "--json"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(
         stderr(&output).contains("1 run: 0 valid, 1 invalid"),
@@ -343,23 +343,23 @@ fn until_failure_stops_at_the_first_failing_run() {
 
 #[test]
 fn wrong_usage_is_explained_and_ends_with_255() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for file in [
         "crate/Cargo.toml",
         "crate/main.rs",
         "in-go/go.mod",
         "in-go/main.go",
     ] {
-        let path = place.path(file);
+        let path = sandbox.path(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, "").unwrap();
     }
     let failing = r#"{"workload":"echo","seed":1,"nodes":["n0"],"concurrency":1,"time-limit":1,
         "operations":[],"faults":[{"fault":"kill","value":"nil","begin":0.5,
         "effects":[{"disk-health":["n0","failing"]}]}]}"#;
-    fs::write(place.path("disk.json"), failing).unwrap();
-    fs::write(place.path("seeds.txt"), "\u{feff}# none yet\n").unwrap();
-    fs::write(place.path("seeds.bin"), "1\n\u{0}2").unwrap();
+    fs::write(sandbox.path("disk.json"), failing).unwrap();
+    fs::write(sandbox.path("seeds.txt"), "\u{feff}# none yet\n").unwrap();
+    fs::write(sandbox.path("seeds.bin"), "1\n\u{0}2").unwrap();
     let cases = [
         (
             "--bin node.sh --seeds seeds.txt",
@@ -446,7 +446,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
     ];
     for (options, part) in cases {
         let command = format!("test -w echo {options}");
-        let output = place.glomer(&command.split_whitespace().collect::<Vec<_>>());
+        let output = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
         assert_eq!(output.status.code(), Some(255), "{options}");
         assert!(
             stderr(&output).contains(part),
@@ -457,9 +457,9 @@ fn wrong_usage_is_explained_and_ends_with_255() {
         // The message must not suggest `-- --bni`.
         assert!(!stderr(&output).contains("-- --"), "{}", stderr(&output));
     }
-    assert_eq!(place.glomer(&["tset"]).status.code(), Some(255));
-    fs::set_permissions(place.path("node.sh"), fs::Permissions::from_mode(0o644)).unwrap();
-    let output = place.echo(&[]);
+    assert_eq!(sandbox.glomer(&["tset"]).status.code(), Some(255));
+    fs::set_permissions(sandbox.path("node.sh"), fs::Permissions::from_mode(0o644)).unwrap();
+    let output = sandbox.echo(&[]);
     assert_eq!(output.status.code(), Some(255));
     assert!(
         stderr(&output).contains("try chmod +x node.sh"),
@@ -470,30 +470,30 @@ fn wrong_usage_is_explained_and_ends_with_255() {
 
 #[test]
 fn without_concurrency_each_workload_has_enough_clients() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nodes/lin_kv.py");
     let script = format!("#!/bin/sh\nexec python3 '{node}'\n");
-    fs::write(place.path("node.sh"), script).unwrap();
+    fs::write(sandbox.path("node.sh"), script).unwrap();
     let options = "test --bin node.sh --time-limit 1 --rate 20";
-    let output = place.glomer(&options.split(' ').collect::<Vec<_>>());
+    let output = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
     // A short run may lack a successful operation of each kind, so any verdict will do.
     assert_ne!(output.status.code(), Some(255), "{}", stderr(&output));
 }
 
 #[test]
 fn help_and_version_have_exit_code_0() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for args in [
         &["--help"][..],
         &["test", "--help"],
         &["--version"],
         &["check", "--help"],
     ] {
-        let output = place.glomer(args);
+        let output = sandbox.glomer(args);
         assert_eq!(output.status.code(), Some(0), "{args:?}");
         assert!(!output.stdout.is_empty());
     }
-    let help = stdout(&place.glomer(&["test", "--help"]));
+    let help = stdout(&sandbox.glomer(&["test", "--help"]));
     let (_, help) = help.split_once("Options:").unwrap();
     for (option, default) in [
         ("--workload", "lin-kv"),
@@ -524,8 +524,8 @@ fn help_and_version_have_exit_code_0() {
 
 #[test]
 fn short_help_has_groups_with_a_line_for_each_common_option() {
-    let place = Place::new();
-    let help = stdout(&place.glomer(&["test", "-h"]));
+    let sandbox = Sandbox::new();
+    let help = stdout(&sandbox.glomer(&["test", "-h"]));
     let groups = [
         "What to run:",
         "Load:",
@@ -547,28 +547,28 @@ fn short_help_has_groups_with_a_line_for_each_common_option() {
 
 #[test]
 fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
-    let place = Place::new();
-    let output = place.glomer(&["test", "-w", "echo", "--virtual"]);
+    let sandbox = Sandbox::new();
+    let output = sandbox.glomer(&["test", "-w", "echo", "--virtual"]);
     assert_eq!(output.status.code(), Some(255));
     assert!(stderr(&output).contains("type --clock virtual"));
     for args in ["challenge 3c ./node.sh --seed 1", "test ./node.sh -w echo"] {
-        let output = place.glomer(&args.split(' ').collect::<Vec<_>>());
+        let output = sandbox.glomer(&args.split(' ').collect::<Vec<_>>());
         let right = args.replace("./", "--bin ./");
         assert_eq!(output.status.code(), Some(255));
         // A path with a space is in quotes.
         let printed = stderr(&output).replace("glomer' ", "glomer ");
         assert!(printed.ends_with(&format!("glomer {right}\n")), "{printed}");
     }
-    let of_workload = |name| stderr(&place.glomer(&["test", "--bin", "node.sh", "-w", name]));
+    let of_workload = |name| stderr(&sandbox.glomer(&["test", "--bin", "node.sh", "-w", name]));
     assert!(of_workload("tickets").contains("Type `cargo glomer`"));
     assert!(!of_workload("brodcast").contains("cargo glomer"));
     assert!(of_workload("3c").ends_with("type -w broadcast\n"));
     for (given, right) in [("5b", "kafka"), ("raft", "own")] {
-        let printed = stderr(&place.glomer(&["new", "node", "-w", given]));
+        let printed = stderr(&sandbox.glomer(&["new", "node", "-w", given]));
         let hint = format!("type -w {right}\n");
         assert!(printed.ends_with(&hint), "{printed}");
     }
-    let output = place.glomer(&["test", "--bin", "node.sh", "--time-limit", "1"]);
+    let output = sandbox.glomer(&["test", "--bin", "node.sh", "--time-limit", "1"]);
     let text = stderr(&output);
     assert!(
         text.contains("default workload, lin-kv. Choose another one with -w"),
@@ -578,14 +578,14 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
 
 #[test]
 fn a_program_that_cannot_start_is_reported_with_a_solution() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let cases = [
         ("#!/no/such/interpreter\n", "the interpreter of"),
         ("echo hello\n", "#!/usr/bin/env python3"),
     ];
     for (node, part) in cases {
-        fs::write(place.path("node.sh"), node).unwrap();
-        let output = place.echo(&[]);
+        fs::write(sandbox.path("node.sh"), node).unwrap();
+        let output = sandbox.echo(&[]);
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255));
         for part in ["could not be started", "/node.sh", part] {
@@ -600,40 +600,40 @@ fn a_program_that_cannot_start_is_reported_with_a_solution() {
 
 #[test]
 fn a_missing_program_in_a_workspace_suggests_package() {
-    let place = Place::new();
-    let printed = || stderr(&place.glomer(&["test", "-w", "echo", "--bin", "target/echo"]));
+    let sandbox = Sandbox::new();
+    let printed = || stderr(&sandbox.glomer(&["test", "-w", "echo", "--bin", "target/echo"]));
     assert!(!printed().contains("--package"), "{}", printed());
-    fs::write(place.path("Cargo.toml"), "").unwrap();
+    fs::write(sandbox.path("Cargo.toml"), "").unwrap();
     assert!(printed().contains("--package NAME"), "{}", printed());
 }
 
 #[test]
 fn the_error_of_a_node_without_its_file_names_the_working_directory() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = NODE.replace("while read", "cat settings >&2 || exit 4\nwhile read");
-    fs::write(place.path("node.sh"), node).unwrap();
-    fs::create_dir(place.path("tmp")).unwrap();
+    fs::write(sandbox.path("node.sh"), node).unwrap();
+    fs::create_dir(sandbox.path("tmp")).unwrap();
     let in_tmp = || {
         Command::new(env!("CARGO_BIN_EXE_glomer"))
             .args(["test", "-w", "echo", "--bin", "node.sh"])
             .args(["--time-limit", "1"])
-            .current_dir(place.dir.path())
-            .env("TMPDIR", place.path("tmp"))
+            .current_dir(sandbox.dir.path())
+            .env("TMPDIR", sandbox.path("tmp"))
             .output()
             .unwrap()
     };
     let output = in_tmp();
     assert_eq!(output.status.code(), Some(255));
-    let place_named = format!("Nodes run in {}", place.path("tmp").display());
+    let sandbox_named = format!("Nodes run in {}", sandbox.path("tmp").display());
     assert!(
-        stderr(&output).contains(&place_named),
+        stderr(&output).contains(&sandbox_named),
         "{}",
         stderr(&output)
     );
-    fs::write(place.path("tmp/settings"), "").unwrap();
+    fs::write(sandbox.path("tmp/settings"), "").unwrap();
     assert_eq!(in_tmp().status.code(), Some(0));
 
-    fs::remove_dir_all(place.path("tmp")).unwrap();
+    fs::remove_dir_all(sandbox.path("tmp")).unwrap();
     let output = in_tmp();
     assert!(
         stderr(&output).contains("set TMPDIR"),
@@ -644,7 +644,7 @@ fn the_error_of_a_node_without_its_file_names_the_working_directory() {
 
 #[test]
 fn every_outcome_has_its_exit_code_and_last_line() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let answers = |instead: &str| NODE.replace("*) text=", &format!("*) {instead}; text="));
     let cut_short = "The run could not be completed.";
     let invalid = "Analysis invalid!";
@@ -665,8 +665,8 @@ fn every_outcome_has_its_exit_code_and_last_line() {
         (NODE.replace("$text", "no"), "--runs 2", 1, invalid),
     ];
     for (node, options, code, last) in cases {
-        fs::write(place.path("node.sh"), &node).unwrap();
-        let output = place.echo(&options.split_whitespace().collect::<Vec<_>>());
+        fs::write(sandbox.path("node.sh"), &node).unwrap();
+        let output = sandbox.echo(&options.split_whitespace().collect::<Vec<_>>());
         let printed = (output.status.code(), stdout(&output));
         assert_eq!(
             printed.0,
@@ -680,24 +680,28 @@ fn every_outcome_has_its_exit_code_and_last_line() {
 
 #[test]
 fn a_very_long_interval_means_never() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options =
         "--nemesis partition --nemesis-interval 1e300 --recovery-time 1e300 --rate 1e-300";
-    let output = place.echo(&options.split(' ').collect::<Vec<_>>());
+    let output = sandbox.echo(&options.split(' ').collect::<Vec<_>>());
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(stdout(&output).contains(" 1 ok\n"), "{}", stdout(&output));
 }
 
 /// Starts a run, sends it a signal during the operations, and returns its exit code and later
 /// output.
-fn interrupted(place: &Place, signal: Signal, command: &mut Command) -> (Option<i32>, Vec<String>) {
+fn interrupted(
+    sandbox: &Sandbox,
+    signal: Signal,
+    command: &mut Command,
+) -> (Option<i32>, Vec<String>) {
     // The node logs each operation.
     let node = NODE.replace("*) text=", "*) echo working >&2; text=");
-    fs::write(place.path("node.sh"), node).unwrap();
+    fs::write(sandbox.path("node.sh"), node).unwrap();
     let mut run = command
         .args(["test", "-w", "echo", "--bin", "node.sh", "--log-stderr"])
         .args(["--node-count", "1", "--rate", "50"])
-        .current_dir(place.dir.path())
+        .current_dir(sandbox.dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -720,19 +724,19 @@ fn interrupted(place: &Place, signal: Signal, command: &mut Command) -> (Option<
 #[test]
 fn an_interrupted_run_stores_its_results_and_ends_with_255() {
     for signal in [Signal::SIGINT, Signal::SIGQUIT, Signal::SIGHUP] {
-        let place = Place::new();
+        let sandbox = Sandbox::new();
         // Under `nohup`, the command would inherit that SIGHUP is ignored. A shell cannot undo that.
         let start = "import os, signal, sys
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 os.execv(sys.argv[1], sys.argv[1:])";
         let mut glomer = Command::new("python3");
         glomer.args(["-c", start, env!("CARGO_BIN_EXE_glomer")]);
-        let (code, printed) = interrupted(&place, signal, &mut glomer);
+        let (code, printed) = interrupted(&sandbox, signal, &mut glomer);
         if signal != Signal::SIGHUP {
             assert!(printed.iter().any(|line| line.contains("was interrupted")));
         }
         assert_eq!(code, Some(255), "{signal}");
-        let results = read(&place.path("store/latest/results.json"));
+        let results = read(&sandbox.path("store/latest/results.json"));
         let results: Value = serde_json::from_str(&results).unwrap();
         assert_eq!(results["problem"]["type"], "interrupted");
         assert_eq!(results["valid?"], "unknown");
@@ -746,8 +750,8 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
 : > "$GLOMER_DISK/was""#;
     let node = NODE.replace(r#"echo "started with $*" >&2"#, logs_restarts);
     let starts = |nemesis: &str| {
-        let place = Place::new();
-        fs::write(place.path("node.sh"), &node).unwrap();
+        let sandbox = Sandbox::new();
+        fs::write(sandbox.path("node.sh"), &node).unwrap();
         let options = [
             "--seed",
             "1",
@@ -756,11 +760,11 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
             "--nemesis",
             nemesis,
         ];
-        let output = place.echo(&options);
+        let output = sandbox.echo(&options);
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-        assert!(!place.path("store/latest/node-logs/n0.disk").exists());
+        assert!(!sandbox.path("store/latest/node-logs/n0.disk").exists());
         let logs = ["n0", "n1"]
-            .map(|node| read(&place.path(&format!("store/latest/node-logs/{node}.log"))));
+            .map(|node| read(&sandbox.path(&format!("store/latest/node-logs/{node}.log"))));
         ["new\n", "again\n"].map(|line| logs.concat().matches(line).count())
     };
     thread::scope(|scope| {
@@ -774,17 +778,17 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
 
 #[test]
 fn an_ignored_signal_does_not_interrupt_a_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let mut shell = Command::new("sh");
     shell.args(["-c", r#"trap "" HUP; exec "$0" "$@" --time-limit 1"#]);
     shell.arg(env!("CARGO_BIN_EXE_glomer"));
-    let (code, _) = interrupted(&place, Signal::SIGHUP, &mut shell);
+    let (code, _) = interrupted(&sandbox, Signal::SIGHUP, &mut shell);
     assert_eq!(code, Some(0));
 }
 
 #[test]
 fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // Limit all files to 16 blocks, which causes the same errors as a full disk.
     let output = Command::new("sh")
         .args(["-c", r#"trap "" XFSZ; ulimit -f 16; exec "$0" "$@""#])
@@ -799,7 +803,7 @@ fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
             "2",
         ])
         .args(["--node-count", "2", "--rate", "100", "--seed", "1"])
-        .current_dir(place.dir.path())
+        .current_dir(sandbox.dir.path())
         .output()
         .unwrap();
     assert_eq!(output.status.code(), Some(255));
@@ -813,19 +817,19 @@ fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
         .split("error: ")
         .nth(1)
         .and_then(|error| error.split(": ").next());
-    let path = place.path(path.unwrap());
-    assert!(path.starts_with(place.path("store/echo")), "{printed}");
+    let path = sandbox.path(path.unwrap());
+    assert!(path.starts_with(sandbox.path("store/echo")), "{printed}");
     assert!(!path.exists(), "{printed}");
-    assert!(Edn::parse(&read(&place.path("store/latest/results.edn"))).is_ok());
+    assert!(Edn::parse(&read(&sandbox.path("store/latest/results.edn"))).is_ok());
 }
 
 #[test]
 fn a_message_with_a_false_source_is_delivered_with_a_warning() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // The node uses the name of the client as the source of its reply.
     let forged = NODE.replace("*) text=", "*) dest=$src; text=");
-    fs::write(place.path("node.sh"), forged).unwrap();
-    let output = place.echo(&["--json", "--rate", "5"]);
+    fs::write(sandbox.path("node.sh"), forged).unwrap();
+    let output = sandbox.echo(&["--json", "--rate", "5"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let results: Value = serde_json::from_slice(&output.stdout).unwrap();
     let warnings = results["warnings"].as_array().unwrap();
@@ -842,11 +846,11 @@ fn a_message_with_a_false_source_is_delivered_with_a_warning() {
 
 #[test]
 fn a_single_run_prints_the_warning_of_a_caught_panic_once() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let warning = "caught a panic at src/main.rs:3:5: a task failed";
     let node = NODE.replace("started with $*", &format!("glomer warn: {warning}"));
-    fs::write(place.path("node.sh"), node).unwrap();
-    let output = place.echo(&["--json", "--rate", "5"]);
+    fs::write(sandbox.path("node.sh"), node).unwrap();
+    let output = sandbox.echo(&["--json", "--rate", "5"]);
     let stderr = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{stderr}");
     assert_eq!(stderr.matches(warning).count(), 1, "{stderr}");
@@ -854,13 +858,13 @@ fn a_single_run_prints_the_warning_of_a_caught_panic_once() {
 
 #[test]
 fn edn_and_json_results_have_the_same_order_of_keys() {
-    let place = Place::new();
-    let output = place.echo(&["--json"]);
-    let edn = Edn::parse(&read(&place.path("store/latest/results.edn"))).unwrap();
+    let sandbox = Sandbox::new();
+    let output = sandbox.echo(&["--json"]);
+    let edn = Edn::parse(&read(&sandbox.path("store/latest/results.edn"))).unwrap();
     let expected = serde_json::to_string(&edn).unwrap();
     assert_eq!(stdout(&output).trim_end(), expected);
     assert!(expected.starts_with(r#"{"exceptions":{"valid?":true},"stats":{"valid?":"#));
-    let pretty: String = read(&place.path("store/latest/results.json"));
+    let pretty: String = read(&sandbox.path("store/latest/results.json"));
     let kept = pretty.split_whitespace().collect::<String>();
     let expected = expected.replacen('{', r#"{"version":1,"#, 1);
     assert_eq!(kept, expected.split_whitespace().collect::<String>());
@@ -868,7 +872,7 @@ fn edn_and_json_results_have_the_same_order_of_keys() {
 
 #[test]
 fn packages_and_examples_are_built_and_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let start = r#"
 use std::os::unix::process::CommandExt;
 
@@ -883,13 +887,13 @@ fn main() {
         ("src/main.rs", start),
         ("examples/small.rs", start),
     ] {
-        let path = place.path(file);
+        let path = sandbox.path(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, contents).unwrap();
     }
     let test = |options: &str| {
         let short = "test -w echo --node-count 1 --time-limit 1 --rate 20 --quiet";
-        place.glomer(
+        sandbox.glomer(
             &short
                 .split(' ')
                 .chain(options.split(' '))
@@ -915,12 +919,12 @@ fn main() {
     let output = test("--seed 1");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(stderr(&output).contains("Testing tiny, the only binary"));
-    let stored = read(&place.path("store/latest/run.json"));
+    let stored = read(&sandbox.path("store/latest/run.json"));
     let stored: serde_json::Value = serde_json::from_str(&stored).unwrap();
     assert_eq!(stored["case"]["program"]["package"], "tiny");
 
-    fs::create_dir(place.path("src/bin")).unwrap();
-    fs::write(place.path("src/bin/second.rs"), start).unwrap();
+    fs::create_dir(sandbox.path("src/bin")).unwrap();
+    fs::write(sandbox.path("src/bin/second.rs"), start).unwrap();
     let output = test("--seed 1");
     assert_eq!(output.status.code(), Some(255));
     let text = stderr(&output);
@@ -933,14 +937,14 @@ fn main() {
 
 #[test]
 fn options_set_the_names_of_nodes() {
-    let place = Place::new();
-    fs::write(place.path("names"), "a1\n\nb2\n").unwrap();
-    fs::write(place.path("odd"), "a1\na b\n").unwrap();
+    let sandbox = Sandbox::new();
+    fs::write(sandbox.path("names"), "a1\n\nb2\n").unwrap();
+    fs::write(sandbox.path("odd"), "a1\na b\n").unwrap();
     let base = "test -w echo --bin node.sh --time-limit 1 --rate 20 --json";
     let names = |args: &str| {
         let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
-        let output = place.glomer(&args);
-        let mut logs: Vec<String> = fs::read_dir(place.path("store/echo/latest/node-logs"))
+        let output = sandbox.glomer(&args);
+        let mut logs: Vec<String> = fs::read_dir(sandbox.path("store/echo/latest/node-logs"))
             .unwrap()
             .map(|log| log.unwrap().file_name().into_string().unwrap())
             .filter(|name| name.ends_with(".log"))
@@ -996,9 +1000,9 @@ fn options_set_the_names_of_nodes() {
 
 #[test]
 fn a_valid_run_suggests_on_time_delivery() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let nodes = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes/txn.py");
-    let node = place.path("txn.sh");
+    let node = sandbox.path("txn.sh");
     fs::write(
         &node,
         format!("#!/bin/sh\nexec python3 '{}' register\n", nodes.display()),
@@ -1008,7 +1012,7 @@ fn a_valid_run_suggests_on_time_delivery() {
     let run = |args: &str| {
         let base = "test -w txn-rw-register --bin txn.sh --node-count 2 --time-limit 2 --rate 30";
         let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
-        stderr(&place.glomer(&args))
+        stderr(&sandbox.glomer(&args))
     };
     let hint = "which can hide stale reads; --delivery on-time shows them.\n";
     let printed = run("--latency 5");
@@ -1024,9 +1028,9 @@ fn a_valid_run_suggests_on_time_delivery() {
 
 #[test]
 fn completions_and_manuals_cover_the_commands() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let run = |args: &[&str]| {
-        let output = place.glomer(args);
+        let output = sandbox.glomer(args);
         let printed = [output.stdout, output.stderr].concat();
         (output.status.code(), String::from_utf8(printed).unwrap())
     };
@@ -1078,13 +1082,13 @@ const SCHEDULE: &str = r#"{
 }"#;
 
 /// Replays a schedule with 1 GB of address space and 10 s of processor time.
-fn replay_with_limits(place: &Place, file: &str) -> Output {
+fn replay_with_limits(sandbox: &Sandbox, file: &str) -> Output {
     let limited = "ulimit -v 1000000 2>/dev/null; ulimit -t 10; exec \"$0\" \"$@\"";
     let glomer = env!("CARGO_BIN_EXE_glomer");
     Command::new("sh")
         .args(["-c", limited, glomer, "test", "-w", "echo"])
         .args(["--bin", "node.sh", "--schedule", file])
-        .current_dir(place.dir.path())
+        .current_dir(sandbox.dir.path())
         .output()
         .unwrap()
 }
@@ -1092,10 +1096,10 @@ fn replay_with_limits(place: &Place, file: &str) -> Output {
 /// People attach schedules to bug reports. The command checks them before it starts a node or
 /// touches a file.
 #[test]
-fn an_odd_schedule_is_refused_with_the_place_and_a_solution() {
-    let place = Place::new();
-    fs::create_dir(place.path("precious.disk")).unwrap();
-    fs::write(place.path("precious.disk/data"), "mine").unwrap();
+fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
+    let sandbox = Sandbox::new();
+    fs::create_dir(sandbox.path("precious.disk")).unwrap();
+    fs::write(sandbox.path("precious.disk/data"), "mine").unwrap();
     let many: Vec<String> = (0..=100_000).map(|node| format!("\"n{node}\"")).collect();
     let many = format!("[{}]", many.join(","));
     let long = format!("\"{}\"", "n".repeat(241));
@@ -1224,8 +1228,8 @@ fn an_odd_schedule_is_refused_with_the_place_and_a_solution() {
     ];
     for (part, odd, location, advice) in cases {
         assert!(SCHEDULE.contains(part), "{part}");
-        fs::write(place.path("odd.json"), SCHEDULE.replacen(part, odd, 1)).unwrap();
-        let output = replay_with_limits(&place, "odd.json");
+        fs::write(sandbox.path("odd.json"), SCHEDULE.replacen(part, odd, 1)).unwrap();
+        let output = replay_with_limits(&sandbox, "odd.json");
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{advice}: {printed}");
         for said in ["odd.json: ", location, advice] {
@@ -1233,28 +1237,28 @@ fn an_odd_schedule_is_refused_with_the_place_and_a_solution() {
         }
         assert!(printed.len() < 1_000, "{advice}: {} bytes", printed.len());
     }
-    assert_eq!(read(&place.path("precious.disk/data")), "mine");
-    assert!(!place.path("store").exists());
+    assert_eq!(read(&sandbox.path("precious.disk/data")), "mine");
+    assert!(!sandbox.path("store").exists());
 
-    fs::write(place.path("good.json"), SCHEDULE).unwrap();
-    let output = replay_with_limits(&place, "good.json");
+    fs::write(sandbox.path("good.json"), SCHEDULE).unwrap();
+    let output = replay_with_limits(&sandbox, "good.json");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
 }
 
 /// A small file can also be much larger once it is unpacked.
 #[test]
 fn a_schedule_that_exceeds_the_memory_is_refused() {
-    let place = Place::new();
-    let large = fs::File::create(place.path("large.json")).unwrap();
+    let sandbox = Sandbox::new();
+    let large = fs::File::create(sandbox.path("large.json")).unwrap();
     large.set_len(8 << 30).unwrap();
     let packing = "head -c 150000000 large.json | gzip -1 > packed.json";
     let packed = Command::new("sh")
         .args(["-c", packing])
-        .current_dir(place.dir.path())
+        .current_dir(sandbox.dir.path())
         .status();
     assert!(packed.unwrap().success());
     for file in ["large.json", "packed.json"] {
-        let output = replay_with_limits(&place, file);
+        let output = replay_with_limits(&sandbox, file);
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         let said = format!("{file}: the file is too large; the maximum is 128 MB");

@@ -29,8 +29,8 @@ sys.exit(os.waitpid(child, 0)[1] != 0)
 
 /// Returns the terminal output of a short run with these additional options.
 fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
-    let place = tempfile::tempdir().unwrap();
-    let node = place.path().join("node.py");
+    let dir = tempfile::tempdir().unwrap();
+    let node = dir.path().join("node.py");
     fs::write(&node, NODE).unwrap();
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
     let mut command = Command::new("python3");
@@ -41,7 +41,7 @@ fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
         .args(options)
         .env("TERM", "xterm")
         .env_remove("NO_COLOR")
-        .current_dir(place.path());
+        .current_dir(dir.path());
     if let Some(value) = no_color {
         command.env("NO_COLOR", value);
     }

@@ -30,8 +30,8 @@ fn main() -> Result<()> {
     println!("| node | runs a minute | times real time | processor time a run | turns a run |");
     println!("| --- | ---: | ---: | ---: | ---: |");
     for node in nodes::NODES {
-        let place = tempfile::tempdir()?;
-        let folder: &Path = place.path();
+        let dir = tempfile::tempdir()?;
+        let folder: &Path = dir.path();
         match node.build(folder) {
             Ok(program) => {
                 // The first run may fill caches.

@@ -45,11 +45,11 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-struct Place(TempDir);
+struct Sandbox(TempDir);
 
-impl Place {
-    fn new() -> Place {
-        Place(tempfile::tempdir().unwrap())
+impl Sandbox {
+    fn new() -> Sandbox {
+        Sandbox(tempfile::tempdir().unwrap())
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -97,13 +97,13 @@ impl Place {
 }
 
 /// Checks that a node passes challenge 3b twice with the same history.
-fn assert_repeats(place: &Place, node: &Path) {
+fn assert_repeats(sandbox: &Sandbox, node: &Path) {
     let files = ["history.edn", "results.edn", "index.html"];
     let mut kept = Vec::new();
     for _ in 0..2 {
-        let (code, printed) = place.test(node, "--seed 7");
+        let (code, printed) = sandbox.test(node, "--seed 7");
         assert_eq!(code, Some(0), "{printed}");
-        kept.push(files.map(|file| place.kept(file)));
+        kept.push(files.map(|file| sandbox.kept(file)));
     }
     for (file, (first, second)) in files.iter().zip(kept[0].iter().zip(&kept[1])) {
         let lines = first
@@ -113,21 +113,21 @@ fn assert_repeats(place: &Place, node: &Path) {
         assert!(first == second, "{file} differs: {lines:?}");
     }
     assert!(kept[0][0].matches(":type :ok").count() > 150);
-    assert_eq!(place.results()["clock"]["time"], "virtual");
+    assert_eq!(sandbox.results()["clock"]["time"], "virtual");
 }
 
 /// Checks that a node repeats, also as a challenge, and that `glomer` shrinks a failing run of its
 /// flooding variant.
-fn assert_runs_in_virtual_time(place: &Place, node: &Path) {
-    assert_repeats(place, node);
-    let history = place.kept("history.edn");
-    let challenge = place.glomer("challenge 3b --clock virtual --seed 7", node, "");
+fn assert_runs_in_virtual_time(sandbox: &Sandbox, node: &Path) {
+    assert_repeats(sandbox, node);
+    let history = sandbox.kept("history.edn");
+    let challenge = sandbox.glomer("challenge 3b --clock virtual --seed 7", node, "");
     assert!(challenge.status.success(), "{challenge:?}");
-    assert_eq!(history, place.kept("history.edn"));
+    assert_eq!(history, sandbox.kept("history.edn"));
 
     let search =
         format!("{SMALL} --nemesis partition --until-failure --seed 1 --jobs 1 -- --flood");
-    let (code, printed) = place.test(node, &search);
+    let (code, printed) = sandbox.test(node, &search);
     assert_eq!(code, Some(1), "{printed}");
     assert!(printed.contains(" → 1 operation"), "{printed}");
     assert!(printed.contains("is lost"), "{printed}");
@@ -136,18 +136,18 @@ fn assert_runs_in_virtual_time(place: &Place, node: &Path) {
 
 /// Tests the node of a language completely.
 fn language(name: &str) {
-    let place = Place::new();
-    if let Some(node) = place.node(name) {
-        assert_runs_in_virtual_time(&place, &node);
+    let sandbox = Sandbox::new();
+    if let Some(node) = sandbox.node(name) {
+        assert_runs_in_virtual_time(&sandbox, &node);
     }
 }
 
 /// Tests the node of a language without a search, which takes long where nodes start slowly.
 fn more_language(name: &str) {
-    let place = Place::new();
-    if let Some(node) = place.node(name) {
-        assert_repeats(&place, &node);
-        let (code, printed) = place.test(&node, &format!("{SMALL} --seed 7 -- --flood"));
+    let sandbox = Sandbox::new();
+    if let Some(node) = sandbox.node(name) {
+        assert_repeats(&sandbox, &node);
+        let (code, printed) = sandbox.test(&node, &format!("{SMALL} --seed 7 -- --flood"));
         assert_eq!(code, Some(0), "{printed}");
     }
 }
@@ -174,11 +174,11 @@ fn rust_with_tokio() {
 
 #[test]
 fn java() {
-    let place = Place::new();
-    if let Some(node) = place.node("Java") {
+    let sandbox = Sandbox::new();
+    if let Some(node) = sandbox.node("Java") {
         // A shell that stays as the parent of the node, as many wrapper scripts do.
         let script = fs::read_to_string(&node).unwrap().replace("exec ", "");
-        assert_runs_in_virtual_time(&place, &place.script(&script));
+        assert_runs_in_virtual_time(&sandbox, &sandbox.script(&script));
     }
 }
 
@@ -223,18 +223,18 @@ fn ruby() {
 }
 
 /// Writes the Python node with some of its lines replaced.
-fn changed(place: &Place, changes: &[(&str, &str)]) -> PathBuf {
+fn changed(sandbox: &Sandbox, changes: &[(&str, &str)]) -> PathBuf {
     let mut text = fs::read_to_string(format!("{LANGUAGES}/broadcast.py")).unwrap();
     for (from, to) in changes {
         assert!(text.contains(from), "{from}");
         text = text.replace(from, to);
     }
-    place.script(&text)
+    sandbox.script(&text)
 }
 
 #[test]
 fn faults_disks_and_logs_work_for_any_program() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // This node changes its values on its disk, and logs how many it finds there at each start.
     let changes = [
         ("import json\n", "import json\nimport os\n"),
@@ -254,24 +254,24 @@ fn faults_disks_and_logs_work_for_any_program() {
             threading.Thread(",
         ),
     ];
-    let node = changed(&place, &changes);
+    let node = changed(&sandbox, &changes);
     let faults = "--nemesis kill,pause,skew,partition --nemesis-interval 3 --seed 3 --log-stderr";
-    let (code, printed) = place.test(&node, faults);
+    let (code, printed) = sandbox.test(&node, faults);
     assert_eq!(code, Some(0), "{printed}");
     let logs =
-        ["n0", "n1", "n2", "n3", "n4"].map(|node| place.kept(&format!("node-logs/{node}.log")));
+        ["n0", "n1", "n2", "n3", "n4"].map(|node| sandbox.kept(&format!("node-logs/{node}.log")));
     let logs = logs.concat();
     assert!(logs.lines().count() > 5, "{logs}");
     assert!(logs.lines().any(|line| line != "starts with 0"), "{logs}");
     assert!(printed.contains("starts with 0"), "{printed}");
 
-    let (code, printed) = place.test(
+    let (code, printed) = sandbox.test(
         &node,
         "--swarm --runs 4 --jobs 2 --seed 1 --nemesis pause,skew",
     );
     assert!(printed.contains("4 runs: "), "{printed}");
     assert_ne!(code, Some(255), "{printed}");
-    let challenge = place.glomer("challenge 3c --clock virtual --seed 1", &node, "");
+    let challenge = sandbox.glomer("challenge 3c --clock virtual --seed 1", &node, "");
     assert!(challenge.status.success(), "{challenge:?}");
 }
 
@@ -279,11 +279,11 @@ fn faults_disks_and_logs_work_for_any_program() {
 /// depend on the length of the environment.
 #[test]
 fn a_program_finds_the_same_machine_in_every_command() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let seen = "import os\nprint(len(os.sched_getaffinity(0)), len(os.environ['GLOMER_DISK']), file=sys.stderr)\n";
-    let node = changed(&place, &[("flood = ", &format!("{seen}flood = "))]);
-    let kept = || ["node-logs/n0.log", "history.edn"].map(|file| place.kept(file));
-    let challenge = place.glomer("challenge 3a --clock virtual --seed 5", &node, "");
+    let node = changed(&sandbox, &[("flood = ", &format!("{seen}flood = "))]);
+    let kept = || ["node-logs/n0.log", "history.edn"].map(|file| sandbox.kept(file));
+    let challenge = sandbox.glomer("challenge 3a --clock virtual --seed 5", &node, "");
     assert!(challenge.status.success(), "{challenge:?}");
     let first = kept();
     assert!(first[0].starts_with("2 "), "{}", first[0]);
@@ -292,7 +292,7 @@ fn a_program_finds_the_same_machine_in_every_command() {
     let command = printed.lines().find(|line| line.contains(" test -w "));
     let again = Command::new("sh")
         .args(["-c", command.unwrap()])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     assert!(again.status.success(), "{again:?}");
@@ -300,16 +300,16 @@ fn a_program_finds_the_same_machine_in_every_command() {
 }
 
 /// Returns the echo node with its last line of output replaced.
-fn echo(place: &Place, print: &str) -> PathBuf {
+fn echo(sandbox: &Sandbox, print: &str) -> PathBuf {
     let text = fs::read_to_string(format!("{LANGUAGES}/echo.py")).unwrap();
     let replaced = "print(json.dumps(message), flush=True)";
     assert!(text.contains(replaced));
-    place.script(&text.replace(replaced, print))
+    sandbox.script(&text.replace(replaced, print))
 }
 
 #[test]
 fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for (print, warning) in [
         (
             "print(json.dumps(message), 'sent', flush=True)",
@@ -324,10 +324,10 @@ fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
             "n0 wrote a line with no body, which is read as an empty one",
         ),
     ] {
-        let node = echo(&place, print);
+        let node = echo(&sandbox, print);
         for clock in ["virtual", "real"] {
             let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
-            let output = place.glomer("test -w echo", &node, &options);
+            let output = sandbox.glomer("test -w echo", &node, &options);
             let printed = text(&output.stderr);
             assert_eq!(output.status.code(), Some(0), "{clock}: {printed}");
             assert!(printed.contains(warning), "{clock}: {printed}");
@@ -337,7 +337,7 @@ fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
 
 #[test]
 fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for (print, problem) in [
         (
             "print('starting', flush=True)",
@@ -348,17 +348,17 @@ fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time
             "n0 replied to `init` with ",
         ),
     ] {
-        let node = echo(&place, print);
+        let node = echo(&sandbox, print);
         for clock in ["virtual", "real"] {
             let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
-            let output = place.glomer("test -w echo", &node, &options);
+            let output = sandbox.glomer("test -w echo", &node, &options);
             let printed = text(&output.stderr);
             assert!(printed.contains(problem), "{clock}: {printed}");
         }
     }
     // In real time, the timeout of `init` takes too long for a test.
-    let node = echo(&place, "print(json.dumps(message), end='', flush=True)");
-    let output = place.glomer("test -w echo", &node, "--node-count 1 --clock virtual");
+    let node = echo(&sandbox, "print(json.dumps(message), end='', flush=True)");
+    let output = sandbox.glomer("test -w echo", &node, "--node-count 1 --clock virtual");
     let printed = text(&output.stderr);
     let problem = "n0 did not reply to `init` within 10s; it wrote ";
     assert!(printed.contains(problem), "{printed}");
@@ -367,14 +367,14 @@ fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time
 
 #[test]
 fn replies_that_match_no_request_explain_the_failure() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = echo(
-        &place,
+        &sandbox,
         "if body['type'] == 'echo_ok': body['in_reply_to'] = str(body['in_reply_to'])
     print(json.dumps(message), flush=True)",
     );
     let options = "--node-count 1 --time-limit 3 --clock virtual --seed 1 --no-shrink";
-    let output = place.glomer("test -w echo", &node, options);
+    let output = sandbox.glomer("test -w echo", &node, options);
     let (printed, warned) = (text(&output.stdout), text(&output.stderr));
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let explained = "n0 did not reply to `echo` within 5s: it wrote `echo_ok`, whose in_reply_to is \
@@ -387,34 +387,34 @@ fn replies_that_match_no_request_explain_the_failure() {
 
 #[test]
 fn a_stored_run_can_be_shrunk_later_and_replayed() {
-    let place = Place::new();
-    let node = changed(&place, &[("\"--flood\" in sys.argv", "True")]);
-    let (code, printed) = place.test(
+    let sandbox = Sandbox::new();
+    let node = changed(&sandbox, &[("\"--flood\" in sys.argv", "True")]);
+    let (code, printed) = sandbox.test(
         &node,
         &format!("{SMALL} --nemesis partition --seed 2 --no-shrink"),
     );
     assert_eq!(code, Some(1), "{printed}");
     let shrunk = Command::new(COMMAND)
         .args(["shrink", "store/latest"])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     let printed = text(&shrunk.stdout);
     assert_eq!(shrunk.status.code(), Some(1), "{printed}");
     assert!(printed.contains(" → 1 operation"), "{printed}");
-    let schedule = place.path("store/latest/smallest/schedule.json");
-    let (code, printed) = place.test(&node, &format!("--schedule {}", schedule.display()));
+    let schedule = sandbox.path("store/latest/smallest/schedule.json");
+    let (code, printed) = sandbox.test(&node, &format!("--schedule {}", schedule.display()));
     assert_eq!(code, Some(1), "{printed}");
     assert!(printed.contains("Why: value "), "{printed}");
 }
 
 #[test]
 fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // The numbers of child processes differ from run to run. This node loses values, unless that of
     // its child is a multiple of 8.
     let node = changed(
-        &place,
+        &sandbox,
         &[
             (
                 "import json\n",
@@ -427,7 +427,7 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
             ),
         ],
     );
-    let (code, printed) = place.test(&node, "--seed 1");
+    let (code, printed) = sandbox.test(&node, "--seed 1");
     assert_eq!(code, Some(1), "{printed}");
     assert!(
         printed.contains("the nodes are not deterministic"),
@@ -442,15 +442,15 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
 
 #[test]
 fn endless_work_is_reported_with_its_node() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = changed(
-        &place,
+        &sandbox,
         &[(
             "        elif kind == \"read\":\n",
             "        elif kind == \"read\":\n            if me == \"n1\": sum(range(10**18))\n",
         )],
     );
-    let (code, printed) = place.test(&node, "--seed 1");
+    let (code, printed) = sandbox.test(&node, "--seed 1");
     assert_eq!(code, Some(255), "{printed}");
     assert!(
         printed.contains("n1 did not complete a turn within 10s"),
@@ -460,15 +460,15 @@ fn endless_work_is_reported_with_its_node() {
 
 #[test]
 fn a_node_that_ignores_the_clock_protocol_still_runs_in_virtual_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = changed(
-        &place,
+        &sandbox,
         &[(
             "    kind, reply = body[\"type\"], {}\n",
             "    kind, reply = body[\"type\"], {}\n    if kind == \"clock\": continue\n",
         )],
     );
-    let (code, printed) = place.test(&node, "--seed 1");
+    let (code, printed) = sandbox.test(&node, "--seed 1");
     assert_eq!(code, Some(0), "{printed}");
 }
 
@@ -486,23 +486,23 @@ fn the_commands_of_the_page_find_the_smallest_run() {
     assert_eq!(commands.len(), 5);
     assert!(commands[0].starts_with("cargo install --locked --path"));
 
-    let place = Place::new();
-    std::os::unix::fs::symlink(COMMAND, place.path("glomer")).unwrap();
+    let sandbox = Sandbox::new();
+    std::os::unix::fs::symlink(COMMAND, sandbox.path("glomer")).unwrap();
     let tools = env::split_paths(&env::var_os("PATH").unwrap()).collect::<Vec<_>>();
-    let path = env::join_paths([vec![place.0.path().to_owned()], tools].concat()).unwrap();
+    let path = env::join_paths([vec![sandbox.0.path().to_owned()], tools].concat()).unwrap();
     let run = |command: &str| {
         let output = Command::new("sh")
             .args(["-c", command])
             .env("PATH", &path)
-            .current_dir(place.0.path())
+            .current_dir(sandbox.0.path())
             .output()
             .unwrap();
         let printed = text(&output.stdout) + &text(&output.stderr);
         (output.status.code(), printed)
     };
     let source = fs::read_to_string(format!("{LANGUAGES}/broadcast.go")).unwrap();
-    fs::write(place.path("go.mod"), "module node\n").unwrap();
-    fs::write(place.path("main.go"), &source).unwrap();
+    fs::write(sandbox.path("go.mod"), "module node\n").unwrap();
+    fs::write(sandbox.path("main.go"), &source).unwrap();
     for command in &commands[1..3] {
         let (code, printed) = run(command);
         assert_eq!(code, Some(0), "{command}: {printed}");
@@ -510,7 +510,7 @@ fn the_commands_of_the_page_find_the_smallest_run() {
     let flood = "len(os.Args) > 1 && os.Args[1] == \"--flood\"";
     assert!(source.contains(flood));
     fs::write(
-        place.path("main.go"),
+        sandbox.path("main.go"),
         source.replace(flood, "len(os.Args) > 0"),
     )
     .unwrap();
@@ -535,10 +535,10 @@ fn the_python_node_of_the_page_solves_challenge_1() {
     let code = format!("```python\n{}```", fs::read_to_string(&node).unwrap());
     assert!(fs::read_to_string(page).unwrap().contains(&code));
 
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let output = Command::new(COMMAND)
         .args(["challenge", "1", "--clock", "virtual", "--bin", &node])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     let printed = text(&output.stdout) + &text(&output.stderr);
@@ -547,15 +547,15 @@ fn the_python_node_of_the_page_solves_challenge_1() {
 
 #[test]
 fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let node = changed(
-        &place,
+        &sandbox,
         &[(
             "        if kind == \"init\":\n",
             "        if kind == \"init\":\n            raise Exception('no config')\n",
         )],
     );
-    let (code, printed) = place.test(&node, "--seed 1");
+    let (code, printed) = sandbox.test(&node, "--seed 1");
     assert_eq!(code, Some(255), "{printed}");
     assert!(
         printed.contains(" ended at its start: exit code 1"),

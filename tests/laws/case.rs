@@ -7,7 +7,7 @@ use glomer_runtime::Rng;
 use glomer_workbench::faults;
 
 use crate::catalogue::{Behaviour, Node, Source};
-use crate::place::{GLOMER, quoted};
+use crate::sandbox::{GLOMER, quoted};
 
 /// The file that `--seeds` names.
 pub(crate) const SEEDS_FILE: &str = "seeds.txt";
@@ -92,7 +92,7 @@ impl Case {
         }
         match way {
             Way::Challenge(_) | Way::Exhaustive | Way::Nats => {}
-            Way::BothClocks => case.draw_calm_load(rng),
+            Way::BothClocks => case.draw_light_load(rng),
             Way::Run | Way::Interrupted(_) | Way::Search | Way::Test => {
                 case.draw_load(rng);
                 case.draw_network(rng);
@@ -134,7 +134,7 @@ impl Case {
         self.node.behaviour == Behaviour::Wrong
     }
 
-    /// Each run of shrinking starts its nodes anew, so such a case must be small.
+    /// Each run of shrinking starts its nodes again, so such a case must be small.
     fn shrinks_processes(&self) -> bool {
         self.has("shrink-limit") && !self.way.is_test()
     }
@@ -224,7 +224,7 @@ impl Case {
     }
 
     /// Draws a load under which real time gives stable figures.
-    fn draw_calm_load(&mut self, rng: &Rng) {
+    fn draw_light_load(&mut self, rng: &Rng) {
         self.set("rate", pick(rng, "50 100"));
         self.set("time-limit", 3);
         self.set("concurrency", "4n");

@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::case::{Case, Way, pick};
 use crate::catalogue::Behaviour;
-use crate::place::{GLOMER, Outcome, Place, quoted};
+use crate::sandbox::{GLOMER, Outcome, Sandbox, quoted};
 
 /// The options of a case that it keeps over NATS.
 const OPTIONS: [&str; 7] = [
@@ -43,7 +43,7 @@ static COMMAND: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
 /// Draws a variant of a case that runs over NATS. Few cases have one, because it takes real time.
 pub(crate) fn draw(case: &Case) -> Option<Case> {
     let rng = &Rng::named(case.seed, &["nats"]);
-    let is_drawn: bool = match case.node.behaviour {
+    let is_drawn = match case.node.behaviour {
         Behaviour::Correct => case.way == Way::Run,
         Behaviour::Idle => matches!(case.way, Way::Run | Way::Search),
         Behaviour::Wrong => false,
@@ -87,10 +87,10 @@ impl Drop for Up {
 }
 
 /// Starts a cluster, and tests it.
-pub(crate) fn run(case: &Case, place: &Place) -> Rc<Outcome> {
+pub(crate) fn run(case: &Case, sandbox: &Sandbox) -> Rc<Outcome> {
     let (command, log) = (
         COMMAND.as_ref().expect("a server"),
-        place.path().join("up.log"),
+        sandbox.path().join("up.log"),
     );
     let mut up = Command::new(command);
     up.args([
@@ -102,7 +102,7 @@ pub(crate) fn run(case: &Case, place: &Place) -> Rc<Outcome> {
         "--",
     ]);
     up.arg(case.node.program()).args(case.node.arguments());
-    up.env_remove("NATS_URL").current_dir(place.path());
+    up.env_remove("NATS_URL").current_dir(sandbox.path());
     let mut up = Up(up
         .stdout(Stdio::piped())
         .stderr(File::create(&log).unwrap())
@@ -118,7 +118,7 @@ pub(crate) fn run(case: &Case, place: &Place) -> Rc<Outcome> {
         .iter()
         .map(|(name, value)| format!(" --{name} {value}"))
         .collect();
-    place.run(&format!(
+    sandbox.run(&format!(
         "{} test {server}{options}",
         quoted(&command.to_string_lossy())
     ))

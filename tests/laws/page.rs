@@ -24,7 +24,7 @@ pub(crate) struct Page {
 }
 
 impl Page {
-    pub(crate) fn of(run: &Stored) -> Page {
+    pub(crate) fn new(run: &Stored) -> Page {
         let html = run.read("index.html");
         let data = |id: &str| -> Option<Value> {
             let (_, rest) = html.split_once(&format!("<script id=\"{id}\""))?;

@@ -37,7 +37,7 @@ fn named<R: Replica<or_set::Edit>>() -> Library {
     }
 }
 
-/// Draws a library with a planted mistake, and the correct one.
+/// Draws a library with a planted bug, and the correct one.
 fn libraries(rng: &Rng) -> (Library, Library) {
     let pairs = [
         (named::<OrSet<LOSES_ADDITION>>(), named::<OrSet<RIGHT>>()),

@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::case::{Case, Way};
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
 use crate::{SEARCH, law, nats, replicas};
 
@@ -143,13 +143,13 @@ fn headline(check: Check, seed: u64) -> String {
 }
 
 fn check_case(case: &Case, keeps_files: bool) -> Tally {
-    let (place, mut tally) = (Place::new(case, keeps_files), Tally::default());
+    let (sandbox, mut tally) = (Sandbox::new(case, keeps_files), Tally::default());
     if keeps_files {
-        println!("{case}\nIts files stay in {}", place.path().display());
+        println!("{case}\nIts files stay in {}", sandbox.path().display());
     }
-    let ended = panic::catch_unwind(AssertUnwindSafe(|| law::check(case, &place, &mut tally)));
+    let ended = panic::catch_unwind(AssertUnwindSafe(|| law::check(case, &sandbox, &mut tally)));
     tally.check(Check::CaseEnds, ended.is_ok(), || {
-        let last = place.outcomes().last().map(|outcome| outcome.shown());
+        let last = sandbox.outcomes().last().map(|outcome| outcome.shown());
         format!(
             "The panic is above. Last command:\n{}",
             last.unwrap_or_default()

@@ -59,7 +59,7 @@ pub(crate) struct Stored {
     pub(crate) schedule: Value,
     pub(crate) nodes: Vec<String>,
     pub(crate) operations: Vec<Operation>,
-    /// The operations after the cut.
+    /// The operations after the main phase.
     pub(crate) probes: Vec<Operation>,
     pub(crate) events: Vec<Value>,
     /// The messages by their numbers.
@@ -120,8 +120,8 @@ impl Stored {
         self.results["valid?"] == false
     }
 
-    /// Returns whether the checker of the workload found a broken promise, and not only a late value.
-    pub(crate) fn breaks_a_promise(&self) -> bool {
+    /// Returns whether the checker of the workload found a safety violation, and not only a late value.
+    pub(crate) fn violates_safety(&self) -> bool {
         self.results["workload"]["valid?"] == false
             && self.summary["findings"]["epilogue"]["late"].is_null()
     }

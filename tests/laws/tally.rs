@@ -7,17 +7,17 @@ const LAWS: [&str; 15] = [
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
     "A node that refuses or ignores everything never looks good.",
-    "A printed command or test line repeats the failure, and passes with the correct node.",
+    "A printed command or test line reproduces the failure, and passes with the correct node.",
     "The run, its replay, `explain` and `check` agree.",
     "The diagram and the page show what *Why* names.",
     "The claims of an explanation hold.",
     "Words decide nothing.",
     "Real and virtual time give the same verdict, and similar latencies.",
     "A stuck node never looks good, and fails if progress is required.",
-    "A node that is only slow breaks no promise.",
-    "A fault that cannot affect a node changes no verdict and no doubt.",
+    "A node that is only slow violates no safety property.",
+    "A fault that cannot affect a node changes no verdict and no caveat.",
     "`Test` and the command agree for a seed, with any number of jobs.",
-    "Two mistakes give two kinds of failures.",
+    "Two bugs give two kinds of failures.",
 ];
 
 macro_rules! checks {
@@ -44,17 +44,17 @@ checks! {
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
        SeedOfTestPassesAfterFix CallsRepeat CallsPassAfterFix;
-    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict CutRunIsRefused
+    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
        ReplayHasSameCalls;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
     8: WordsKeepVerdict WordsKeepSmallestRun;
     9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower NatsAgreesOnVerdict;
     10: StuckIsNamed StuckFailsIfRequired;
-    11: SlowBreaksNoPromise;
+    11: SlowIsSafe;
     12: HarmlessFaultChangesNothing;
     13: TestAgreesWithCommand JobsChangeNothing;
-    14: TwoMistakesAreTwoKinds;
+    14: TwoBugsAreTwoKinds;
 }
 
 impl Check {

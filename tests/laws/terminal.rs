@@ -1,6 +1,6 @@
 //! All that the laws know of Glomer's sentences and of its diagram. After a change of words, change this file.
 
-use crate::place::GLOMER;
+use crate::sandbox::GLOMER;
 
 /// Returns whether an output calls the node correct without a caveat.
 pub(crate) fn is_all_clear(text: &str) -> bool {
@@ -114,7 +114,7 @@ pub(crate) fn claim_of_warning(warning: &str) -> Option<Claim> {
 }
 
 /// Returns whether an output says that a second run with the same seed was different.
-pub(crate) fn doubts_repeatability(text: &str) -> bool {
+pub(crate) fn reports_nondeterminism(text: &str) -> bool {
     text.contains("may not repeat its run") || text.contains("a second run with ")
 }
 
@@ -153,7 +153,9 @@ pub(crate) fn claims(line: &str) -> Vec<Claim> {
 fn claim_of_operation(sentence: &str) -> Option<Claim> {
     let (time, node, index) = match fill(" at {} s on {} (operation {})", sentence) {
         Some([time, node, index]) => (time, Some(node), index),
-        None => fill(" at {} s (operation {})", sentence).map(|[time, it]| (time, None, it))?,
+        None => {
+            fill(" at {} s (operation {})", sentence).map(|[time, index]| (time, None, index))?
+        }
     };
     Some(Claim::OperationAt(index.parse().ok()?, nanos(&time)?, node))
 }

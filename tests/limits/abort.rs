@@ -32,10 +32,10 @@ fn main() -> std::process::ExitCode {
 }
 "#;
     let clone = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let place = tempfile::tempdir().unwrap();
-    let write = |file: &str, text: &str| fs::write(place.path().join(file), text).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let write = |file: &str, text: &str| fs::write(dir.path().join(file), text).unwrap();
     // The same lock file, target folder and debug information as here, so that Cargo builds little.
-    fs::copy(clone.join("Cargo.lock"), place.path().join("Cargo.lock")).unwrap();
+    fs::copy(clone.join("Cargo.lock"), dir.path().join("Cargo.lock")).unwrap();
     let runtime = clone.join("glomer-runtime");
     write(
         "Cargo.toml",
@@ -46,12 +46,12 @@ fn main() -> std::process::ExitCode {
              [profile.dev.package.\"*\"]\ndebug = false\n"
         ),
     );
-    fs::create_dir(place.path().join("src")).unwrap();
+    fs::create_dir(dir.path().join("src")).unwrap();
     write("src/main.rs", SOURCE);
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let built = Command::new(env!("CARGO"))
         .args(["build", "--offline", "--quiet"])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .env("CARGO_TARGET_DIR", target)
         .status();
     assert!(built.unwrap().success());

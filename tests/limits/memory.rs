@@ -363,13 +363,13 @@ fn messages_that_exceed_memory_are_read_from_a_file() {
 }
 
 /// Runs a command of the workbench that may have so many MiB of data.
-fn within(mib: u64, arguments: &str, place: &Path) {
+fn within(mib: u64, arguments: &str, dir: &Path) {
     let command = env!("CARGO_BIN_EXE_workbench");
     let script = format!(r#"ulimit -d {} && exec "$0" {arguments}"#, 1024 * mib);
     let mut shell = Command::new("sh");
     let output = shell
         .args(["-c", &script, command])
-        .current_dir(place)
+        .current_dir(dir)
         .output();
     let output = output.unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
@@ -378,21 +378,21 @@ fn within(mib: u64, arguments: &str, place: &Path) {
 
 #[test]
 fn the_memory_per_operation_of_runs_and_checks_is_bounded() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let node = env!("CARGO_BIN_EXE_turns");
     let run = format!(
         "test -w echo --bin '{node}' --node-count 1 --concurrency 20 --rate 5000 --time-limit 20 \
          --clock virtual --seed 1 --quiet"
     );
-    within(RUN_MIB, &run, place.path());
-    within(CHECK_MIB, "check store/latest/history.edn", place.path());
+    within(RUN_MIB, &run, dir.path());
+    within(CHECK_MIB, "check store/latest/history.edn", dir.path());
     // The judge of a whole run also needs its schedule.
-    within(RUN_MIB, "check -w echo store/latest", place.path());
+    within(RUN_MIB, "check -w echo store/latest", dir.path());
 }
 
 #[test]
 fn a_run_that_is_too_large_causes_a_warning_at_its_start() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     for (workload, rate, said) in [
         ("broadcast", 100, "The run ends at 16 GB"),
         ("echo", 10_000, "36000000 operations take at least 27 GB"),
@@ -402,7 +402,7 @@ fn a_run_that_is_too_large_causes_a_warning_at_its_start() {
         let options = ["--bin", "/bin/false", "--clock", "virtual"];
         let command = command.args(["test", "-w", workload]).args(options);
         let command = command.args(["--time-limit", "3600", "--rate", &rate.to_string()]);
-        let output = command.current_dir(place.path()).output().unwrap();
+        let output = command.current_dir(dir.path()).output().unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert!(stderr.contains(said), "{stderr}");
     }

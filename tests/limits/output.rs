@@ -13,11 +13,11 @@ use tempfile::TempDir;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/limits/hungry.py");
 
-/// The promised bounds, in MB.
+/// The documented bounds, in MB.
 const MEMORY: u64 = 500;
 const DISK: u64 = 1_000;
 
-/// Caps for a workbench that breaks its promise: 1 GB of data, 1 GB for a file, and 10 minutes.
+/// Caps for a workbench that exceeds its bounds: 1 GB of data, 1 GB for a file, and 10 minutes.
 const CAPS: &str = "ulimit -d 1000000 && ulimit -f 2000000";
 const TIME: Duration = Duration::from_secs(600);
 
@@ -31,7 +31,7 @@ const PROTOCOL: Driver = ("--clock virtual", "clock");
 fn size(folder: &Path) -> u64 {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let sizes = entries.map(|entry| match entry.metadata() {
-        Ok(it) if it.is_dir() => size(&entry.path()),
+        Ok(metadata) if metadata.is_dir() => size(&entry.path()),
         other => other.map_or(0, |metadata| metadata.len()),
     });
     sizes.sum()
@@ -62,27 +62,27 @@ fn run(way: &str, (clock, argument): Driver, options: &str, code: i32, said: &st
     // Each run takes all cores, and a turn has a timeout.
     static ALONE: Mutex<()> = Mutex::new(());
     let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let place = TempDir::new().unwrap();
+    let dir = TempDir::new().unwrap();
     let case = format!("{clock} {options} -- {way} {argument}");
     let script =
         format!(r#"{CAPS} && exec "$0" test -w echo --seed 1 --bin "$1" {case} >printed 2>&1"#);
     let mut shell = Command::new("sh");
     shell.args(["-c", &script, env!("CARGO_BIN_EXE_workbench"), NODE]);
     let mut child = shell
-        .current_dir(&place)
-        .env("TMPDIR", place.path())
+        .current_dir(&dir)
+        .env("TMPDIR", dir.path())
         .spawn()
         .unwrap();
     let (began, mut memory, mut disk) = (Instant::now(), 0, 0);
     while child.try_wait().unwrap().is_none() {
         memory = memory.max(peak(child.id()).unwrap_or(0) / 1_000_000);
-        disk = disk.max((size(place.path()) + nameless(child.id())) / 1_000_000);
+        disk = disk.max((size(dir.path()) + nameless(child.id())) / 1_000_000);
         if disk >= DISK || began.elapsed() > TIME {
             child.kill().unwrap();
         }
         thread::sleep(Duration::from_millis(20));
     }
-    let printed: String = fs::read_to_string(place.path().join("printed")).unwrap();
+    let printed: String = fs::read_to_string(dir.path().join("printed")).unwrap();
     println!(
         "{case}: {memory} MB of memory, {disk} MB of disk, {:.0?}",
         began.elapsed()
@@ -91,23 +91,23 @@ fn run(way: &str, (clock, argument): Driver, options: &str, code: i32, said: &st
     assert_eq!(child.wait().unwrap().code(), Some(code), "{printed}");
     assert!(printed.contains(said), "{printed}");
     assert!(
-        place.path().join("store/latest/index.html").exists(),
+        dir.path().join("store/latest/index.html").exists(),
         "{printed}"
     );
-    place
+    dir
 }
 
 #[test]
 fn a_long_log_keeps_its_ends_and_its_errors() {
     for driver in [TRACED, PROTOCOL] {
-        let place = run(
+        let dir = run(
             "long-log",
             driver,
             "--node-count 1 --time-limit 10",
             0,
             "its middle is cut",
         );
-        let read = |file: &str| fs::read_to_string(place.path().join(file)).unwrap();
+        let read = |file: &str| fs::read_to_string(dir.path().join(file)).unwrap();
         let log: String = read("store/latest/node-logs/n0.log");
         assert!(log.starts_with("begin 1\n") && log.contains("bytes are cut here"));
         let last: serde_json::Value = serde_json::from_str(log.lines().last().unwrap()).unwrap();

@@ -198,7 +198,7 @@ struct Targets(Vec<Value>);
 
 impl Targets {
     /// Includes the workspaces of the benches and of the libraries.
-    fn of_workspace() -> Targets {
+    fn from_workspace() -> Targets {
         let packages = [".", "benches", "examples/libraries"].map(|folder| {
             let output = Command::new(env!("CARGO"))
                 .args(["metadata", "--format-version=1", "--offline", "--no-deps"])
@@ -304,7 +304,7 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
 
 #[test]
 fn every_documented_command_exists() {
-    let targets = Targets::of_workspace();
+    let targets = Targets::from_workspace();
     let mut count = 0;
     let mut mistakes = String::new();
     for (file, text) in documents() {
@@ -390,7 +390,7 @@ fn the_runs_of_the_readme_end_as_it_says() {
 
 #[test]
 fn glomer_bench_measures_three_loads() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args([
             "bench",
@@ -402,7 +402,7 @@ fn glomer_bench_measures_three_loads() {
         ])
         .args(["--broadcast", env!("CARGO_BIN_EXE_broadcast-node")])
         .args(["--echo", env!("CARGO_BIN_EXE_turns")])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();

@@ -93,7 +93,7 @@ fn options() -> String {
             let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
             let takes_values = argument.get_action().takes_values();
             let value = values.first().filter(|_| takes_values);
-            let is_optional: bool = !argument.is_positional()
+            let is_optional = !argument.is_positional()
                 && argument
                     .get_num_args()
                     .is_some_and(|range| range.min_values() == 0);

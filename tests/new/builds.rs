@@ -19,10 +19,10 @@ fn builds_of(library: &str, target: &Path) -> usize {
 /// With the newest dependencies, which may have turned on further features of each other.
 #[test]
 fn tests_builds_and_the_command_share_their_libraries() {
-    let place = tempfile::tempdir().unwrap();
-    let created = glomer(place.path(), &["new", "tickets", "-w", "own"]);
+    let dir = tempfile::tempdir().unwrap();
+    let created = glomer(dir.path(), &["new", "tickets", "-w", "own"]);
     assert!(created.status.success(), "{}", stderr(&created));
-    let folder = place.path().join("tickets");
+    let folder = dir.path().join("tickets");
     let target = folder.join("target");
 
     cargo_into(&target, &folder, "test --no-run");
@@ -48,13 +48,13 @@ fn the_node_of_the_readme_builds_without_a_warning_in_a_crate_by_hand() {
     };
     let lines = block("docs/how-to/by-hand.md", "```toml\n");
     let lines = lines.replace("../glomer/", &format!("{CLONE}/"));
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let package = "[package]\nname = \"by-hand\"\nedition = \"2024\"\n";
-    fs::write(place.path().join("Cargo.toml"), format!("{package}{lines}")).unwrap();
-    fs::create_dir(place.path().join("src")).unwrap();
+    fs::write(dir.path().join("Cargo.toml"), format!("{package}{lines}")).unwrap();
+    fs::create_dir(dir.path().join("src")).unwrap();
     let node = block("README.md", "```rust\n");
-    fs::write(place.path().join("src/main.rs"), node).unwrap();
-    cargo(place.path(), "check");
+    fs::write(dir.path().join("src/main.rs"), node).unwrap();
+    cargo(dir.path(), "check");
 }
 
 /// Earlier crates of `glomer new` have the workbench without its features.

@@ -23,24 +23,24 @@ const PACKAGES: [&str; 10] = [
 ];
 
 /// Packs all packages, and unpacks them into a folder.
-pub(super) fn unpacked_in(place: &Path) -> [PathBuf; 10] {
-    let packed = place.join("packed");
+pub(super) fn unpacked_in(dir: &Path) -> [PathBuf; 10] {
+    let packed = dir.join("packed");
     let packages = PACKAGES.map(|name| format!("--package {name}")).join(" ");
     let args = format!("package {packages} --no-verify --allow-dirty --quiet");
     cargo_into(&packed, CLONE.as_ref(), &args);
     PACKAGES.map(|name| {
         let folder = format!("{name}-{}", env!("CARGO_PKG_VERSION"));
         // An earlier run may have left files that no longer exist in the package.
-        let _ = fs::remove_dir_all(place.join(&folder));
+        let _ = fs::remove_dir_all(dir.join(&folder));
         let unpacked = Command::new("tar")
             // Without `m`, all files have the same old time, and Cargo does not rebuild changed
             // ones.
             .arg("-xmzf")
             .arg(packed.join(format!("package/{folder}.crate")))
-            .current_dir(place)
+            .current_dir(dir)
             .status();
         assert!(unpacked.unwrap().success(), "{folder}");
-        place.join(folder)
+        dir.join(folder)
     })
 }
 
@@ -55,8 +55,8 @@ pub(super) fn patch(packages: &[PathBuf]) -> String {
 
 #[test]
 fn every_package_has_licences_readme_and_changelog_and_no_tests() {
-    let place = tempfile::tempdir().unwrap();
-    for (name, package) in PACKAGES.into_iter().zip(unpacked_in(place.path())) {
+    let dir = tempfile::tempdir().unwrap();
+    for (name, package) in PACKAGES.into_iter().zip(unpacked_in(dir.path())) {
         for file in ["LICENSE-APACHE", "LICENSE-MIT", "README.md", "CHANGELOG.md"] {
             let of_package = fs::read(package.join(file)).unwrap();
             // A package without its own file has the one of the workspace.

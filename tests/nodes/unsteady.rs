@@ -51,8 +51,7 @@ fn topology(_: &State) {}
 
 #[handler("broadcast")]
 async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) {
-    let is_first: bool =
-        state.with(|state| state.values.insert(message) && state.values.len() == 1);
+    let is_first = state.with(|state| state.values.insert(message) && state.values.len() == 1);
     if does("stalls-once") && is_first {
         cx.sleep(Duration::from_secs(6)).await;
     }
@@ -63,7 +62,7 @@ async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) {
 
 #[every("1s")]
 fn gossip(state: &State, cx: &Context) {
-    let is_quiet: bool = match cx.now().as_secs() {
+    let is_quiet = match cx.now().as_secs() {
         _ if does("gossips-after-the-run") => true,
         ..20 if does("gossips-late") => true,
         seconds => does("stops-gossiping") && seconds > 5,

@@ -1,4 +1,4 @@
-//! Searches for planted mistakes, shrinks the failing runs, and checks that the fixed nodes pass
+//! Searches for planted bugs, shrinks the failing runs, and checks that the fixed nodes pass
 //! the smallest runs.
 
 mod nodes;
@@ -71,20 +71,20 @@ fn search_finds(
 
 /// Searches 1000 seeds for a mistake with `glomer test`.
 fn command_finds(name: &str, options: &str) {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let common = "--clock virtual --until-failure --runs 1000 --seed 0 --jobs 1 --quiet --bin";
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .arg("test")
         .args(options.split_whitespace())
         .args(common.split(' '))
         .args([env!("CARGO_BIN_EXE_planted"), "--", name])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let printed = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{name}: {printed}");
     let [found, smallest] = ["schedule.json", "smallest/schedule.json"].map(|file| {
-        let text = fs::read_to_string(place.path().join("store/latest").join(file));
+        let text = fs::read_to_string(dir.path().join("store/latest").join(file));
         Schedule::from_json(&text.unwrap()).unwrap()
     });
     let (seeds, size) = (found.seed + 1, found.size());
@@ -232,7 +232,7 @@ fn a_raft_that_acknowledges_before_a_majority() {
     search_finds("raft-acknowledges-early", test, 1_000, 10, 3);
 }
 
-/// In some of these runs, clients never find a majority. Such a run shows nothing, and must not fail
+/// In some of these runs, clients never find a majority. Such a run is inconclusive, and must not fail
 /// the test.
 #[test]
 fn a_correct_raft_is_not_blamed_when_too_few_nodes_run() {

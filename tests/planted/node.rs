@@ -1,4 +1,4 @@
-//! Runs a node with a planted mistake: `planted NAME`, or `planted NAME mended` for the fixed node.
+//! Runs a node with a planted bug: `planted NAME`, or `planted NAME mended` for the fixed node.
 //! Stored runs contain the argument `mended`. `PLANTED_FIXED=NAME` fixes the node under the same command.
 
 // Clippy also checks this program as a test, which would not use the invariants.

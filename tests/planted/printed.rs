@@ -49,22 +49,22 @@ pub(crate) fn assert_replays_of_command_pass(
     schedule: &Schedule,
     options: &str,
 ) {
-    let place = tempfile::tempdir().unwrap();
-    fs::write(place.path().join("run.json"), schedule.to_json().unwrap()).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    fs::write(dir.path().join("run.json"), schedule.to_json().unwrap()).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
     command
         .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
         .args(options.split(' '))
         .args(["--schedule", "run.json", "--bin"])
         .args([env!("CARGO_BIN_EXE_planted"), "--", name]);
-    let (code, text) = run(command.current_dir(place.path()));
+    let (code, text) = run(command.current_dir(dir.path()));
     assert_eq!(code, Some(1), "{name}: {text}");
 
     let printed = line_after(&text, "To repeat this run:");
-    let (code, wrong) = run(&mut shell(printed, place.path()));
+    let (code, wrong) = run(&mut shell(printed, dir.path()));
     assert_eq!(code, Some(1), "{name}: {printed}\n{wrong}");
     assert_eq!(line_after(&wrong, "Why:"), line_after(&text, "Why:"));
-    let (code, fixed) = run(shell(printed, place.path()).env(nodes::FIXED, name));
+    let (code, fixed) = run(shell(printed, dir.path()).env(nodes::FIXED, name));
     assert_eq!(code, Some(0), "{name}: {printed}\n{fixed}");
 
     // The command prints no test line for the workload of another crate.

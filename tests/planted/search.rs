@@ -1,4 +1,4 @@
-//! Compares how fast clients and invariants find each planted mistake.
+//! Compares how fast clients and invariants find each planted bug.
 
 use std::io::{self, Write};
 use std::process::Command;
@@ -18,7 +18,7 @@ use locks::Locks;
 
 use super::{node, nodes, printed};
 
-/// A planted mistake, and how to search for it.
+/// A planted bug, and how to search for it.
 struct Planted {
     name: &'static str,
     /// Workload and faults. All other options have their defaults.
@@ -168,14 +168,14 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
         "{name}"
     );
 
-    let place = tempfile::tempdir().unwrap();
-    let file = place.path().join("schedule.json");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("schedule.json");
     fs::write(&file, schedule.to_json().unwrap()).unwrap();
     let replay = (planted.add_invariants)((planted.test)()).schedule_file(&file);
     let replay = replay.shrink(Duration::ZERO);
     let wrong = replay.clone().run_programs(node(name, false));
     assert_eq!(wrong.refused().and_then(why), why(whole), "{name}");
-    // With a long latency, a correct Raft may lack a leader at the final reads, and then shows nothing.
+    // With a long latency, a correct Raft may lack a leader at the final reads, and the run is inconclusive.
     let is_valid = |seed: &u64| {
         let tests = replay.clone().seeds([*seed]);
         let tests = tests.run_programs(node(name, true));
@@ -200,7 +200,7 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
                 env!("CARGO_BIN_EXE_planted"),
             ])
             .args(["--seed", &seed.to_string(), "--", name, "mended"])
-            .current_dir(place.path())
+            .current_dir(dir.path())
             .output()
             .unwrap();
         let printed = String::from_utf8_lossy(&output.stdout);

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
-use glomer_tests::place::{Place, stderr, stdout};
+use glomer_tests::sandbox::{Sandbox, stderr, stdout};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
@@ -19,7 +19,7 @@ const SHOWS_STATE: (&str, &str) = (
 );
 
 /// Refuses a node that has more than `most` values.
-fn checker(place: &Place, most: u32) -> PathBuf {
+fn checker(sandbox: &Sandbox, most: u32) -> PathBuf {
     let text = format!(
         "#!/usr/bin/env python3
 import json
@@ -32,11 +32,11 @@ for line in sys.stdin:
     print(f\"{{seen['node']}} holds {{len(state)}} values\" if wrong else '', flush=True)
 "
     );
-    script(place, &text)
+    script(sandbox, &text)
 }
 
-fn script(place: &Place, text: &str) -> PathBuf {
-    let path = place.0.path().join("check.py");
+fn script(sandbox: &Sandbox, text: &str) -> PathBuf {
+    let path = sandbox.0.path().join("check.py");
     fs::write(&path, text).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     path
@@ -44,21 +44,21 @@ fn script(place: &Place, text: &str) -> PathBuf {
 
 #[test]
 fn a_program_checks_the_states_of_nodes() {
-    let place = Place::new();
-    let node = place.node(&[SHOWS_STATE]);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[SHOWS_STATE]);
     let options = "--time-limit 5 --rate 10 --seed 1 --always ./check.py";
-    checker(&place, 1_000);
-    let output = place.test(&node, options);
+    checker(&sandbox, 1_000);
+    let output = sandbox.test(&node, options);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(stdout(&output).contains(" checked by an invariant\n"));
-    let states = place.kept("node-logs/n1.states.js");
+    let states = sandbox.kept("node-logs/n1.states.js");
     assert!(states.starts_with("states(\"n1\",[["), "{states}");
 
-    checker(&place, 4);
-    let output = place.test(&node, options);
+    checker(&sandbox, 4);
+    let output = sandbox.test(&node, options);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
-    let results: Value = serde_json::from_str(&place.kept("results.json")).unwrap();
+    let results: Value = serde_json::from_str(&sandbox.kept("results.json")).unwrap();
     let problem = &results["problem"];
     assert_eq!(problem["type"], "invariant", "{results}");
     let text = problem["text"].as_str().unwrap();
@@ -74,8 +74,8 @@ fn the_program_of_the_page_finds_two_leaders() {
     let page = include_str!("../../docs/how-to/invariants.md");
     let (_, program) = page.split_once("```python\n").unwrap();
     let (program, _) = program.split_once("```").unwrap();
-    let place = Place::new();
-    let mut checker = Command::new(script(&place, program));
+    let sandbox = Sandbox::new();
+    let mut checker = Command::new(script(&sandbox, program));
     let checker = checker.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut checker = checker.spawn().unwrap();
     let states = [
@@ -99,7 +99,7 @@ fn the_program_of_the_page_finds_two_leaders() {
 
 #[test]
 fn nodes_of_this_framework_show_their_states_to_the_program() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let text = "#!/usr/bin/env python3
 import json
 import sys
@@ -108,8 +108,8 @@ for line in sys.stdin:
     state = json.loads(line)['state']
     print('a value arrived' if state and '7' in state else '', flush=True)
 ";
-    script(&place, text);
-    let (code, text) = place.glomer(&[
+    script(&sandbox, text);
+    let (code, text) = sandbox.glomer(&[
         "test",
         "-w",
         "broadcast",
@@ -134,8 +134,8 @@ for line in sys.stdin:
 
 #[test]
 fn a_program_that_ends_or_is_missing_is_named() {
-    let place = Place::new();
-    let node = place.node(&[SHOWS_STATE]);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[SHOWS_STATE]);
     for (text, expected) in [
         (
             "#!/bin/sh\nexit 3\n",
@@ -143,16 +143,16 @@ fn a_program_that_ends_or_is_missing_is_named() {
         ),
         ("#!/bin/nothing\n", "check.py: No such file"),
     ] {
-        script(&place, text);
-        let output = place.test(&node, "--time-limit 2 --always ./check.py");
+        script(&sandbox, text);
+        let output = sandbox.test(&node, "--time-limit 2 --always ./check.py");
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains(expected), "{printed}");
     }
-    fs::set_permissions(script(&place, ""), fs::Permissions::from_mode(0o644)).unwrap();
-    let printed = stderr(&place.test(&node, "--time-limit 2 --always ./check.py"));
+    fs::set_permissions(script(&sandbox, ""), fs::Permissions::from_mode(0o644)).unwrap();
+    let printed = stderr(&sandbox.test(&node, "--time-limit 2 --always ./check.py"));
     assert!(printed.contains("try chmod +x ./check.py"), "{printed}");
-    let (code, text) = place.glomer(&["test", "--bin", COMMAND, "--always", "check.py"]);
+    let (code, text) = sandbox.glomer(&["test", "--bin", COMMAND, "--always", "check.py"]);
     assert_eq!(code, Some(255));
     assert!(text.contains("--always needs virtual time"), "{text}");
 }
@@ -160,15 +160,15 @@ fn a_program_that_ends_or_is_missing_is_named() {
 /// Runs a node that logs this Python expression before it takes a value, with a program that refuses
 /// every state. Returns the exit code and the output.
 fn refuse_states(logged: &str) -> (Option<i32>, String) {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let log = format!("        print({logged}, file=sys.stderr)\n        held.add(");
-    let node = place.node(&[(SHOWS_STATE.0, &log)]);
+    let node = sandbox.node(&[(SHOWS_STATE.0, &log)]);
     let text = "#!/bin/sh
 while read -r line; do
     case $line in *'\"n\": 7'*) echo seven ;; *) echo ;; esac
 done";
-    script(&place, text);
-    let output = place.test(&node, "--time-limit 2 --seed 1 --always ./check.py");
+    script(&sandbox, text);
+    let output = sandbox.test(&node, "--time-limit 2 --seed 1 --always ./check.py");
     let text = stderr(&output) + &stdout(&output);
     let words: Vec<&str> = text.split_whitespace().collect();
     (output.status.code(), words.join(" "))
@@ -213,10 +213,10 @@ fn a_run_without_states_is_not_valid() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_a_program_that_does_not_reply_is_named() {
-    let place = Place::new();
-    let node = place.node(&[SHOWS_STATE]);
-    script(&place, "#!/bin/sh\nwhile read -r line; do :; done");
-    let output = place.test(&node, "--time-limit 2 --always ./check.py");
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[SHOWS_STATE]);
+    script(&sandbox, "#!/bin/sh\nwhile read -r line; do :; done");
+    let output = sandbox.test(&node, "--time-limit 2 --always ./check.py");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(255), "{printed}");
     assert!(
@@ -226,25 +226,25 @@ fn slow_a_program_that_does_not_reply_is_named() {
 }
 
 /// Writes the program of the documentation that demands equal states.
-fn demand_agreement(place: &Place) {
+fn demand_agreement(sandbox: &Sandbox) {
     let page = include_str!("../../docs/how-to/invariants.md");
     let program = page.split("```python\n").nth(2).unwrap();
-    script(place, program.split_once("```").unwrap().0);
+    script(sandbox, program.split_once("```").unwrap().0);
 }
 
 /// Tests a node with that program. Returns the exit code, and the output.
-fn agree(place: &Place, node: &str, options: &str) -> (Option<i32>, String) {
-    demand_agreement(place);
+fn agree(sandbox: &Sandbox, node: &str, options: &str) -> (Option<i32>, String) {
+    demand_agreement(sandbox);
     let common =
         "test --clock virtual --node-count 2 --time-limit 2 --rate 3 --eventually ./check.py";
     let words = common.split(' ').chain(["--bin", node]);
-    place.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>())
+    sandbox.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>())
 }
 
 #[test]
 fn states_must_agree_only_after_the_recovery() {
     let options = "-w broadcast --latency 300 --seed 1";
-    let (code, text) = agree(&Place::new(), env!("CARGO_BIN_EXE_flood"), options);
+    let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_flood"), options);
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains(" 2 checked by an invariant"), "{text}");
 }
@@ -252,8 +252,8 @@ fn states_must_agree_only_after_the_recovery() {
 #[test]
 fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     // The checker of this workload accepts the run, and the workload has no final phase.
-    let (place, node) = (Place::new(), env!("CARGO_BIN_EXE_searched"));
-    let (code, text) = agree(&place, node, "-w echo --seed 1 -- remembers");
+    let (sandbox, node) = (Sandbox::new(), env!("CARGO_BIN_EXE_searched"));
+    let (code, text) = agree(&sandbox, node, "-w echo --seed 1 -- remembers");
     let why = "n0 and n1 disagree (`eventually` at ./check.py";
     let has_why = |text: &str| {
         Vec::from_iter(text.split_whitespace())
@@ -264,18 +264,18 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     assert!(text.contains(" → 1 operation, 0 faults"), "{text}");
     assert!(!text.contains("Test::new"), "{text}");
 
-    let (code, again) = place.glomer(&["shrink"]);
+    let (code, again) = sandbox.glomer(&["shrink"]);
     assert!(code == Some(1) && has_why(&again), "{again}");
 
     let (_, command) = text.split_once("To repeat this run:").expect(&text);
     let command = command.trim_start().lines().next().unwrap();
     let words: Vec<&str> = command.split(' ').skip(1).collect();
-    let (code, again) = place.glomer(&words);
+    let (code, again) = sandbox.glomer(&words);
     assert!(code == Some(1) && has_why(&again), "{command}\n{again}");
 
     let is_check = |word: &&str| ["--eventually", "./check.py"].contains(word);
     let without: Vec<&str> = words.into_iter().filter(|word| !is_check(word)).collect();
-    let (code, again) = place.glomer(&without);
+    let (code, again) = sandbox.glomer(&without);
     assert_eq!(code, Some(0), "{again}");
     assert!(again.contains("recorded with --eventually"), "{again}");
     assert!(
@@ -288,7 +288,7 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
 #[cfg(target_os = "linux")]
 fn the_check_after_the_faults_works_with_traced_nodes() {
     let options = "-w echo --seed 1 --no-shrink --traced -- remembers random";
-    let (code, text) = agree(&Place::new(), env!("CARGO_BIN_EXE_searched"), options);
+    let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_searched"), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("n0 and n1 disagree"), "{text}");
     assert!(!text.contains("may not repeat"), "{text}");
@@ -296,43 +296,43 @@ fn the_check_after_the_faults_works_with_traced_nodes() {
 
 #[test]
 fn a_check_after_the_faults_needs_states_a_working_program_and_virtual_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--time-limit 1 --seed 1 --eventually ./check.py";
-    demand_agreement(&place);
-    let output = place.test(&place.node(&[]), options);
+    demand_agreement(&sandbox);
+    let output = sandbox.test(&sandbox.node(&[]), options);
     let text = stderr(&output) + &stdout(&output);
     assert_eq!(output.status.code(), Some(2), "{text}");
     assert!(text.contains("showed a state to --eventually"), "{text}");
 
-    script(&place, "#!/bin/sh\nexit 3\n");
-    let output = place.test(&place.node(&[SHOWS_STATE]), options);
+    script(&sandbox, "#!/bin/sh\nexit 3\n");
+    let output = sandbox.test(&sandbox.node(&[SHOWS_STATE]), options);
     let text = stderr(&output);
     assert_eq!(output.status.code(), Some(255), "{text}");
     let error = "--eventually ./check.py: the program ended: exit code 3";
     assert!(text.contains(error), "{text}");
 
-    let (_, text) = place.glomer(&["test", "--bin", COMMAND, "--eventually", "check.py"]);
+    let (_, text) = sandbox.glomer(&["test", "--bin", COMMAND, "--eventually", "check.py"]);
     assert!(text.contains("--eventually needs virtual time"), "{text}");
 }
 
 #[test]
 fn a_check_after_the_faults_does_not_pass_by_mistake() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--time-limit 2 --rate 10 --seed 1 --no-shrink --eventually ./check.py";
     let ends = |node: &Path, options: &str, code: i32, part: &str| {
-        let output = place.test(node, options);
+        let output = sandbox.test(node, options);
         let text: String = stderr(&output) + &stdout(&output);
         let words: String = Vec::from_iter(text.split_whitespace()).join(" ");
         assert_eq!(output.status.code(), Some(code), "{text}");
         assert!(words.contains(part), "{text}");
     };
-    let node = place.node(&[SHOWS_STATE]);
-    script(&place, "#!/bin/sh\nread -r _; echo; echo too late\n");
+    let node = sandbox.node(&[SHOWS_STATE]);
+    script(&sandbox, "#!/bin/sh\nread -r _; echo; echo too late\n");
     ends(&node, options, 1, "too late");
-    script(&place, "#!/bin/sh\nread -r _; echo; exit 4\n");
+    script(&sandbox, "#!/bin/sh\nread -r _; echo; exit 4\n");
     ends(&node, options, 255, "exit code 4");
 
-    script(&place, "#!/bin/sh\nwhile read -r _; do echo; done\n");
+    script(&sandbox, "#!/bin/sh\nwhile read -r _; do echo; done\n");
     let twice = format!("{options} --eventually ./check.py");
     ends(&node, &twice, 255, "--eventually takes one program");
     let twice = format!("{options} --always ./other.py --always ./check.py");
@@ -340,7 +340,7 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
 
     let later = "float('nan') if held else 0";
     let broken = SHOWS_STATE.1.replace("sorted(held)", later);
-    let node = place.node(&[(SHOWS_STATE.0, &broken)]);
+    let node = sandbox.node(&[(SHOWS_STATE.0, &broken)]);
     ends(
         &node,
         options,
@@ -350,14 +350,14 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
     let always = options.replace("--eventually", "--always");
     ends(&node, &always, 0, "Valid, but --always skipped a state");
 
-    let node = place.node(&[SHOWS_STATE]);
+    let node = sandbox.node(&[SHOWS_STATE]);
     script(
-        &place,
+        &sandbox,
         "#!/bin/sh\nwhile read -r _; do printf '\\n\\n'; done\n",
     );
     ends(&node, &always, 255, "wrote several lines for one state");
     script(
-        &place,
+        &sandbox,
         "#!/bin/sh\nwhile read -r s; do printf 'no\\nway\\n'; done\n",
     );
     ends(&node, &always, 1, "Why: no (an invariant");
@@ -365,12 +365,12 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
 
 #[test]
 fn shrinking_skips_the_runs_in_which_the_check_crashes() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     script(
-        &place,
+        &sandbox,
         "#!/bin/sh\nread -r line; case $line in *'[]'*) exit 3 ;; *) echo wrong ;; esac\n",
     );
     let options = "--time-limit 2 --rate 20 --seed 1 --shrink-limit 2 --eventually ./check.py";
-    let output = place.test(&place.node(&[SHOWS_STATE]), options);
+    let output = sandbox.test(&sandbox.node(&[SHOWS_STATE]), options);
     assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
 }

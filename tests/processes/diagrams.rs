@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 /// Returns the standard output and the standard error of the command.
-fn glomer(place: &Path, args: &str) -> (String, String) {
+fn glomer(dir: &Path, args: &str) -> (String, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args(args.split_whitespace())
         .args(
@@ -16,7 +16,7 @@ fn glomer(place: &Path, args: &str) -> (String, String) {
                 .into_iter()
                 .flatten(),
         )
-        .current_dir(place)
+        .current_dir(dir)
         .output()
         .unwrap();
     let [out, errors] =
@@ -30,8 +30,8 @@ const FLOODING: &str = "test -w broadcast --node-count 3 --time-limit 10 --rate 
 
 #[test]
 fn explain_draws_the_subjects_of_a_large_run_and_all_of_it_on_request() {
-    let place = tempfile::tempdir().unwrap();
-    let run = |args: &str| glomer(place.path(), args).0;
+    let dir = tempfile::tempdir().unwrap();
+    let run = |args: &str| glomer(dir.path(), args).0;
     run(&format!("{FLOODING} --no-shrink"));
     let results: Value = serde_json::from_str(&run("explain --json")).unwrap();
     let subjects = |key: &str| results["why"][0][key].as_array().unwrap();
@@ -60,16 +60,16 @@ fn explain_draws_the_subjects_of_a_large_run_and_all_of_it_on_request() {
 
 #[test]
 fn a_run_that_cannot_become_smaller_has_its_diagram_and_its_command() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let cut = json!({"partition": {"n1": ["n0"]}});
     let schedule = json!({
         "workload": "broadcast", "seed": 1, "nodes": ["n0", "n1"], "concurrency": 2, "time-limit": 0.001,
         "operations": [{"thread": 0, "at": 0.0, "f": "broadcast", "value": "7"}],
         "faults": [{"fault": "partition", "value": ":one", "begin": 0.0, "effects": [cut]}],
     });
-    fs::write(place.path().join("lost.json"), schedule.to_string()).unwrap();
+    fs::write(dir.path().join("lost.json"), schedule.to_string()).unwrap();
     let (text, _) = glomer(
-        place.path(),
+        dir.path(),
         "test -w broadcast --clock virtual --schedule lost.json",
     );
     for part in [
@@ -89,9 +89,9 @@ fn a_run_that_cannot_become_smaller_has_its_diagram_and_its_command() {
 
 #[test]
 fn a_changed_message_is_named() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let args = "test -w broadcast --node-count 2 --time-limit 2 --clock virtual --seed 1 --what-if drop:n0:n1:1";
-    let (text, _) = glomer(place.path(), args);
+    let (text, _) = glomer(dir.path(), args);
     assert!(text.contains(" s  changed message: broadcast #"), "{text}");
     assert!(
         text.contains(" from n0 to n1 gets lost (drop:n0:n1:1)\n"),
@@ -101,12 +101,12 @@ fn a_changed_message_is_named() {
 
 #[test]
 fn a_search_names_a_kind_of_failure_without_placeholders() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args("test -w g-counter --node-count 3 --latency 5 --rate 50 --time-limit 2".split(' '))
         .args("--clock virtual --seed 0 --runs 2 --no-shrink --bin".split(' '))
         .args([env!("CARGO_BIN_EXE_planted"), "--", "counter-loses-adds"])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let text = String::from_utf8(output.stderr).unwrap();

@@ -170,8 +170,8 @@ fn a_damaged_file_is_reported_with_its_path_and_offset() {
     std::fs::write(&file, bytes).unwrap();
     let (status, messages, stderr) = uninitialized(folder.path()).finish();
     assert_eq!((status.code(), messages.len()), (Some(1), 0));
-    let place = format!("{}: damaged at byte 14: ", file.display());
-    assert!(stderr.contains(&place), "{stderr}");
+    let expected = format!("{}: damaged at byte 14: ", file.display());
+    assert!(stderr.contains(&expected), "{stderr}");
 }
 
 #[test]

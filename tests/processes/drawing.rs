@@ -12,19 +12,19 @@ use glomer_workbench::workloads::{Broadcast, Echo};
 use glomer_workbench::{Test, Tested, Tests};
 
 use glomer_tests::flood::Flood;
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 use glomer_tests::scenarios::Scenario;
 
 /// Runs `glomer test` with a node that floods. Returns the exit code, and the output in one line.
-fn flood(place: &Place, options: &str) -> (Option<i32>, String) {
+fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let words = "test -w broadcast --no-shrink --bin".split(' ');
     let words = words.chain([env!("CARGO_BIN_EXE_flood")]);
-    let (code, text) = place.glomer(&words.chain(options.split_whitespace()).collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&words.chain(options.split_whitespace()).collect::<Vec<_>>());
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
 /// Runs a test, and returns a value for each seed.
-fn of_seeds<T: Send + 'static>(test: Test, value: fn(&Tested) -> T) -> (BTreeMap<u64, T>, Tests) {
+fn per_seed<T: Send + 'static>(test: Test, value: fn(&Tested) -> T) -> (BTreeMap<u64, T>, Tests) {
     let values = Arc::new(Mutex::new(BTreeMap::new()));
     let seen = Arc::clone(&values);
     let note = move |tested: &Tested| drop(seen.lock().unwrap().insert(tested.seed, value(tested)));
@@ -56,9 +56,9 @@ fn the_sets_have_their_faults_and_take_further_ones() {
 }
 
 #[test]
-fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
+fn each_seed_takes_a_few_faults_and_most_seeds_begin_fault_free() {
     let test = without_values().nemesis(faults::all()).seeds(0..90);
-    let (runs, _) = of_seeds(test, |tested| {
+    let (runs, _) = per_seed(test, |tested| {
         let faults = tested.run.schedule.faults.iter();
         let first: Duration = faults.map(|fault| fault.begin).min().unwrap();
         (names(&tested.plan.faults), first)
@@ -79,7 +79,7 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_calm() {
 fn listed_faults_with_a_given_interval_all_begin_at_once() {
     let test = without_values().nemesis((Pause, Skew, Loss, Slow, Partition));
     let test = test.nemesis_interval(secs(2)).seeds(0..10);
-    let (runs, _) = of_seeds(test, |tested| {
+    let (runs, _) = per_seed(test, |tested| {
         let faults = tested.run.schedule.faults.iter();
         faults.filter(|fault| fault.begin.is_zero()).count()
     });
@@ -87,7 +87,7 @@ fn listed_faults_with_a_given_interval_all_begin_at_once() {
 }
 
 #[test]
-fn the_evidence_names_the_faults_of_a_set_that_struck_nothing() {
+fn the_evidence_names_the_faults_of_a_set_that_had_no_effect() {
     let test = Test::new(Broadcast::default()).nodes(3).rate(5.0);
     let test = test.links(LinkKind::Ordered).nemesis(faults::network());
     let test = test.time_limit(secs(5)).tolerate_unknown().seeds(3..4);
@@ -100,7 +100,7 @@ fn the_evidence_names_the_faults_of_a_set_that_struck_nothing() {
 fn a_failure_says_that_all_nodes_were_dead() {
     let options = "--clock virtual --node-count 2 --time-limit 10 --rate 10 --latency 0 --seed 1 --until-failure \
                    --nemesis kill --nemesis-interval 0.5 --nemesis-targets any";
-    let (code, text) = flood(&Place::new(), options);
+    let (code, text) = flood(&Sandbox::new(), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("killed all nodes at once"), "{text}");
 }
@@ -108,7 +108,7 @@ fn a_failure_says_that_all_nodes_were_dead() {
 #[test]
 fn the_evidence_names_the_faults_that_no_seed_drew() {
     let test = without_values().nemesis(faults::all());
-    let (runs, tests) = of_seeds(test.clone().seeds(0..1), |tested| {
+    let (runs, tests) = per_seed(test.clone().seeds(0..1), |tested| {
         names(&tested.plan.faults)
     });
     let evidence = tests.evidence();
@@ -134,12 +134,12 @@ fn a_set_fits_each_cluster_without_a_warning() {
 }
 
 #[test]
-fn only_a_named_fault_warns_that_it_struck_nothing() {
+fn only_a_named_fault_warns_that_it_had_no_effect() {
     // Ordered links copy no message.
     let warnings = |faults: &str| {
-        let place = Place::new();
+        let sandbox = Sandbox::new();
         let options = "--links ordered --time-limit 10 --rate 5 --latency 10 --seed 0 --runs 9";
-        let output = place.test(&place.node(&[]), &format!("{options} --nemesis {faults}"));
+        let output = sandbox.test(&sandbox.node(&[]), &format!("{options} --nemesis {faults}"));
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
@@ -151,40 +151,40 @@ fn only_a_named_fault_warns_that_it_struck_nothing() {
 
 #[test]
 fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--node-count 1 --time-limit 1 --recovery-time 0 --seed 0 --nemesis";
     let note = "In real time, the set of faults lacks hold and late-copy";
-    let (code, text) = flood(&place, &format!("{options} network"));
+    let (code, text) = flood(&sandbox, &format!("{options} network"));
     assert!(code == Some(0) && text.contains(note), "{text}");
-    let began = |place: &Place| {
-        let schedule = Schedule::from_json(&place.kept("schedule.json")).unwrap();
+    let began = |sandbox: &Sandbox| {
+        let schedule = Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
         BTreeSet::from_iter(schedule.faults.into_iter().map(|entry| entry.fault))
     };
-    assert_eq!(began(&place).len(), 5);
+    assert_eq!(began(&sandbox).len(), 5);
 
-    let (code, text) = flood(&place, &format!("{options} network --clock virtual"));
+    let (code, text) = flood(&sandbox, &format!("{options} network --clock virtual"));
     assert!(code == Some(0) && !text.contains(note), "{text}");
-    assert_eq!(began(&place), names(&faults::network()));
+    assert_eq!(began(&sandbox), names(&faults::network()));
 
-    let (code, text) = flood(&place, &format!("{options} network,hold"));
+    let (code, text) = flood(&sandbox, &format!("{options} network,hold"));
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("--nemesis hold: "), "{text}");
-    let (_, text) = flood(&place, &format!("{options} networks"));
+    let (_, text) = flood(&sandbox, &format!("{options} networks"));
     assert!(text.contains("or a set: network, all"), "{text}");
 }
 
 /// Checks that seeds have the same run in a test, in the command, and in the command that it prints.
 fn assert_same_runs(test: Test, options: &str) {
     let test = test.disk_latency(Latency::constant(ms(0)));
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let mut sizes = BTreeSet::new();
     for seed in 0..6 {
-        let (runs, _) = of_seeds(test.clone().seeds([seed]), |tested| {
+        let (runs, _) = per_seed(test.clone().seeds([seed]), |tested| {
             tested.run.schedule.clone()
         });
         let common = "--clock virtual --node-count 3 --time-limit 4 --nemesis all";
-        let (_, text) = flood(&place, &format!("{common} {options} --seed {seed}"));
-        let stored = Schedule::from_json(&place.kept("schedule.json")).expect(&text);
+        let (_, text) = flood(&sandbox, &format!("{common} {options} --seed {seed}"));
+        let stored = Schedule::from_json(&sandbox.kept("schedule.json")).expect(&text);
         let parts = |schedule: &Schedule| {
             let (operations, faults) = (schedule.operations.clone(), schedule.faults.clone());
             (
@@ -197,11 +197,11 @@ fn assert_same_runs(test: Test, options: &str) {
         assert_eq!(parts(&stored), parts(&runs[&seed]), "seed {seed}");
         sizes.insert(stored.nodes.len());
 
-        let history = place.kept("history.edn");
-        fs::remove_dir_all(place.0.path().join("store")).unwrap();
+        let history = sandbox.kept("history.edn");
+        fs::remove_dir_all(sandbox.0.path().join("store")).unwrap();
         let words: Vec<&str> = stored.arguments.iter().map(String::as_str).collect();
-        let (_, text) = place.glomer(&words);
-        assert_eq!(place.kept("history.edn"), history, "{words:?}\n{text}");
+        let (_, text) = sandbox.glomer(&words);
+        assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
     }
     assert_eq!(sizes.len() > 1, options.contains("--swarm"));
 }
@@ -229,13 +229,13 @@ fn a_test_draws_the_same_runs_as_a_swarm() {
 fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
     let test = without_values().swarm().latency(Latency::constant(ms(50)));
     for (options, mean) in [("--latency 7 --latency-dist uniform", 7), ("--rate 5", 0)] {
-        let (mut schedules, _) = of_seeds(test.clone().seeds([1]), |tested| {
+        let (mut schedules, _) = per_seed(test.clone().seeds([1]), |tested| {
             tested.run.schedule.clone()
         });
         let mut schedule: Schedule = schedules.remove(&1).unwrap();
         let words = format!("test --workload broadcast {options}");
         schedule.arguments = words.split(' ').map(str::to_owned).collect();
-        let (latencies, _) = of_seeds(test.clone().schedule(schedule), |tested| {
+        let (latencies, _) = per_seed(test.clone().schedule(schedule), |tested| {
             tested.plan.latency.mean()
         });
         assert_eq!(

@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 
 /// An echo node that runs `INIT` before it replies to `init`.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -23,8 +23,8 @@ for line in sys.stdin:
 "#;
 
 /// Tests two such nodes, and returns the exit code and the output.
-fn test(place: &Place, init: &str, options: &str) -> (Option<i32>, String) {
-    let path = place.0.path().join("node.py");
+fn test(sandbox: &Sandbox, init: &str, options: &str) -> (Option<i32>, String) {
+    let path = sandbox.0.path().join("node.py");
     fs::write(&path, NODE.replace("INIT", init)).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     let command =
@@ -33,7 +33,7 @@ fn test(place: &Place, init: &str, options: &str) -> (Option<i32>, String) {
         .split(' ')
         .chain(options.split_whitespace())
         .collect();
-    place.glomer(&words)
+    sandbox.glomer(&words)
 }
 
 #[test]
@@ -43,19 +43,19 @@ fn init_may_use_services_peers_and_time() {
         r#"send([it for it in body["node_ids"] if it != me][0], type="hello"); sys.stdin.readline()"#,
         r#"send(me, type="hello"); sys.stdin.readline(); time.sleep(1)"#,
     ] {
-        let (code, printed) = test(&Place::new(), init, "");
+        let (code, printed) = test(&Sandbox::new(), init, "");
         assert_eq!(code, Some(0), "{init}: {printed}");
     }
 }
 
 #[test]
 fn each_run_has_an_empty_directory_that_survives_kills() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let init = r#"print(os.path.exists(me), file=sys.stderr); open(me, "w").close()"#;
     for _ in 0..2 {
-        let (code, printed) = test(&place, init, "--nemesis kill --nemesis-interval 0.2");
+        let (code, printed) = test(&sandbox, init, "--nemesis kill --nemesis-interval 0.2");
         assert_eq!(code, Some(0), "{printed}");
-        let log = place.kept("node-logs/n0.log");
+        let log = sandbox.kept("node-logs/n0.log");
         let restarts = log.strip_prefix("False\n").expect(&log);
         assert!(
             restarts.contains("True") && !restarts.contains("False"),
@@ -66,9 +66,9 @@ fn each_run_has_an_empty_directory_that_survives_kills() {
 
 #[test]
 fn a_node_that_misses_a_relative_path_gets_the_way_out() {
-    let place = Place::new();
-    fs::write(place.0.path().join("settings"), "").unwrap();
-    let (code, printed) = test(&place, r#"open("settings")"#, "");
+    let sandbox = Sandbox::new();
+    fs::write(sandbox.0.path().join("settings"), "").unwrap();
+    let (code, printed) = test(&sandbox, r#"open("settings")"#, "");
     assert_eq!(code, Some(255), "{printed}");
     for part in ["FileNotFoundError", "empty directory", "must be absolute"] {
         assert!(printed.contains(part), "{part}: {printed}");
@@ -78,9 +78,9 @@ fn a_node_that_misses_a_relative_path_gets_the_way_out() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_a_node_that_writes_without_end_in_a_turn_is_ended() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let endless = "    while held: sys.stdout.write('x\\n' * 1000000)\n    send(\"clock\", done)";
-    let node = place.node(&[("    send(\"clock\", done)", endless)]);
-    let output = place.test(&node, "--seed 1");
+    let node = sandbox.node(&[("    send(\"clock\", done)", endless)]);
+    let output = sandbox.test(&node, "--seed 1");
     assert_eq!(output.status.code(), Some(1));
 }

@@ -18,7 +18,7 @@ use glomer_workbench::{Test, Tests};
 use serde_json::Value;
 
 use glomer_tests::flood::Flood;
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 
 const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
@@ -41,13 +41,13 @@ fn json(folder: &Path, file: &str) -> Value {
 /// Checks that `glomer explain` finds the stored results of an invalid run again, and returns its text.
 #[track_caller]
 pub(crate) fn explained(folder: &Path) -> String {
-    let (place, path) = (Place::new(), folder.to_str().unwrap());
-    let (code, text) = place.glomer(&["explain", path, "--json"]);
+    let (sandbox, path) = (Sandbox::new(), folder.to_str().unwrap());
+    let (code, text) = sandbox.glomer(&["explain", path, "--json"]);
     assert_eq!(code, Some(1), "{text}");
     let mut results = json(folder, "results.json");
     results.as_object_mut().unwrap().remove("version");
     assert_eq!(serde_json::from_str::<Value>(&text).unwrap(), results);
-    place.glomer(&["explain", path]).1
+    sandbox.glomer(&["explain", path]).1
 }
 
 fn flooding() -> Test {
@@ -107,11 +107,11 @@ impl Workload for NoIds {
 fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
     let test = Test::new(NoIds).nodes(1).concurrency(1).time_limit(secs(2));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
-    let (place, path) = (Place::new(), folder.to_str().unwrap());
-    let (code, text) = place.glomer(&["explain", path]);
+    let (sandbox, path) = (Sandbox::new(), folder.to_str().unwrap());
+    let (code, text) = sandbox.glomer(&["explain", path]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the ids are too small"), "{text}");
-    let (code, text) = place.glomer(&["shrink", path, "--bin", FLOOD]);
+    let (code, text) = sandbox.glomer(&["shrink", path, "--bin", FLOOD]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("use `cargo glomer shrink`"), "{text}");
 }
@@ -120,7 +120,7 @@ fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
 fn shrinking_says_that_only_the_test_checks_eventually() {
     let test = flooding().eventually(|_: &BTreeMap<&str, &Flood>| panic!("never enough"));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
-    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("Only the test objected"), "{text}");
 }
@@ -133,7 +133,7 @@ fn faults_that_only_tests_have_do_not_hinder_the_explanation() {
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
     assert!(read(&folder, "schedule.json").contains(r#""fault":"slow-disk""#));
     assert!(explained(&folder).contains("is lost."));
-    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains(r#"cannot inject the fault "slow-disk""#),
@@ -150,7 +150,7 @@ fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
         .nemesis_interval(ms(500))
         .latency(Latency::constant(Duration::from_micros(300)));
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
-    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
     assert!(read(&folder, "smallest/schedule.json").contains(r#""--latency","0.3""#));
@@ -187,20 +187,20 @@ fn the_run_of_a_cluster_is_explained_and_cannot_be_shrunk() {
         assert!(page.contains(part), "{part}");
     }
     assert!(read(&folder, "explained/node-logs/n0.states.js").contains("4711"));
-    let (code, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("a `Cluster`"), "{text}");
 }
 
 #[test]
 fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "test -w broadcast --nodes a$(id),b;x,c --time-limit 4 --rate 7 --clock virtual \
                    --nemesis partition --nemesis-interval 1 --seed 2 --bin";
     let words: Vec<&str> = options.split(' ').chain([FLOOD]).collect();
-    let (code, text) = place.glomer(&words);
+    let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
-    let history = place.kept("smallest/history.edn");
+    let history = sandbox.kept("smallest/history.edn");
     let line = |after: &str| {
         text.split_once(after)
             .expect(&text)
@@ -217,48 +217,48 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
         let mut shell = std::process::Command::new("sh");
         shell
             .args(["-c", command])
-            .current_dir(&place.0)
+            .current_dir(&sandbox.0)
             .output()
             .unwrap()
     };
     assert_eq!(run(command).status.code(), Some(1), "{command}");
-    assert_eq!(place.kept("history.edn"), history);
+    assert_eq!(sandbox.kept("history.edn"), history);
     let saved = run(&format!("{command} {change}"));
     assert_eq!(saved.status.code(), Some(0), "{saved:?}");
 }
 
 #[test]
 fn shrinking_stores_no_other_failure() {
-    let place = Place::new();
-    place.test(Path::new(FLOOD), "--time-limit 3 --p-loss 0.9 --seed 1");
-    let crashing = place.node(&[(
+    let sandbox = Sandbox::new();
+    sandbox.test(Path::new(FLOOD), "--time-limit 3 --p-loss 0.9 --seed 1");
+    let crashing = sandbox.node(&[(
         "        peers = [",
         "        raise SystemExit(3)\n        peers = [",
     )]);
-    let (code, text) = place.glomer(&["shrink", "--bin", crashing.to_str().unwrap()]);
+    let (code, text) = sandbox.glomer(&["shrink", "--bin", crashing.to_str().unwrap()]);
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains("fails in another way") && text.contains("stored: value "),
         "{text}"
     );
-    assert!(!place.0.path().join("store/latest/smallest").exists());
+    assert!(!sandbox.0.path().join("store/latest/smallest").exists());
 }
 
 #[test]
 fn a_run_has_what_scripts_for_maelstrom_read() {
-    let place = Place::new();
-    let output = place.test(
+    let sandbox = Sandbox::new();
+    let output = sandbox.test(
         Path::new(FLOOD),
         "--time-limit 2 first --latency 100 3 --seed 1 -- last",
     );
-    let text = glomer_tests::place::stdout(&output);
-    let latencies = &place.results()["workload"]["stable-latencies"];
+    let text = glomer_tests::sandbox::stdout(&output);
+    let latencies = &sandbox.results()["workload"]["stable-latencies"];
     let line = format!(
         "{} ms median, {} ms maximum",
         latencies["0.5"], latencies["1"]
     );
     assert!(text.contains(&line), "{line} in {text}");
-    let current = place.0.path().join("store/current");
+    let current = sandbox.0.path().join("store/current");
     let log = read(&current, "jepsen.log");
     assert!(
         log.contains(":msgs-per-op") && log.ends_with("\nEverything looks good!\n"),
@@ -305,13 +305,13 @@ fn a_run_stays_invalid_if_only_the_test_objected() {
 
 #[test]
 fn wrong_replies_stay_the_first_reason() {
-    let place = Place::new();
-    let node = place.node(&[(
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[(
         r#"body["msg_id"], **"#,
         r#"0 if kind == "broadcast" else body["msg_id"], **"#,
     )]);
-    place.test(&node, "--time-limit 3 --seed 1");
-    let text = explained(&place.0.path().join("store/latest"));
+    sandbox.test(&node, "--time-limit 3 --seed 1");
+    let text = explained(&sandbox.0.path().join("store/latest"));
     assert!(
         text.contains("Why: clients got no reply to `broadcast`."),
         "{text}"
@@ -338,15 +338,15 @@ fn the_stored_arguments_replay_a_test_with_processes() {
         "--schedule",
         file.to_str().unwrap(),
     ]);
-    let place = Place::new();
-    let (code, text) = place.glomer(&words);
+    let sandbox = Sandbox::new();
+    let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
-    assert_eq!(place.kept("history.edn"), read(&folder, "history.edn"));
-    let results = json(&place.0.path().join("store/latest"), "results.json");
+    assert_eq!(sandbox.kept("history.edn"), read(&folder, "history.edn"));
+    let results = json(&sandbox.0.path().join("store/latest"), "results.json");
     for key in ["net", "workload", "why"] {
         assert_eq!(results[key], json(&folder, "results.json")[key]);
     }
-    assert!(place.kept("index.html").contains(">tree3<"));
+    assert!(sandbox.kept("index.html").contains(">tree3<"));
 }
 
 #[test]
@@ -356,43 +356,43 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
     let test = flooding().judge(move |run| assert!(!run.results.map.to_string().contains(delay)));
     let tests = test.shrink(secs(0)).run::<Flood>();
     let tested = tests.refused().unwrap();
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let schedule = tested.run.schedule.to_json().unwrap();
-    fs::write(place.0.path().join("schedule.json"), schedule).unwrap();
+    fs::write(sandbox.0.path().join("schedule.json"), schedule).unwrap();
     let words = tested.run.schedule.arguments.join(" ");
-    place.test(
+    sandbox.test(
         Path::new(FLOOD),
         &format!("{words} --schedule schedule.json"),
     );
 
-    assert!(place.kept("results.edn").contains(delay));
+    assert!(sandbox.kept("results.edn").contains(delay));
 }
 
 #[test]
 fn a_replay_takes_the_last_value_of_a_repeated_option() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--time-limit 2 --seed 1 --turn-latency 1 --turn-latency=9";
-    place.test(Path::new(FLOOD), options);
-    let history = place.kept("history.edn");
-    place.test(Path::new(FLOOD), "--schedule store/latest/schedule.json");
-    assert_eq!(place.stored_runs(), 2);
-    assert_eq!(place.kept("history.edn"), history);
+    sandbox.test(Path::new(FLOOD), options);
+    let history = sandbox.kept("history.edn");
+    sandbox.test(Path::new(FLOOD), "--schedule store/latest/schedule.json");
+    assert_eq!(sandbox.stored_runs(), 2);
+    assert_eq!(sandbox.kept("history.edn"), history);
 }
 
 #[test]
 fn a_run_from_elsewhere_is_shrunk_with_a_program_from_here() {
-    let place = Place::new();
-    let gone = place.0.path().join("gone");
+    let sandbox = Sandbox::new();
+    let gone = sandbox.0.path().join("gone");
     std::os::unix::fs::symlink(FLOOD, &gone).unwrap();
-    place.test(&gone, "--time-limit 3 --p-loss 0.9 --seed 1");
+    sandbox.test(&gone, "--time-limit 3 --p-loss 0.9 --seed 1");
     fs::remove_file(gone).unwrap();
     let of_test = stored(flooding().nemesis(Partition).shrink(secs(0)).run::<Flood>());
-    for folder in [place.0.path().join("store/latest"), of_test] {
+    for folder in [sandbox.0.path().join("store/latest"), of_test] {
         let path = folder.to_str().unwrap();
-        let (code, text) = place.glomer(&["shrink", path]);
+        let (code, text) = sandbox.glomer(&["shrink", path]);
         assert_eq!(code, Some(255), "{text}");
         assert!(text.contains("add --bin, --package or --example"), "{text}");
-        let (code, text) = place.glomer(&["shrink", path, "--bin", FLOOD]);
+        let (code, text) = sandbox.glomer(&["shrink", path, "--bin", FLOOD]);
         assert_eq!(code, Some(1), "{text}");
         assert!(text.contains("→ 1 operation"), "{text}");
         let smallest = read(&folder, "smallest/schedule.json");

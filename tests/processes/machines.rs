@@ -9,13 +9,13 @@ use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 
-use glomer_tests::place::{Place, stderr};
+use glomer_tests::sandbox::{Sandbox, stderr};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
-fn script(place: &Place, text: &str) -> PathBuf {
-    let path = place.0.path().join("node");
+fn script(sandbox: &Sandbox, text: &str) -> PathBuf {
+    let path = sandbox.0.path().join("node");
     fs::write(&path, text).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     path
@@ -34,10 +34,10 @@ fn with_open_files(limit: &str, command: &Command) -> Output {
 
 #[test]
 fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options =
         "--node-count 12 --time-limit 1 --rate 5 --latency 10 --seed 1 --runs 16 --jobs 16";
-    let search = place.command(Path::new(FLOOD), options);
+    let search = sandbox.command(Path::new(FLOOD), options);
     // The command can raise the first limit, but not the second.
     for (limit, is_hard) in [("-Sn 256", false), ("-n 256", true)] {
         let output = with_open_files(limit, &search);
@@ -66,8 +66,11 @@ for line in sys.stdin:
 #[test]
 #[cfg(target_os = "linux")]
 fn a_tracer_without_enough_open_files_blames_no_node() {
-    let place = Place::new();
-    let test = place.command(&script(&place, WAITS_FOR_PIPES), "--time-limit 1 --seed 1");
+    let sandbox = Sandbox::new();
+    let test = sandbox.command(
+        &script(&sandbox, WAITS_FOR_PIPES),
+        "--time-limit 1 --seed 1",
+    );
     let output = with_open_files("-n 100", &test);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(255), "{printed}");
@@ -86,8 +89,8 @@ exec sleep 600
 
 #[test]
 fn nodes_and_their_children_end_with_a_killed_command() {
-    let place = Place::new();
-    let alive = place.0.path().join("alive");
+    let sandbox = Sandbox::new();
+    let alive = sandbox.0.path().join("alive");
     assert!(
         Command::new("mkfifo")
             .arg(&alive)
@@ -97,8 +100,8 @@ fn nodes_and_their_children_end_with_a_killed_command() {
     );
     let mut run = Command::new(COMMAND)
         .args("test -w echo --node-count 1 --bin".split(' '))
-        .args([&script(&place, PARENT), Path::new("--"), &alive])
-        .current_dir(place.0.path())
+        .args([&script(&sandbox, PARENT), Path::new("--"), &alive])
+        .current_dir(sandbox.0.path())
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
@@ -114,9 +117,9 @@ fn nodes_and_their_children_end_with_a_killed_command() {
 }
 
 /// Runs a short test of a node where `glomer-clock` is not available, as on macOS or in Docker.
-fn without_tracer(place: &Place, node: &str) -> Output {
-    let mut test = place.command(
-        &script(place, node),
+fn without_tracer(sandbox: &Sandbox, node: &str) -> Output {
+    let mut test = sandbox.command(
+        &script(sandbox, node),
         "--node-count 1 --time-limit 1 --seed 1",
     );
     // The filter applies to one thread and to the processes that it starts.
@@ -140,14 +143,14 @@ fn without_tracer(place: &Place, node: &str) -> Output {
 fn a_node_that_starts_slowly_needs_no_tracer() {
     // `cat` empties the pipe at once, so the node seems to have read its turn, as always on macOS.
     let node = format!("#!/bin/sh\ncat | {{ sleep 1; exec '{FLOOD}'; }}\n");
-    let output = without_tracer(&Place::new(), &node);
+    let output = without_tracer(&Sandbox::new(), &node);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
 }
 
 #[test]
 fn without_a_tracer_a_node_that_fails_at_its_start_shows_its_output() {
     let node = "#!/bin/sh\necho 'panicked: no config' >&2\nexit 101\n";
-    let printed = stderr(&without_tracer(&Place::new(), node));
+    let printed = stderr(&without_tracer(&Sandbox::new(), node));
     assert!(
         printed.contains("n0 ended at its start: exit code 101"),
         "{printed}"
@@ -165,7 +168,7 @@ fn without_a_tracer_a_node_without_the_clock_protocol_is_refused() {
             "#!/bin/sh\nwhile read -r line; do\n\
              case $line in *init*) echo '{reply}' ;; *) {unknown} ;; esac\ndone\n"
         );
-        let output = without_tracer(&Place::new(), &node);
+        let output = without_tracer(&Sandbox::new(), &node);
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains("(--clock real)"), "{printed}");

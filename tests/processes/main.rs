@@ -2,11 +2,11 @@
 
 mod always;
 mod causes;
+mod caveats;
 mod clock;
 mod cluster;
 mod diagrams;
 mod disk;
-mod doubts;
 mod drawing;
 mod environment;
 mod explained;

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 
 const UNSTEADY: &str = env!("CARGO_BIN_EXE_unsteady");
 const WRAPPER: &str = env!("CARGO_BIN_EXE_wrapper");
@@ -16,31 +16,31 @@ const GOOD: &str = "Everything looks good!";
 /// Runs a command with a program and its arguments. Checks the exit code and a part of the output, also that
 /// of `glomer explain`. Returns the folder and the output.
 #[track_caller]
-fn check(command: &str, program: &[&str], code: i32, part: &str) -> (Place, String) {
-    let place = Place::new();
+fn check(command: &str, program: &[&str], code: i32, part: &str) -> (Sandbox, String) {
+    let sandbox = Sandbox::new();
     let mut words: Vec<&str> = command.split(' ').collect();
     words.extend([
         "--clock", "virtual", "--seed", "1", "--bin", program[0], "--",
     ]);
     words.extend(&program[1..]);
-    let (found, text) = place.glomer(&words);
+    let (found, text) = sandbox.glomer(&words);
     assert!(
         found == Some(code) && text.contains(part),
         "{found:?}: {text}"
     );
     if command.starts_with("test") && code != 255 {
-        let (found, text) = place.glomer(&["explain", "store/latest"]);
+        let (found, text) = sandbox.glomer(&["explain", "store/latest"]);
         assert!(
             found == Some(code) && text.contains(part),
             "explain: {found:?}: {text}"
         );
     }
-    (place, text)
+    (sandbox, text)
 }
 
 #[test]
 fn a_stuck_node_function_or_key_is_named_under_any_faults() {
-    for (workload, flaw, doubt) in [
+    for (workload, flaw, caveat) in [
         ("echo", "stuck:5:node:never", "n2 is stuck."),
         ("unique-ids", "stuck:5:node:20", "n2 is stuck."),
         ("g-set", "stuck:5:node:11", "n2 is stuck."),
@@ -55,12 +55,12 @@ fn a_stuck_node_function_or_key_is_named_under_any_faults() {
              --nemesis-interval 1 --no-shrink"
         );
         let program = [WRAPPER, "n2", flaw, SOLUTION, &workload.replace('-', "_")];
-        check(&command, &program, 0, &format!("Valid, but {doubt}"));
+        check(&command, &program, 0, &format!("Valid, but {caveat}"));
         check(
             &(command + " --require-progress"),
             &program,
             1,
-            &format!("Why: {doubt}"),
+            &format!("Why: {caveat}"),
         );
     }
 }
@@ -81,7 +81,7 @@ fn the_smallest_run_shows_the_first_request_that_a_stuck_node_did_not_serve() {
 }
 
 #[test]
-fn the_results_end_at_the_cut_and_a_run_without_probes_says_so() {
+fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
     let (probed, _) = check(SETS, &[UNSTEADY], 0, GOOD);
     let (plain, _) = check(
         &format!("{SETS} --probes false"),
@@ -138,7 +138,7 @@ fn no_probe_repairs_a_lost_value() {
 }
 
 #[test]
-fn a_promise_also_holds_for_the_probes() {
+fn safety_also_holds_for_the_probes() {
     let command: &str = "test -w unique-ids --node-count 1 --time-limit 2 --turn-latency 0";
     check(
         &format!("{command} --probes false"),
@@ -193,13 +193,13 @@ fn slow_a_challenge_needs_storage_and_replication() {
 
 #[test]
 fn the_failures_of_different_probes_do_not_add_up() {
-    let (place, _) = check(
+    let (sandbox, _) = check(
         &format!("{REGISTERS} --require-progress"),
         &[UNSTEADY, "conflicts-often"],
         0,
         GOOD,
     );
-    assert!(place.kept("probes.edn").matches(":type :fail").count() > 10);
+    assert!(sandbox.kept("probes.edn").matches(":type :fail").count() > 10);
 }
 
 #[test]
@@ -222,20 +222,20 @@ fn final_polls_suit_a_node_that_fetches_each_message() {
 }
 
 #[test]
-fn a_stall_that_ends_is_a_doubt_and_the_node_is_still_read() {
-    let doubt: &str = "Valid, but 1 operation timed out without a fault.";
+fn a_stall_that_ends_is_a_caveat_and_the_node_is_still_read() {
+    let caveat: &str = "Valid, but 1 operation timed out without a fault.";
     let command: &str = "test --node-count 1 --concurrency 1 --time-limit 10 -w";
     check(
         &format!("{command} unique-ids --nemesis skew"),
         &[UNSTEADY, "stalls-once"],
         0,
-        doubt,
+        caveat,
     );
     let (_, text) = check(
         &format!("{command} broadcast"),
         &[UNSTEADY, "stalls-once"],
         0,
-        doubt,
+        caveat,
     );
     assert!(text.contains("The real Maelstrom stops reading"), "{text}");
 }

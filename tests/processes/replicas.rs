@@ -5,7 +5,7 @@ use std::process::Command;
 
 use glomer_runtime::sim::ms;
 use glomer_test_support::or_set;
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::Test;
 
 use crate::explained::{explained, read, stored};
@@ -25,7 +25,7 @@ fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
         assert!(text.contains(".apply(u"), "{text}");
         assert!(!text.contains("lacks the workload"), "{text}");
     }
-    let (_, text) = Place::new().glomer(&["shrink", folder.to_str().unwrap()]);
+    let (_, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap()]);
     let (_, rest) = text
         .split_once("`Test::replicas().schedule_file(\"")
         .expect(&text);

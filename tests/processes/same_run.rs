@@ -17,7 +17,7 @@ use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use glomer_workbench::workloads::{self, Broadcast};
 
 use glomer_tests::flood::Flood;
-use glomer_tests::place::{Place, stdout};
+use glomer_tests::sandbox::{Sandbox, stdout};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
@@ -55,10 +55,10 @@ fn nodes_run_the_same_way_in_process_and_as_processes() {
 #[test]
 fn the_printed_line_replays_a_run_of_the_command() {
     type State = Flood;
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--node-count 5 --nemesis partition --nemesis-interval 3 --rate 10 --time-limit 20 \
                    --recovery-time 1 --seed 0";
-    let output = place
+    let output = sandbox
         .command(Path::new(env!("CARGO_BIN_EXE_flood")), options)
         .args(["--latency", "50"])
         .output()
@@ -68,13 +68,13 @@ fn the_printed_line_replays_a_run_of_the_command() {
 
     let output = Command::new(COMMAND)
         .args(["shrink", "store/latest"])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     let text = stdout(&output);
     let (_, why) = text.split_once("Why: ").expect(&text);
     let why = why.lines().next().unwrap();
-    let file = place.0.path().join("store/latest/smallest/schedule.json");
+    let file = sandbox.0.path().join("store/latest/smallest/schedule.json");
     let file = file.canonicalize().unwrap();
     let line = format!(
         "Test::new(workloads::Broadcast::default()).latency(Latency::constant(ms(50)))\
@@ -99,10 +99,10 @@ const WANTS_NO_VALUES: &str = "#!/bin/sh
 while read -r state; do case $state in *'{}'*) echo ;; *) echo 'a value' ;; esac; done";
 
 /// Returns the line of Rust that the command prints for a failing run with these options.
-fn printed_line(place: &Place, options: &str) -> Option<String> {
+fn printed_line(sandbox: &Sandbox, options: &str) -> Option<String> {
     let options = format!("--time-limit 5 --seed 1 --nemesis-interval 1 {options}");
-    place.test(Path::new(env!("CARGO_BIN_EXE_flood")), &options);
-    let (code, text) = place.glomer(&["shrink"]);
+    sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), &options);
+    let (code, text) = sandbox.glomer(&["shrink"]);
     assert!(
         code == Some(1) && text.contains("To repeat this run"),
         "{text}"
@@ -113,18 +113,18 @@ fn printed_line(place: &Place, options: &str) -> Option<String> {
 
 #[test]
 fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
-    let place = Place::new();
-    let line = printed_line(&place, "--p-loss 0.9 --availability 0.5").unwrap();
+    let sandbox = Sandbox::new();
+    let line = printed_line(&sandbox, "--p-loss 0.9 --availability 0.5").unwrap();
     assert!(
         line.contains(r#".p_loss(0.9).availability("0.5".parse().unwrap())."#),
         "{line}"
     );
     // The schedule has this probability, which applies only during the fault.
-    let line = printed_line(&place, "--p-loss 0.9 --nemesis loss").unwrap();
+    let line = printed_line(&sandbox, "--p-loss 0.9 --nemesis loss").unwrap();
     assert!(!line.contains("p_loss"), "{line}");
     // No test can ask this program.
-    let check = place.0.path().join("check.sh");
+    let check = sandbox.0.path().join("check.sh");
     fs::write(&check, WANTS_NO_VALUES).unwrap();
     fs::set_permissions(&check, Permissions::from_mode(0o755)).unwrap();
-    assert_eq!(printed_line(&place, "--always ./check.sh"), None);
+    assert_eq!(printed_line(&sandbox, "--always ./check.sh"), None);
 }

@@ -1,26 +1,26 @@
 //! What nodes in processes of their own can ask of a search.
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::faults::schedule::Schedule;
 
 /// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
-fn test(place: &Place, options: &str) -> (Option<i32>, String) {
+fn test(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let common = "test -w echo --clock virtual --node-count 2 --time-limit 2 --rate 5";
     let words = common
         .split(' ')
         .chain(["--bin", env!("CARGO_BIN_EXE_searched")]);
-    let (code, text) = place.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
 #[test]
 fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
-    let place = Place::new();
-    let (code, text) = test(&place, "--seed 0 --runs 3");
+    let sandbox = Sandbox::new();
+    let (code, text) = test(&sandbox, "--seed 0 --runs 3");
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains(r#""a client asked" in 3 runs"#), "{text}");
 
-    let (code, text) = test(&place, "--seed 0 --runs 3 -- unreached");
+    let (code, text) = test(&sandbox, "--seed 0 --runs 3 -- unreached");
     assert_eq!(code, Some(2), "{text}");
     assert!(
         text.contains(r#"fails because no run reached "a client asked""#),
@@ -36,14 +36,14 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
         "--",
         "unreached",
     ];
-    let (code, text) = place.glomer(&allowed.split(' ').chain(more).collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&allowed.split(' ').chain(more).collect::<Vec<_>>());
     assert_eq!(code, Some(0), "{text}");
 }
 
 #[test]
 fn a_search_of_one_seed_warns_of_an_unreached_case() {
     for (node, warns) in [("", false), (" -- unreached", true)] {
-        let (code, text) = test(&Place::new(), &format!("--seed 0 --runs 1{node}"));
+        let (code, text) = test(&Sandbox::new(), &format!("--seed 0 --runs 1{node}"));
         assert_eq!(code, Some(0), "{text}");
         let warning: &str = r#"Warning: no run reached "a client asked""#;
         assert_eq!(text.contains(warning), warns, "{text}");
@@ -52,15 +52,15 @@ fn a_search_of_one_seed_warns_of_an_unreached_case() {
 
 #[test]
 fn only_a_search_draws_options_and_its_commands_repeat_them() {
-    let place = Place::new();
-    let (code, text) = test(&place, "--seed 0 --runs 8 --until-failure -- options");
+    let sandbox = Sandbox::new();
+    let (code, text) = test(&sandbox, "--seed 0 --runs 8 --until-failure -- options");
     assert_eq!(code, Some(1), "{text}");
     assert!(
         text.contains("→ 1 operation, 0 faults, lies = true"),
         "{text}"
     );
     assert!(
-        place
+        sandbox
             .kept("schedule.json")
             .contains(r#""--choose","lies=true""#)
     );
@@ -70,7 +70,7 @@ fn only_a_search_draws_options_and_its_commands_repeat_them() {
         ("--seed 0 -- options", 0),
         ("--seed 0 --no-shrink --choose lies=true -- options", 1),
     ] {
-        let (code, text) = test(&place, options);
+        let (code, text) = test(&sandbox, options);
         assert_eq!(code, Some(expected), "{options}: {text}");
     }
 }
@@ -78,7 +78,7 @@ fn only_a_search_draws_options_and_its_commands_repeat_them() {
 #[test]
 fn a_mistyped_value_of_an_option_blames_no_node() {
     let (code, text) = test(
-        &Place::new(),
+        &Sandbox::new(),
         "--seed 0 --runs 2 --choose lies=False -- options",
     );
     assert_eq!(code, Some(255), "{text}");
@@ -90,33 +90,33 @@ fn a_mistyped_value_of_an_option_blames_no_node() {
 
 #[test]
 fn a_stored_schedule_keeps_its_option() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let stored = include_str!("../stored/version-3/choices.json");
-    std::fs::write(place.0.path().join("stored.json"), stored).unwrap();
-    let (code, text) = test(&place, "--schedule stored.json --no-shrink -- options");
+    std::fs::write(sandbox.0.path().join("stored.json"), stored).unwrap();
+    let (code, text) = test(&sandbox, "--schedule stored.json --no-shrink -- options");
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("a lie"), "{text}");
 }
 
 #[test]
 fn the_command_requires_progress_and_explains_its_lack_again() {
-    let place = Place::new();
-    let (code, text) = test(&place, "-w lin-kv --require-progress --rate 0 --seed 0");
+    let sandbox = Sandbox::new();
+    let (code, text) = test(&sandbox, "-w lin-kv --require-progress --rate 0 --seed 0");
     let expected = "Why: n0 and n1 are stuck";
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(expected), "{text}");
-    let (code, text) = place.glomer(&["explain", "store/latest"]);
+    let (code, text) = sandbox.glomer(&["explain", "store/latest"]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(expected), "{text}");
 
-    let (code, text) = test(&place, "--require-progress --probes false");
+    let (code, text) = test(&sandbox, "--require-progress --probes false");
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("progress needs the probes"), "{text}");
 }
 
 #[test]
 fn a_passing_search_warns_of_random_numbers_of_the_system() {
-    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 -- random");
+    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 -- random");
     assert_eq!(code, Some(0), "{text}");
     assert!(
         text.contains("Seeds that may not repeat their runs: 1, first 0"),
@@ -131,8 +131,8 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
 #[cfg(target_os = "linux")]
 fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
     let printed = |log: &str| -> String {
-        let place = Place::new();
-        let node = place.0.path().join("node.sh");
+        let sandbox = Sandbox::new();
+        let node = sandbox.0.path().join("node.sh");
         let refusal =
             r#"{"src":"n0","dest":"c0","body":{"type":"error","code":13,"in_reply_to":1}}"#;
         let script =
@@ -140,7 +140,7 @@ fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
         std::fs::write(&node, script).unwrap();
         let words = "test -w echo --clock virtual --node-count 1 --no-shrink --bin /bin/sh --";
         let words: Vec<&str> = words.split(' ').chain(node.to_str()).collect();
-        place.glomer(&words).1
+        sandbox.glomer(&words).1
     };
     // Each start writes one line more than the one before it.
     let longer: String = printed("cat $0.starts");
@@ -153,7 +153,7 @@ fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_traced_node_repeats_with_random_numbers_of_the_system() {
-    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --traced -- random");
+    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --traced -- random");
     assert_eq!(code, Some(0), "{text}");
     assert!(!text.contains("may not repeat"), "{text}");
     assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
@@ -161,13 +161,13 @@ fn a_traced_node_repeats_with_random_numbers_of_the_system() {
 
 #[test]
 fn a_restarted_process_gets_a_new_connection() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--seed 0 --nemesis kill --nemesis-interval 0.3 --log-net-recv --links";
     for (links, learns) in [("tcp", true), ("ordered", false)] {
-        let (_, text) = test(&place, &format!("{options} {links}"));
+        let (_, text) = test(&sandbox, &format!("{options} {links}"));
         assert_eq!(text.contains(r#"{"type":"reconnected"}"#), learns, "{text}");
         assert!(
-            place
+            sandbox
                 .kept("run.json")
                 .contains(&format!(r#""links": "{links}""#))
         );
@@ -179,7 +179,7 @@ fn a_restarted_process_gets_a_new_connection() {
 fn slow_the_limit_of_shrinking_is_an_option() {
     // A few runs take all turns that a second of the limit allows.
     let (code, text) = test(
-        &Place::new(),
+        &Sandbox::new(),
         "--seed 0 --choose lies=true --node-count 8 --shrink-limit 1 -- options busy",
     );
     assert_eq!(code, Some(1), "{text}");
@@ -188,7 +188,7 @@ fn slow_the_limit_of_shrinking_is_an_option() {
 
 #[test]
 fn the_last_line_names_an_option_that_no_node_offered() {
-    let (code, text) = test(&Place::new(), "--seed 0 --runs 2 --choose lise=true");
+    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --choose lise=true");
     assert_eq!(code, Some(0), "{text}");
     let last = "Valid, but no node offered the option `lise`";
     assert!(text.contains(last), "{text}");
@@ -202,14 +202,14 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
         let node = env!("CARGO_BIN_EXE_witness");
         let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();
         words.extend(["--bin", node, "--"]);
-        let place = Place::new();
-        let (code, text) = place.glomer(&[&words[..], &["correct", "broadcast"]].concat());
+        let sandbox = Sandbox::new();
+        let (code, text) = sandbox.glomer(&[&words[..], &["correct", "broadcast"]].concat());
         assert_eq!(code, Some(0), "{text}");
 
         // The runs of a wrong node are stored, with the options that repeat them.
-        place.glomer(&[&words[..], &["sends-once", "broadcast"]].concat());
+        sandbox.glomer(&[&words[..], &["sends-once", "broadcast"]].concat());
         let mut left_out = 0;
-        for run in std::fs::read_dir(place.0.path().join("store/broadcast")).unwrap() {
+        for run in std::fs::read_dir(sandbox.0.path().join("store/broadcast")).unwrap() {
             let schedule = Schedule::open(run.unwrap().path().join("schedule.json")).unwrap();
             for fault in ["loss", "duplicate"] {
                 let mut words = schedule.arguments.iter().flat_map(|arg| arg.split(','));

@@ -116,7 +116,7 @@ fn a_handlers_println_goes_to_stderr() {
 }
 
 #[test]
-fn a_node_logs_the_place_of_a_panic_and_continues() {
+fn a_node_logs_the_location_of_a_panic_and_continues() {
     let mut node = probe(&[]);
     node.init();
     node.send(json!({"type": "panic", "msg_id": 1}));
@@ -197,7 +197,7 @@ fn a_node_with_two_handlers_for_one_type_does_not_start() {
     assert_eq!(stderr.matches("ambiguous.rs:").count(), 2, "{stderr}");
 }
 
-/// Returns the log lines that name a function for another state, with its place.
+/// Returns the log lines that name a function for another state, with its source location.
 fn lines_about<'a>(text: &'a str, function: &str) -> Vec<&'a str> {
     let name = format!("`{function}` at ");
     text.lines().filter(|line| line.contains(&name)).collect()

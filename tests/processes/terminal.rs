@@ -18,13 +18,13 @@ with contextlib.suppress(OSError):
 ";
 
 /// Returns the output of a command in a terminal. Checks that only single words exceed its width.
-fn output(place: &Path, width: usize, args: &str) -> String {
+fn output(dir: &Path, width: usize, args: &str) -> String {
     let output = Command::new("python3")
         .args(["-c", TERMINAL, &width.to_string()])
         .arg("./glomer")
         .args(args.split_whitespace())
         .env("NO_COLOR", "1")
-        .current_dir(place)
+        .current_dir(dir)
         .output()
         .unwrap();
     let text = String::from_utf8(output.stdout).unwrap().replace('\r', "");
@@ -37,10 +37,10 @@ fn output(place: &Path, width: usize, args: &str) -> String {
 
 #[test]
 fn a_failed_run_fits_into_the_terminal() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     // The paths of the programs may have spaces, and a command with quotes stays on one line.
-    symlink(env!("CARGO_BIN_EXE_workbench"), place.path().join("glomer")).unwrap();
-    symlink(env!("CARGO_BIN_EXE_flood"), place.path().join("flood")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_flood"), dir.path().join("flood")).unwrap();
     let run = "test -q -w broadcast --bin flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
                --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
     for (width, args) in [
@@ -51,7 +51,7 @@ fn a_failed_run_fits_into_the_terminal() {
         (80, "check store/latest"),
         (60, "test -h"),
     ] {
-        let text = output(place.path(), width, args);
+        let text = output(dir.path(), width, args);
         if args.starts_with("test -q") {
             // The diagram has its columns, and the command can be copied.
             let joined = text.replace(" \\\n    ", " ");
@@ -64,16 +64,16 @@ fn a_failed_run_fits_into_the_terminal() {
 
 #[test]
 fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
-    let place = tempfile::tempdir().unwrap();
-    symlink(env!("CARGO_BIN_EXE_workbench"), place.path().join("glomer")).unwrap();
-    symlink(env!("CARGO_BIN_EXE_scenario"), place.path().join("node")).unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
+    symlink(env!("CARGO_BIN_EXE_scenario"), dir.path().join("node")).unwrap();
     let args = "test -w broadcast --node-count 1 --rate 0 --clock virtual -q --bin node -- correct";
-    let text = output(place.path(), 100, args);
+    let text = output(dir.path(), 100, args);
     let maelstrom = "Errors occurred during analysis, but no anomalies found.";
     assert!(
         text.contains("\nUnknown: ") && !text.contains(maelstrom),
         "{text}"
     );
-    let log = std::fs::read_to_string(place.path().join("store/latest/jepsen.log")).unwrap();
+    let log = std::fs::read_to_string(dir.path().join("store/latest/jepsen.log")).unwrap();
     assert!(log.contains(maelstrom), "{log}");
 }

@@ -5,8 +5,8 @@ use std::panic::catch_unwind;
 use std::path::Path;
 
 use glomer_runtime::sim::{Program, secs};
-use glomer_tests::place::Place;
 use glomer_tests::quiet::Quiet;
+use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::workloads::Broadcast;
 use glomer_workbench::{Test, Tests};
 
@@ -34,9 +34,9 @@ fn command(mistake: &str, code: i32) -> [String; 2] {
     let words = words
         .split(' ')
         .chain([env!("CARGO_BIN_EXE_quiet"), "--", mistake]);
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     [words.collect(), vec!["explain", "store/latest"]].map(|words| {
-        let (ended, text) = place.glomer(&words);
+        let (ended, text) = sandbox.glomer(&words);
         assert_eq!(ended, Some(code), "{text}");
         text
     })
@@ -67,7 +67,7 @@ fn a_test_and_its_stored_run_quote_the_error() {
         let folder = Path::new(page.unwrap()).with_file_name("smallest");
         let log: String = fs::read_to_string(folder.join("node-logs/n0.log")).unwrap();
         assert!(log.contains(start), "{log}");
-        let (_, again) = Place::new().glomer(&["explain", folder.to_str().unwrap()]);
+        let (_, again) = Sandbox::new().glomer(&["explain", folder.to_str().unwrap()]);
         assert_quotes(&again, start, end);
         let quote = text.lines().rfind(|line| line.contains(start)).unwrap();
         assert!(one_line(&again).contains(quote.trim()), "{again}");
@@ -84,14 +84,14 @@ fn the_command_quotes_the_error_of_a_process() {
 }
 
 #[test]
-fn a_malformed_message_is_a_doubt_and_another_error_is_not() {
+fn a_malformed_message_is_a_caveat_and_another_error_is_not() {
     let tests: Tests = test("also-malformed");
     let warnings: String = tests.warnings().join("\n");
     assert!(warnings.contains("missing field `values`"), "{warnings}");
     tests.assert_valid();
     for text in command("also-malformed", 0) {
-        let (_, doubt) = text.rsplit_once("Valid, but ").expect(&text);
-        assert!(doubt.contains("as malformed"), "{text}");
+        let (_, caveat) = text.rsplit_once("Valid, but ").expect(&text);
+        assert!(caveat.contains("as malformed"), "{text}");
     }
     assert_eq!(test("harmless-error").warnings(), [""; 0]);
 }

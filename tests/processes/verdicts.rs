@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use glomer_runtime::sim::{Cluster, Program, Turn, secs};
-use glomer_tests::place::{Place, stdout};
+use glomer_tests::sandbox::{Sandbox, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::faults::{Partition, Pause};
@@ -32,13 +32,13 @@ const LACKS_THREE: &str = "#!/bin/sh
 while read -r line; do case $line in *' 3'*) echo 'it has 3' ;; *) echo ;; esac; done";
 
 /// Runs `glomer` with a node of the table, and returns its exit code and its output.
-fn glomer(place: &Place, options: &str, name: &str) -> (Option<i32>, String) {
+fn glomer(sandbox: &Sandbox, options: &str, name: &str) -> (Option<i32>, String) {
     let node = ["--bin", NODE, "--", name];
-    place.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
+    sandbox.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
 }
 
-fn script(place: &Place, name: &str, text: &str) {
-    let file = place.0.path().join(name);
+fn script(sandbox: &Sandbox, name: &str, text: &str) {
+    let file = sandbox.0.path().join(name);
     fs::write(&file, text).unwrap();
     fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
 }
@@ -92,7 +92,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
     assert_eq!(rows.len(), 11);
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
-        let (name, place) = (cells[0], Place::new());
+        let (name, sandbox) = (cells[0], Sandbox::new());
         let cluster = || {
             let run = catch_unwind(|| {
                 let cluster = Cluster::with(1, move |_| Scenario::new(name));
@@ -123,13 +123,13 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         } else {
             "broadcast"
         };
-        script(&place, "check.sh", LACKS_THREE);
+        script(&sandbox, "check.sh", LACKS_THREE);
         let more = match name {
             BREAKS => "--always check.sh",
             IDLE => "--nemesis partition",
             _ => "",
         };
-        let run = |options: String| verdict(glomer(&place, &options, name));
+        let run = |options: String| verdict(glomer(&sandbox, &options, name));
         let alone = || {
             run(format!(
                 "test -w {workload} {OPTIONS} {more} --seed {seed} --store alone"
@@ -150,8 +150,8 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
             ))
         };
         let challenge = || run(format!("challenge 3a --clock virtual --seed {seed}"));
-        let explain = || verdict(place.glomer(&["explain", "alone/latest"]));
-        let check = || verdict(place.glomer(&["check", "alone/latest"]));
+        let explain = || verdict(sandbox.glomer(&["explain", "alone/latest"]));
+        let check = || verdict(sandbox.glomer(&["check", "alone/latest"]));
         let ways: [&dyn Fn() -> String; 9] = [
             &cluster,
             &in_process,
@@ -173,19 +173,19 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
 
 #[test]
 fn check_blames_no_node_for_a_run_that_ended_early() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // The nodes would gossip after 9 s, but one of them ends the run after 5 s.
-    let node = place.node(&[
+    let node = sandbox.node(&[
         ("GOSSIP = 200_000_000", "GOSSIP = 9_000_000_000"),
         (
             "    do_what_is_due()\n",
             "    assert now < 5_000_000_000\n    do_what_is_due()\n",
         ),
     ]);
-    let ended = place.test(&node, "--seed 1 --time-limit 20 --rate 20");
+    let ended = sandbox.test(&node, "--seed 1 --time-limit 20 --rate 20");
     assert_eq!(ended.status.code(), Some(255), "{ended:?}");
-    let history = place.0.path().join("copy.edn");
-    fs::write(history, place.kept("history.edn")).unwrap();
+    let history = sandbox.0.path().join("copy.edn");
+    fs::write(history, sandbox.kept("history.edn")).unwrap();
     for (what, expected, part) in [
         ("store/latest", 255, "Why: n"),
         ("store -w broadcast", 255, "Why: n"),
@@ -195,7 +195,7 @@ fn check_blames_no_node_for_a_run_that_ended_early() {
         ("copy.edn", 1, "is lost"),
     ] {
         let words: Vec<&str> = ["check"].into_iter().chain(what.split(' ')).collect();
-        let (code, text) = place.glomer(&words);
+        let (code, text) = sandbox.glomer(&words);
         assert_eq!(code, Some(expected), "{what}: {text}");
         assert!(text.contains(part), "{what}: {text}");
         assert_eq!(text.contains("is lost."), expected == 1, "{what}: {text}");
@@ -211,7 +211,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 #[test]
 fn a_challenge_starts_with_what_the_node_reported() {
     let options = "challenge 3a --clock virtual --seed 1 --quiet";
-    let (_, text) = glomer(&Place::new(), options, "panics once");
+    let (_, text) = glomer(&Sandbox::new(), options, "panics once");
     let first = text.lines().next().unwrap();
     assert_has(
         first,
@@ -229,7 +229,7 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
     let options = format!(
         "test -w unique-ids {OPTIONS} --seed 0 --runs 3 --topology line --nemesis partition"
     );
-    let (_, text) = glomer(&Place::new(), &options, STOPS);
+    let (_, text) = glomer(&Sandbox::new(), &options, STOPS);
     let parts = [
         "--topology has no effect on the workload unique-ids",
         "; the nodes sent each other no message, so `partition` had no effect",
@@ -252,7 +252,7 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
         ),
     ] {
         let (code, text) = glomer(
-            &Place::new(),
+            &Sandbox::new(),
             &format!("{options}{more}"),
             "fails all reads",
         );
@@ -263,24 +263,24 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
 
 #[test]
 fn the_printed_command_repeats_a_run_of_a_search() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options =
         "test -w broadcast --node-count 1 --time-limit 5 --clock virtual --runs 1 --seed 5";
-    let (_, text) = glomer(&place, options, "is correct");
-    let history = place.kept("history.edn");
+    let (_, text) = glomer(&sandbox, options, "is correct");
+    let history = sandbox.kept("history.edn");
     let (_, command) = text.split_once("To repeat the whole run:\n").expect(&text);
     let mut shell = Command::new("sh");
     shell.args(["-c", command.lines().next().unwrap()]);
     assert!(
         shell
-            .current_dir(&place.0)
+            .current_dir(&sandbox.0)
             .output()
             .unwrap()
             .status
             .success()
     );
     assert_eq!(
-        (place.stored_runs(), place.kept("history.edn")),
+        (sandbox.stored_runs(), sandbox.kept("history.edn")),
         (2, history)
     );
 }
@@ -293,7 +293,8 @@ fn functions_without_a_state_are_named_with_the_remedy() {
     ];
     let options =
         "test -w echo --node-count 1 --rate 0 --time-limit 1 --probes false --clock virtual --bin";
-    let (_, text) = Place::new().glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
+    let (_, text) =
+        Sandbox::new().glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
     assert_has(&text, &parts);
     assert_has(&text, &["\nValid, but `read` at "]);
     assert_has(
@@ -349,9 +350,9 @@ fn no_option_that_adds_a_fault_or_a_check_is_silent_without_an_effect() {
         ),
     ];
     let others = others.map(|(options, part)| (options.to_owned(), part.to_owned()));
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for (options, part) in faults.into_iter().chain(always).chain(others) {
-        let (_, text) = glomer(&place, &format!("{SHORT} {options}"), "is correct");
+        let (_, text) = glomer(&sandbox, &format!("{SHORT} {options}"), "is correct");
         assert_has(&text, &[&part]);
     }
 }
@@ -366,10 +367,10 @@ fn latency_of(schedule: &Schedule) -> u128 {
 
 #[test]
 fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
-    let place = Place::new();
-    let run = |options: &str| glomer(&place, options, "is correct").1;
+    let sandbox = Sandbox::new();
+    let run = |options: &str| glomer(&sandbox, options, "is correct").1;
     run(&format!("{SHORT} --runs 1 --availability 0.5"));
-    let kept = || Schedule::from_json(&place.kept("schedule.json")).unwrap();
+    let kept = || Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
     let latency: u128 = latency_of(&kept());
     assert_ne!(latency, 0);
     let replay = "test -w broadcast --clock virtual --schedule store/latest/schedule.json";
@@ -403,7 +404,7 @@ fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
 
 #[test]
 fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let in_test = Arc::new(Mutex::new(Vec::new()));
     let seen = Arc::clone(&in_test);
     let test = Test::new(workloads::Echo).nodes(3).time_limit(secs(3));
@@ -420,8 +421,8 @@ fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
              --no-shrink --runs 1 --seed {}",
             expected.seed
         );
-        glomer(&place, &options, "is correct");
-        let found = Schedule::from_json(&place.kept("schedule.json")).unwrap();
+        glomer(&sandbox, &options, "is correct");
+        let found = Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
         assert_eq!(latency_of(&found), latency_of(expected));
         let arguments = expected.arguments.clone();
         let json = |schedule: &Schedule| schedule.to_json().unwrap();
@@ -443,7 +444,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
              --nemesis-interval 1 --clock virtual --no-shrink --seed 1 --runs 2"
         );
         let arguments: Vec<&str> = options.split_whitespace().chain(["--bin", node]).collect();
-        let (_, text) = Place::new().glomer(&arguments);
+        let (_, text) = Sandbox::new().glomer(&arguments);
         let (_, line) = text.split_once("Faults struck: ").expect(&text);
         let (count, rest) = line.split_once(' ').unwrap();
         assert!(count.parse::<u64>().unwrap() > 1, "{text}");
@@ -454,7 +455,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
 #[test]
 fn late_replies_do_not_count_as_faults() {
     let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
-    let (_, text) = glomer(&Place::new(), options, "replies late");
+    let (_, text) = glomer(&Sandbox::new(), options, "replies late");
     assert_has(&text, &["Faults struck: nothing"]);
 }
 
@@ -482,11 +483,11 @@ for line in sys.stdin:
 
 #[test]
 fn a_challenge_is_not_done_with_dead_nodes() {
-    let place = Place::new();
-    script(&place, "node.py", ONLY_N0);
+    let sandbox = Sandbox::new();
+    script(&sandbox, "node.py", ONLY_N0);
     let run = |options: &str| {
         let options = format!("{options} --clock virtual --seed 7 --bin node.py");
-        place.glomer(&options.split(' ').collect::<Vec<_>>())
+        sandbox.glomer(&options.split(' ').collect::<Vec<_>>())
     };
     let (code, text) = run("challenge 4");
     assert_eq!(code, Some(1), "{text}");
@@ -513,12 +514,12 @@ fn a_challenge_is_not_done_with_dead_nodes() {
     more.update("
         );
         script(
-            &place,
+            &sandbox,
             "one.py",
             &ONLY_N0.replace("    more.update(", &more),
         );
         let options = format!("challenge {challenge} --clock virtual --seed 1 --bin one.py");
-        let (code, text) = place.glomer(&options.split(' ').collect::<Vec<_>>());
+        let (code, text) = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
         assert_eq!(code, Some(1), "{text}");
         assert_has(&text, &[reason]);
     }
@@ -531,17 +532,17 @@ fn a_challenge_is_not_done_with_dead_nodes() {
 
 #[test]
 fn only_a_smallest_run_may_show_too_little() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let short =
         "test -w broadcast --node-count 1 --time-limit 5 --rate 10 --clock virtual --seed 1";
-    let (code, text) = glomer(&place, &format!("{short} --store old"), "loses a value");
+    let (code, text) = glomer(&sandbox, &format!("{short} --store old"), "loses a value");
     assert_eq!(code, Some(1), "{text}");
     let one = r#"{"workload": "lin-kv", "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,
         "operations": [{"thread": 0, "at": 0.1, "f": "read", "value": "[0 nil]"}], "faults": []}"#;
-    fs::write(place.0.path().join("one.json"), one).unwrap();
+    fs::write(sandbox.0.path().join("one.json"), one).unwrap();
     let replay = |options: &str| {
         let options = format!("test --clock virtual --schedule {options}");
-        glomer(&place, &options, "refuses all requests")
+        glomer(&sandbox, &options, "refuses all requests")
     };
     let (code, text) = replay("one.json -w lin-kv");
     assert_eq!(code, Some(1), "{text}");
@@ -554,17 +555,18 @@ fn only_a_smallest_run_may_show_too_little() {
 
 #[test]
 fn a_failure_is_printed_and_stored_before_it_is_shrunk() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // Notes whether any node starts after the run was stored.
     let blocker = "#!/bin/sh
 for run in \"$1\"/store/broadcast/2*; do [ -e \"$run/run.json\" ] && touch \"$1/was-stored\"; done
 exec \"$2\" 'loses a value'";
-    script(&place, "node.sh", blocker);
+    script(&sandbox, "node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 --bin node.sh --";
-    let folder: &str = place.0.path().to_str().unwrap();
-    let (code, text) = place.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    let folder: &str = sandbox.0.path().to_str().unwrap();
+    let (code, text) =
+        sandbox.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
     assert_eq!(code, Some(1), "{text}");
-    assert!(place.0.path().join("was-stored").exists(), "{text}");
+    assert!(sandbox.0.path().join("was-stored").exists(), "{text}");
     assert_has(&text, &["The run with seed 1 is invalid: value 3 is lost."]);
 }
 
@@ -574,11 +576,12 @@ fn the_verdict_is_printed_if_the_run_cannot_be_stored() {
     let blocker = "#!/bin/sh
 for run in \"$1\"/store/broadcast/2*; do mkdir -p \"$run/history.edn/in\"; done
 exec \"$2\" 'loses a value'";
-    let place = Place::new();
-    script(&place, "node.sh", blocker);
+    let sandbox = Sandbox::new();
+    script(&sandbox, "node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 -q --bin node.sh --";
-    let folder: &str = place.0.path().to_str().unwrap();
-    let (code, text) = place.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    let folder: &str = sandbox.0.path().to_str().unwrap();
+    let (code, text) =
+        sandbox.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
     assert_eq!(code, Some(255), "{text}");
     assert_has(
         &text,

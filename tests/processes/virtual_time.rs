@@ -8,7 +8,7 @@ use std::process::{Child, Command, Output, Stdio};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use glomer_tests::place::{FAULTS, LOGS_RESTARTS, Place, stderr, stdout};
+use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
@@ -18,14 +18,14 @@ const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
 #[test]
 fn a_python_node_gives_the_same_files_for_the_same_seed() {
-    let place = Place::new();
-    let node = place.node(&[(
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[(
         "def handle(",
         "print('starts', file=sys.stderr)\n\n\ndef handle(",
     )]);
     let mut kept = Vec::new();
     for _ in 0..2 {
-        let output = place.test(&node, &format!("--seed 7 --rate 20 {FAULTS}"));
+        let output = sandbox.test(&node, &format!("--seed 7 --rate 20 {FAULTS}"));
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         let files = [
             "history.edn",
@@ -33,23 +33,23 @@ fn a_python_node_gives_the_same_files_for_the_same_seed() {
             "index.html",
             "node-logs/n1.log",
         ];
-        kept.push(files.map(|file| place.kept(file)));
+        kept.push(files.map(|file| sandbox.kept(file)));
     }
     assert_eq!(kept[0], kept[1]);
     assert_eq!(kept[0][3], "starts\n");
-    let results = place.results();
+    let results = sandbox.results();
     assert_eq!(results["clock"]["time"], "virtual");
     assert_eq!(results["clock"]["turn-latency-ms"][1], 2.0);
     assert_eq!(results["lateness"], Value::Null);
     assert!(results["net"]["servers"]["msg-count"].as_u64() > Some(50));
-    let output = place.test(&node, &format!("--seed 8 --rate 20 {FAULTS}"));
+    let output = sandbox.test(&node, &format!("--seed 8 --rate 20 {FAULTS}"));
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    assert_ne!(kept[0][0], place.kept("history.edn"));
+    assert_ne!(kept[0][0], sandbox.kept("history.edn"));
 }
 
 #[test]
 fn a_program_without_the_clock_protocol_gets_an_explanation() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for (change, expected) in [
         (
             r#"print('{"src":"n0","dest":"clock","body":{"type":"error","in_reply_to":1,"code":10}}', flush=True)"#,
@@ -61,8 +61,8 @@ fn a_program_without_the_clock_protocol_gets_an_explanation() {
             r#"replied to the first turn with {"id":0,"src":"clock","dest":"n"#,
         ),
     ] {
-        let node = place.node(&[("    turn = json", &format!("    {change}\n    turn = json"))]);
-        let output = place.test(&node, "--runs 9 --jobs 1");
+        let node = sandbox.node(&[("    turn = json", &format!("    {change}\n    turn = json"))]);
+        let output = sandbox.test(&node, "--runs 9 --jobs 1");
         assert_eq!(output.status.code(), Some(255));
         let printed = stderr(&output);
         assert!(
@@ -81,9 +81,9 @@ fn a_program_without_the_clock_protocol_gets_an_explanation() {
 
 #[test]
 fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
-    let place = Place::new();
-    let node = place.node(&[("import json", "import no_such_module, json")]);
-    let output = place.test(&node, "--runs 9 --jobs 1");
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[("import json", "import no_such_module, json")]);
+    let output = sandbox.test(&node, "--runs 9 --jobs 1");
     assert_eq!(output.status.code(), Some(255));
     let printed = stderr(&output);
     for part in [
@@ -99,29 +99,29 @@ fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_endless_messages_without_delay_are_reported_with_their_nodes() {
-    let place = Place::new();
-    let node = place.node(&[(
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[(
         r#""next": next_gossip"#,
         r#""next": next_gossip if me == "n0" else now"#,
     )]);
-    let output = place.test(&node, "--seed 1");
+    let output = sandbox.test(&node, "--seed 1");
     assert_eq!(output.status.code(), Some(255));
     let printed = stderr(&output);
     assert!(
         printed.contains("n1, n2 send messages without end"),
         "{printed}"
     );
-    assert_eq!(place.results()["problem"]["type"], "time-stands-still");
+    assert_eq!(sandbox.results()["problem"]["type"], "time-stands-still");
 }
 
 #[test]
 fn a_hanging_node_is_reported_by_name() {
-    let place = Place::new();
-    let node = place.node(&[(
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[(
         "    send(\"clock\", done)",
         "    if me == 'n1' and held:\n        sys.stdin.read()\n    send(\"clock\", done)",
     )]);
-    let output = place.test(&node, "--seed 1");
+    let output = sandbox.test(&node, "--seed 1");
     assert_eq!(output.status.code(), Some(255));
     let printed = stderr(&output);
     assert!(
@@ -132,21 +132,21 @@ fn a_hanging_node_is_reported_by_name() {
 
 #[test]
 fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let lose = (
         "held.add(body[\"message\"])",
         "body[\"message\"] % 5 or held.add(body[\"message\"])",
     );
-    let output = place.test(&place.node(&[lose]), "--seed 1 --time-limit 5");
+    let output = sandbox.test(&sandbox.node(&[lose]), "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(1));
-    let (results, printed) = (place.results(), stderr(&output));
+    let (results, printed) = (sandbox.results(), stderr(&output));
     assert_eq!(results["clock"]["unrepeatable"], Value::Null, "{results}");
     assert!(!printed.contains("not deterministic"), "{printed}");
 
     let drawn = ("random.Random(clock[\"seed\"])", "random.Random()");
-    let output = place.test(&place.node(&[lose, drawn]), "--seed 1 --time-limit 5");
+    let output = sandbox.test(&sandbox.node(&[lose, drawn]), "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(1));
-    let (results, printed) = (place.results(), stderr(&output));
+    let (results, printed) = (sandbox.results(), stderr(&output));
     let why = results["clock"]["unrepeatable"].as_str().unwrap();
     assert!(why.contains("iteration over a HashMap"), "{why}");
     assert!(
@@ -159,20 +159,20 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
 
 #[test]
 fn a_line_outside_of_a_turn_marks_the_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let late = "    sys.stdout.flush()\n    if turn['body']['now'] > 3_000_000_000:\n        \
                 send('n0', {'type': 'gossip', 'messages': []})\n        sys.stdout.flush()";
-    let node = place.node(&[("    sys.stdout.flush()", late)]);
-    let output = place.test(&node, "--seed 1 --time-limit 5");
+    let node = sandbox.node(&[("    sys.stdout.flush()", late)]);
+    let output = sandbox.test(&node, "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    let results = place.results();
+    let results = sandbox.results();
     let why = results["clock"]["unrepeatable"].as_str().unwrap();
     assert!(
         why.contains("wrote outside of its turn: {\"src\": \"n"),
         "{why}"
     );
     // The terminal says so, too, although the runs are valid.
-    let search = place.test(&node, "--seed 1 --time-limit 5 --runs 2");
+    let search = sandbox.test(&node, "--seed 1 --time-limit 5 --runs 2");
     let node = node.to_str().unwrap();
     let challenge = [
         "challenge",
@@ -184,7 +184,7 @@ fn a_line_outside_of_a_turn_marks_the_run() {
         "--bin",
         node,
     ];
-    let (code, challenge) = place.glomer(&challenge);
+    let (code, challenge) = sandbox.glomer(&challenge);
     assert_eq!(code, Some(0), "{challenge}");
     for printed in [stderr(&output), stderr(&search), challenge] {
         assert!(printed.contains("wrote outside of its turn"), "{printed}");
@@ -193,10 +193,10 @@ fn a_line_outside_of_a_turn_marks_the_run() {
 
 #[test]
 fn text_after_the_end_of_a_turn_is_ignored() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let dumps = r#"print(json.dumps({"src": me, "dest": dest, "body": body}))"#;
-    let node = place.node(&[(dumps, &dumps.replace("}))", "}), 'sent')"))]);
-    let output = place.test(&node, "--seed 1 --time-limit 3");
+    let node = sandbox.node(&[(dumps, &dumps.replace("}))", "}), 'sent')"))]);
+    let output = sandbox.test(&node, "--seed 1 --time-limit 3");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     assert!(printed.contains("text after its message"), "{printed}");
@@ -204,19 +204,21 @@ fn text_after_the_end_of_a_turn_is_ignored() {
 
 #[test]
 fn recording_states_does_not_change_a_run() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "-w broadcast --node-count 5 --time-limit 10 --rate 2 --latency 50 \
                    --nemesis partition --nemesis-interval 3 --concurrency 5 --clock virtual --seed 2";
     let test = |more: &str| {
         let mut glomer = Command::new(COMMAND);
-        glomer.args(["test", "--bin", FLOOD]).current_dir(&place.0);
+        glomer
+            .args(["test", "--bin", FLOOD])
+            .current_dir(&sandbox.0);
         glomer.args(options.split_whitespace().chain(more.split_whitespace()));
         let output = glomer.output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
-        let kept = ["history.edn", "results.json"].map(|file| place.kept(file));
+        let kept = ["history.edn", "results.json"].map(|file| sandbox.kept(file));
         let has_states = |folder: &str| {
             let logs = format!("store/latest/{folder}node-logs");
-            let mut logs = fs::read_dir(place.0.path().join(logs)).unwrap();
+            let mut logs = fs::read_dir(sandbox.0.path().join(logs)).unwrap();
             logs.any(|file| {
                 file.unwrap()
                     .path()
@@ -228,7 +230,7 @@ fn recording_states_does_not_change_a_run() {
     };
     let (kept, has_states) = test("");
     assert_eq!(has_states, [true, true]);
-    let states = place.kept("node-logs/n0.states.js");
+    let states = sandbox.kept("node-logs/n0.states.js");
     assert!(states.starts_with(r#"states("n0",[["#), "{states}");
     // After the first value, the file contains only the changes of the state.
     assert!(
@@ -245,13 +247,13 @@ fn recording_states_does_not_change_a_run() {
 
 #[test]
 fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
-    let place = Place::new();
-    let node = place.node(&LOGS_RESTARTS);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&LOGS_RESTARTS);
     for (nemesis, again) in [("kill", true), ("wipe", false)] {
         let options = "--time-limit 3 --rate 1 --seed 1 --nemesis-interval 0.3 --nemesis";
-        place.test(&node, &format!("{options} {nemesis}"));
+        sandbox.test(&node, &format!("{options} {nemesis}"));
         let logs: String = ["n0", "n1", "n2"]
-            .map(|node| place.kept(&format!("node-logs/{node}.log")))
+            .map(|node| sandbox.kept(&format!("node-logs/{node}.log")))
             .concat();
         let [new, found] = ["new\n", "again\n"].map(|line| logs.matches(line).count());
         if again {
@@ -260,17 +262,17 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
             assert!(new > 3 && found == 0, "{logs}");
         }
     }
-    place.test(&node, "--time-limit 2 --rate 5 --seed 1");
-    assert_eq!(place.results()["valid?"], true);
+    sandbox.test(&node, "--time-limit 2 --rate 5 --seed 1");
+    assert_eq!(sandbox.results()["valid?"], true);
     assert!(
-        place
+        sandbox
             .0
             .path()
             .join("store/latest/node-logs/n0.log")
             .exists()
     );
     assert!(
-        !place
+        !sandbox
             .0
             .path()
             .join("store/latest/node-logs/n0.disk")
@@ -280,31 +282,31 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
 
 #[test]
 fn a_schedule_keeps_the_delay_of_nodes_with_which_it_was_recorded() {
-    let place = Place::new();
-    let node = place.node(&[]);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[]);
     let delay = || {
-        let results = place.results();
+        let results = sandbox.results();
         results["clock"]["turn-latency-ms"][1].as_f64().unwrap()
     };
     // The seeds draw 2, 5 or 10 ms.
     let drawn = (1..30).find_map(|seed| {
-        place.test(&node, &format!("--seed {seed} --time-limit 2"));
+        sandbox.test(&node, &format!("--seed {seed} --time-limit 2"));
         Some(delay()).filter(|delay| *delay > 2.0)
     });
     let drawn = drawn.unwrap();
-    let schedule = place.kept("schedule.json");
+    let schedule = sandbox.kept("schedule.json");
     let older = schedule.replace(&format!(",\"--turn-latency\",\"{drawn}\""), "");
     assert_ne!(older, schedule);
     for (text, expected) in [(schedule, drawn), (older, 2.0)] {
-        fs::write(place.0.path().join("replayed.json"), text).unwrap();
-        place.test(&node, "--schedule replayed.json");
+        fs::write(sandbox.0.path().join("replayed.json"), text).unwrap();
+        sandbox.test(&node, "--schedule replayed.json");
         assert_eq!(delay(), expected);
     }
 }
 
 #[test]
 fn printing_the_path_of_the_disk_keeps_a_run_deterministic() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let changes = [
         ("import json", "import json\nimport os"),
         (
@@ -312,16 +314,16 @@ fn printing_the_path_of_the_disk_keeps_a_run_deterministic() {
             "print(os.environ[\"GLOMER_DISK\"], file=sys.stderr)",
         ),
     ];
-    let output = place.test(&place.node(&changes), "--seed 1 --time-limit 5");
+    let output = sandbox.test(&sandbox.node(&changes), "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(1));
-    assert!(place.kept("node-logs/n1.log").contains("n1.disk"));
-    let results = place.results();
+    assert!(sandbox.kept("node-logs/n1.log").contains("n1.disk"));
+    let results = sandbox.results();
     assert_eq!(results["clock"]["unrepeatable"], Value::Null, "{results}");
 }
 
 #[test]
 fn a_node_that_dies_after_the_final_reads_does_not_excuse_lost_values() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // The last read comes after 3 s of operations and 10 s of recovery.
     let changes = [
         ("held.add(body[\"message\"])", "pass"),
@@ -331,8 +333,8 @@ fn a_node_that_dies_after_the_final_reads_does_not_excuse_lost_values() {
         ),
     ];
     let options = "--node-count 1 --seed 1 --time-limit 3";
-    let output = place.test(&place.node(&changes), options);
-    let results = place.results();
+    let output = sandbox.test(&sandbox.node(&changes), options);
+    let results = sandbox.results();
     assert_eq!(results["workload"]["valid?"], false, "{}", stderr(&output));
 }
 
@@ -344,16 +346,16 @@ struct Watched {
 }
 
 impl Watched {
-    fn new(place: &Place) -> Watched {
-        let listener = UnixListener::bind(place.0.path().join("alive")).unwrap();
+    fn new(sandbox: &Sandbox) -> Watched {
+        let listener = UnixListener::bind(sandbox.0.path().join("alive")).unwrap();
         let nodes = Vec::new();
         Watched { listener, nodes }
     }
 
     /// Returns the changes that make a node connect. `then` is Python code that each broadcast
     /// runs.
-    fn changes(place: &Place, then: &str) -> [(&'static str, String); 2] {
-        let path = place.0.path().join("alive");
+    fn changes(sandbox: &Sandbox, then: &str) -> [(&'static str, String); 2] {
+        let path = sandbox.0.path().join("alive");
         let connect = format!(
             "import socket\n\n\ndef connect():\n    alive = socket.socket(socket.AF_UNIX)\n    \
              alive.connect({path:?})\n    return alive\n\n\nstarted, received = connect(), []\n"
@@ -402,38 +404,38 @@ fn spawn(command: &mut Command) -> Child {
 fn an_interrupted_run_is_stored_and_its_nodes_end() {
     // In the second pass, the nodes hang in a turn.
     for then in ["", "sys.stdin.read()\n        "] {
-        let place = Place::new();
-        let mut nodes = Watched::new(&place);
-        let changes = Watched::changes(&place, then);
-        let node = place.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
-        let run = spawn(&mut place.command(&node, "--rate 20 --time-limit 1000000"));
+        let sandbox = Sandbox::new();
+        let mut nodes = Watched::new(&sandbox);
+        let changes = Watched::changes(&sandbox, then);
+        let node = sandbox.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
+        let run = spawn(&mut sandbox.command(&node, "--rate 20 --time-limit 1000000"));
         nodes.connect(4);
         let output = interrupt(run);
         assert!(nodes.have_ended());
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains("the run was interrupted"), "{printed}");
-        let results = place.results();
+        let results = sandbox.results();
         assert_eq!(results["problem"]["type"], "interrupted");
         assert_eq!(results["valid?"], "unknown");
         assert_eq!(results["clock"]["time"], "virtual");
-        assert!(place.kept("history.edn").contains(":f :broadcast"));
+        assert!(sandbox.kept("history.edn").contains(":f :broadcast"));
         assert!(stdout(&output).ends_with("The run could not be completed.\n"));
     }
 }
 
 #[test]
 fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
-    let place = Place::new();
-    let mut nodes = Watched::new(&place);
+    let sandbox = Sandbox::new();
+    let mut nodes = Watched::new(&sandbox);
     // A node loses the first value it receives.
     let lose = "if not received[1:]: held.add(-1)\n        else: ";
-    let changes = Watched::changes(&place, lose);
-    let node = place.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
+    let changes = Watched::changes(&sandbox, lose);
+    let node = sandbox.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
     let temporary = tempfile::tempdir().unwrap();
     let options = "--rate 20 --time-limit 2 --runs 60 --jobs 2 --seed 1";
     let run = spawn(
-        place
+        sandbox
             .command(&node, options)
             .env("TMPDIR", temporary.path()),
     );
@@ -447,7 +449,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(printed.contains("The search was interrupted"), "{printed}");
-    let found = place.stored_runs();
+    let found = sandbox.stored_runs();
     assert!((2..60).contains(&found), "{printed}");
     let tally = format!("{found} runs: 0 valid, {found} invalid, 0 unknown, 0 not completed");
     assert!(printed.contains(&tally), "{printed}");
@@ -459,7 +461,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
 
 #[test]
 fn values_missing_after_an_aborted_run_may_be_in_flight() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // Nodes do not gossip, and a node ends once it has eight values.
     let changes = [
         ("if peers:", "if False:"),
@@ -468,10 +470,10 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
             "held.add(body[\"message\"])\n        if len(held) == 8: sys.exit(1)",
         ),
     ];
-    let node = place.node(&changes);
-    let output = place.test(&node, "--rate 20 --time-limit 20 --seed 1");
+    let node = sandbox.node(&changes);
+    let output = sandbox.test(&node, "--rate 20 --time-limit 20 --seed 1");
     assert_eq!(output.status.code(), Some(255), "{}", stderr(&output));
-    let results = place.results();
+    let results = sandbox.results();
     assert!(results["workload"]["lost-count"].as_u64() > Some(5));
     assert_eq!(results["workload"]["valid?"], "unknown");
     assert_eq!(results["valid?"], "unknown");
@@ -486,12 +488,12 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_a_blocking_handler_is_reported_although_the_run_is_valid() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
     let output = Command::new(COMMAND)
         .args(options.split(' '))
         .args([env!("CARGO_BIN_EXE_turns"), "--", "blocking"])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     let printed = stderr(&output);
@@ -505,12 +507,12 @@ fn slow_a_blocking_handler_is_reported_although_the_run_is_valid() {
 
 #[test]
 fn options_for_virtual_time_are_refused_in_real_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     for option in ["--turn-latency 5", "--jobs 2", "--nemesis skew"] {
         let output = Command::new(COMMAND)
             .args(["test", "-w", "echo", "--bin", PROBE])
             .args(option.split(' '))
-            .current_dir(place.0.path())
+            .current_dir(sandbox.0.path())
             .output()
             .unwrap();
         assert_eq!(output.status.code(), Some(255));
@@ -521,28 +523,28 @@ fn options_for_virtual_time_are_refused_in_real_time() {
 
 #[test]
 fn a_stored_run_is_explained_without_the_files_that_its_options_name() {
-    let place = Place::new();
-    let node = place.node(&[]);
-    let names = place.0.path().join("names");
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[]);
+    let names = sandbox.0.path().join("names");
     fs::write(&names, "east\nwest\n").unwrap();
     let options = "test -w broadcast --clock virtual --time-limit 5 --seed 1 --nodes-file names --bin ./node.py";
-    let (code, printed) = place.glomer(&options.split(' ').collect::<Vec<_>>());
+    let (code, printed) = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
     assert_eq!(code, Some(0), "{printed}");
     fs::remove_file(names).unwrap();
     fs::remove_file(node).unwrap();
-    let (code, printed) = place.glomer(&["explain"]);
+    let (code, printed) = sandbox.glomer(&["explain"]);
     assert_eq!(code, Some(0), "{printed}");
 }
 
 #[test]
 fn without_a_workload_the_command_says_which_one_the_node_speaks() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let advice = "The workload was lin-kv, the default, but the node seems to speak broadcast. Add -w broadcast";
     for (more, is_advised) in [("", true), ("--runs 2", true), ("-w lin-kv", false)] {
         let options =
             format!("test --clock virtual --time-limit 3 --seed 1 --no-shrink {more} --bin");
         let args: Vec<&str> = options.split_whitespace().chain([FLOOD]).collect();
-        let (code, printed) = place.glomer(&args);
+        let (code, printed) = sandbox.glomer(&args);
         assert_eq!(code, Some(1), "{printed}");
         assert_eq!(printed.contains(advice), is_advised, "{printed}");
     }

@@ -8,7 +8,7 @@ use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
 
 /// Runs the flooding node, which sends each value once, in virtual time.
-fn run(place: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
+fn run(dir: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args("test -w broadcast --rate 5 --time-limit 4 --latency 10".split(' '))
         .args([
@@ -20,7 +20,7 @@ fn run(place: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
         ])
         .args(["--node-count", nodes])
         .args(options)
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let text = [&output.stderr, &output.stdout].map(|text| String::from_utf8_lossy(text));
@@ -30,11 +30,11 @@ fn run(place: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
 
 #[test]
 fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
-    let place = tempfile::tempdir().unwrap();
-    let (valid, text) = run(&place, "2", &["--seed", "1"]);
+    let dir = tempfile::tempdir().unwrap();
+    let (valid, text) = run(&dir, "2", &["--seed", "1"]);
     assert_eq!(valid.status.code(), Some(0), "{text}");
 
-    let (lost, text) = run(&place, "2", &["--seed", "1", "--what-if", "drop:n0:n1:1"]);
+    let (lost, text) = run(&dir, "2", &["--seed", "1", "--what-if", "drop:n0:n1:1"]);
     assert_eq!(lost.status.code(), Some(1), "{text}");
     assert!(text.contains("is lost"), "{text}");
     assert!(text.contains(", 0 faults, 1 changed message ("), "{text}");
@@ -43,17 +43,13 @@ fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
     let changed = " Changed run: broadcast from n0 to n1 lost.";
     assert!(line.expect(&text).ends_with(changed), "{text}");
 
-    let (valid, text) = run(
-        &place,
-        "2",
-        &["--seed", "1", "--what-if", "drop:n0:n1:9999"],
-    );
+    let (valid, text) = run(&dir, "2", &["--seed", "1", "--what-if", "drop:n0:n1:9999"]);
     assert_eq!(valid.status.code(), Some(0), "{text}");
     let unused = "drop:n0:n1:9999 has no effect, since n0 sent only ";
     assert!(text.contains(unused), "{text}");
 
     let (late, text) = run(
-        &place,
+        &dir,
         "2",
         &["--seed", "1", "--what-if", "delay:n0:n1:1:0.5"],
     );
@@ -62,10 +58,10 @@ fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
 
 #[test]
 fn the_explanation_names_the_message_that_would_have_saved_the_run() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let faults = ["--nemesis", "partition", "--nemesis-interval", "1"];
     let search = ["--until-failure", "--runs", "50", "--jobs", "1"];
-    let (failed, text) = run(&place, "3", &[&faults[..], &search[..]].concat());
+    let (failed, text) = run(&dir, "3", &[&faults[..], &search[..]].concat());
     assert_eq!(failed.status.code(), Some(1), "{text}");
     // The diagram may break the line.
     let words: Vec<&str> = text
@@ -78,7 +74,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     assert!(change.starts_with("deliver:n"), "{text}");
 
     // Replay the schedule of the smallest run without and with the change.
-    let runs = place.path().join("store/broadcast");
+    let runs = dir.path().join("store/broadcast");
     // The next run changes the link `latest`, so use the folder of the run.
     let mut runs = std::fs::read_dir(runs).unwrap().map(Result::unwrap);
     let kept = runs.find_map(|run| {
@@ -98,20 +94,20 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
         .output();
     let text = String::from_utf8(explained.unwrap().stdout).unwrap();
     assert!(text.contains(&format!("--what-if {change}\n")), "{text}");
-    let (failed, text) = run(&place, "3", &["--schedule", schedule, "--no-shrink"]);
+    let (failed, text) = run(&dir, "3", &["--schedule", schedule, "--no-shrink"]);
     assert_eq!(failed.status.code(), Some(1), "{text}");
     let changed = ["--schedule", schedule, "--what-if", change];
-    let (saved, text) = run(&place, "3", &changed);
+    let (saved, text) = run(&dir, "3", &changed);
     assert_eq!(saved.status.code(), Some(0), "{text}");
     let rebuilt = "The original run was invalid when it was stored, and is valid now: the program";
     assert!(!text.contains(rebuilt), "{text}");
 
     // A later option replaces the node by one that resends lost messages.
     let correct = ["--bin", env!("CARGO_BIN_EXE_broadcast-node")];
-    let (saved, text) = run(&place, "3", &[&changed[..], &correct].concat());
+    let (saved, text) = run(&dir, "3", &[&changed[..], &correct].concat());
     assert_eq!(saved.status.code(), Some(0), "{text}");
     assert!(text.contains(rebuilt), "{text}");
-    let page = place.path().join("store/latest/compare.html");
+    let page = dir.path().join("store/latest/compare.html");
     assert!(std::fs::read_to_string(page).unwrap().contains(rebuilt));
 }
 
@@ -122,10 +118,10 @@ struct Server {
 }
 
 impl Server {
-    fn start(place: &TempDir) -> Server {
+    fn start(dir: &TempDir) -> Server {
         let mut child = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(["serve", "--port", "0"])
-            .current_dir(place.path())
+            .current_dir(dir.path())
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
@@ -165,15 +161,15 @@ impl Drop for Server {
 
 #[test]
 fn only_a_page_of_the_server_can_start_a_what_if_run() {
-    let place = tempfile::tempdir().unwrap();
-    let (valid, text) = run(&place, "2", &["--seed", "1"]);
+    let dir = tempfile::tempdir().unwrap();
+    let (valid, text) = run(&dir, "2", &["--seed", "1"]);
     assert_eq!(valid.status.code(), Some(0), "{text}");
-    let runs = place.path().join("store/broadcast");
+    let runs = dir.path().join("store/broadcast");
     let first = runs.join("latest").canonicalize().unwrap();
     let first = first.file_name().unwrap().to_str().unwrap();
     let page = format!("/broadcast/{first}/index.html");
 
-    let server = Server::start(&place);
+    let server = Server::start(&dir);
     let host = server.address.as_str();
     let token = |host: &str| {
         let page = server.ask(&format!("GET {page}"), &[("Host", host)], "");
@@ -228,7 +224,7 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
     // The page that `glomer explain` writes is in a folder of its run.
     let explained = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args(["explain", &format!("store/broadcast/{first}")])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output();
     assert!(explained.unwrap().status.success());
     let form = wanted(&token).replace("/index.html", "/explained/index.html");
@@ -247,9 +243,9 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
 
 #[test]
 fn an_invalid_change_is_refused_with_an_explanation() {
-    let place = tempfile::tempdir().unwrap();
-    let (_, printed) = run(&place, "3", &["--what-if", "lose n0 n1"]);
+    let dir = tempfile::tempdir().unwrap();
+    let (_, printed) = run(&dir, "3", &["--what-if", "lose n0 n1"]);
     assert!(printed.contains("drop:n1:n4:3"), "{printed}");
-    let (_, printed) = run(&place, "3", &["--what-if", "drop:n0:n9:1"]);
+    let (_, printed) = run(&dir, "3", &["--what-if", "drop:n0:n9:1"]);
     assert!(printed.contains("unknown node n9"), "{printed}");
 }

@@ -7,13 +7,13 @@ const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
 #[test]
 fn the_explanation_is_printed_before_the_verdict() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let options = "test -w broadcast --node-count 3 --time-limit 10 --rate 10 --nemesis partition \
                    --nemesis-interval 3 --clock virtual --seed 4 -q --no-shrink";
     let output = Command::new(COMMAND)
         .args(options.split(' '))
         .args(["--bin", FLOOD])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();
@@ -28,7 +28,7 @@ Why: value 7 is lost.
 
 Analysis invalid!
 ");
-    let page = place.path().join("store/latest/index.html");
+    let page = dir.path().join("store/latest/index.html");
     let page = std::fs::read_to_string(page).unwrap();
     let first = why.lines().next().unwrap().trim_start_matches("Why: ");
     assert!(page.contains(&format!("<b>{first}</b>")), "{first}");

@@ -82,27 +82,27 @@ fn git(args: &[&str]) -> Command {
     git
 }
 
-/// Writes folders of a commit into `place`.
-fn check_out(commit: &str, folders: &[&str], place: &Path) {
-    fs::create_dir_all(place).unwrap();
-    let archive = place.join("programs.tar");
+/// Writes folders of a commit into `workspace`.
+fn check_out(commit: &str, folders: &[&str], workspace: &Path) {
+    fs::create_dir_all(workspace).unwrap();
+    let archive = workspace.join("programs.tar");
     let mut pack = git(&["archive", "--output"]);
     pack.arg(&archive).args([commit, "--"]).args(folders);
     assert!(succeeds(&mut pack));
     let mut unpack = Command::new("tar");
-    unpack.arg("-xf").arg(&archive).arg("-C").arg(place);
+    unpack.arg("-xf").arg(&archive).arg("-C").arg(workspace);
     assert!(succeeds(&mut unpack));
 }
 
 /// Creates a workspace in which released programs use today's crates.
-fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
-    let _ = fs::remove_dir_all(place);
-    let programs = place.join(commit);
+fn create_workspace(&Release { commit, packages }: &Release, workspace: &Path) {
+    let _ = fs::remove_dir_all(workspace);
+    let programs = workspace.join(commit);
     check_out(commit, packages, &programs);
     check_out(
         AT_1705490.commit,
         &[FEATURES],
-        &place.join(AT_1705490.commit),
+        &workspace.join(AT_1705490.commit),
     );
     if let Ok(test) = fs::read_to_string(programs.join(NAMES_A_PATH)) {
         let moved: String = test.replace(" at challenges/", &format!(" at {commit}/challenges/"));
@@ -112,7 +112,7 @@ fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
     for file in fs::read_dir(ROOT).unwrap() {
         let (file, name) = file.map(|file| (file.path(), file.file_name())).unwrap();
         if name == "tests" || name.to_string_lossy().starts_with("glomer-") {
-            symlink(file, place.join(name)).unwrap();
+            symlink(file, workspace.join(name)).unwrap();
         }
     }
     let features = format!("{}/{FEATURES}", AT_1705490.commit);
@@ -126,8 +126,12 @@ fn create_workspace(&Release { commit, packages }: &Release, place: &Path) {
     let manifest = format!(
         "[workspace]\nresolver = \"3\"\nmembers = {members:?}\ndefault-members = {members:?}\n{shared}"
     );
-    fs::write(place.join("Cargo.toml"), manifest).unwrap();
-    fs::copy(Path::new(ROOT).join("Cargo.lock"), place.join("Cargo.lock")).unwrap();
+    fs::write(workspace.join("Cargo.toml"), manifest).unwrap();
+    fs::copy(
+        Path::new(ROOT).join("Cargo.lock"),
+        workspace.join("Cargo.lock"),
+    )
+    .unwrap();
 }
 
 #[test]
@@ -176,13 +180,13 @@ fn run_cargo(release: &Release, args: &[&str]) {
         return;
     }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
-    let place = target.join("tmp/released");
-    create_workspace(release, &place);
+    let workspace = target.join("tmp/released");
+    create_workspace(release, &workspace);
     // Released programs have dependencies that today's crates lack. Without a network, the test goes
     // on with those that Cargo has.
     let mut fetch = Command::new(env!("CARGO"));
     fetch.args(["fetch", "--quiet", "--target", "host-tuple"]);
-    succeeds(fetch.current_dir(&place));
+    succeeds(fetch.current_dir(&workspace));
     let mut cargo = Command::new(env!("CARGO"));
     // Cargo would build `ring` again, which watches the variables that Cargo has set for this test.
     for (name, _) in std::env::vars_os() {
@@ -193,9 +197,9 @@ fn run_cargo(release: &Release, args: &[&str]) {
     }
     let output = cargo
         .args(args)
-        .current_dir(&place)
+        .current_dir(&workspace)
         // Today's programs of the same names stay as they are.
-        .env("CARGO_TARGET_DIR", place.join("target"))
+        .env("CARGO_TARGET_DIR", workspace.join("target"))
         .env("CARGO_BUILD_BUILD_DIR", target)
         .output()
         .unwrap();

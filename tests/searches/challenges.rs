@@ -9,12 +9,12 @@ const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
 
 /// `program` is the path of a node, and what follows it on the command line.
 fn assert_passes(challenge: &str, program: &[&str]) {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let output = Command::new(COMMAND)
         .args(["challenge", challenge, "--clock", "virtual", "--seed", "1"])
         .arg("--bin")
         .args(program)
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();

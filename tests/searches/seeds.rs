@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use glomer_tests::place::{FAULTS, LOGS_RESTARTS, Place, stderr, stdout};
+use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
@@ -14,32 +14,32 @@ const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
 /// A node that sends each new value to its peers once, without retries.
 const PLANTED: &str = env!("CARGO_BIN_EXE_planted");
 
-fn flood(place: &Place, options: &str) -> (Option<i32>, String) {
+fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let given = "test -w broadcast --node-count 5 --nemesis partition --rate 10 --seed 0 \
                      --time-limit 20 --recovery-time 1 --bin";
     let mut args: Vec<&str> = given.split_whitespace().collect();
     args.push(PLANTED);
     args.extend(options.split_whitespace());
     args.extend(["--", "broadcast-does-not-retry"]);
-    place.glomer(&args)
+    sandbox.glomer(&args)
 }
 
-fn smallest_folder(place: &Place) -> PathBuf {
-    place.0.path().join("store/latest/smallest")
+fn smallest_folder(sandbox: &Sandbox) -> PathBuf {
+    sandbox.0.path().join("store/latest/smallest")
 }
 
 #[test]
 fn a_search_stores_only_failing_runs() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     // With some seeds, a node draws an interval so long that it does not spread its values.
     let lose = (
         "random.Random(clock[\"seed\"])",
         "random.Random(clock[\"seed\"])\n        GOSSIP *= 1 if rng.random() < 0.9 else 1_000",
     );
     let [import, restart] = LOGS_RESTARTS;
-    let node = place.node(&[lose, import, restart]);
+    let node = sandbox.node(&[lose, import, restart]);
     let options = "--time-limit 5 --rate 10 --nemesis partition --seed 1";
-    let output = place.test(&node, &format!("--runs 12 --jobs 2 {options}"));
+    let output = sandbox.test(&node, &format!("--runs 12 --jobs 2 {options}"));
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert!(printed.contains("12 runs: "), "{printed}");
@@ -51,19 +51,19 @@ fn a_search_stores_only_failing_runs() {
         (columns[0].parse().unwrap(), columns[1].parse().unwrap());
     assert!(row.contains(" is lost"), "{row}");
     assert!((1..12).contains(&count) && smallest < 13, "{row}");
-    assert_eq!(place.stored_runs(), count);
-    assert_eq!(place.kept("node-logs/n1.disk/in/was"), "n1");
+    assert_eq!(sandbox.stored_runs(), count);
+    assert_eq!(sandbox.kept("node-logs/n1.disk/in/was"), "n1");
     assert_eq!(stdout(&output), "Analysis invalid!\n");
 
     // The smallest seed draws the same settings alone, and fails, too.
-    let alone = place.test(&node, &format!("{options} --runs 1 --seed {smallest}"));
+    let alone = sandbox.test(&node, &format!("{options} --runs 1 --seed {smallest}"));
     assert_eq!(alone.status.code(), Some(1));
 
     // `--seeds` runs the seeds of a file first.
-    let seeds = place.0.path().join("seeds");
+    let seeds = sandbox.0.path().join("seeds");
     fs::write(&seeds, format!("{smallest} # lost\n")).unwrap();
     let options = format!("{options} --seeds {} --until-failure", seeds.display());
-    let output = place.test(&node, &format!("{options} --jobs 1"));
+    let output = sandbox.test(&node, &format!("{options} --jobs 1"));
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(1));
     assert!(printed.contains("1 run: 0 valid, 1 invalid"), "{printed}");
@@ -71,14 +71,14 @@ fn a_search_stores_only_failing_runs() {
 
 #[test]
 fn a_swarm_varies_runs_within_the_options() {
-    let place = Place::new();
-    let node = place.node(&[]);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[]);
     let options = format!("--swarm --latency 40 --rate 30 {FAULTS}");
-    let output = place.test(&node, &format!("{options} --runs 6 --seed 1"));
+    let output = sandbox.test(&node, &format!("{options} --runs 6 --seed 1"));
     let printed = stderr(&output);
     assert!(printed.contains("6 runs: "), "{printed}");
     let drawn = |seed: u64| {
-        let output = place.test(&node, &format!("{options} --seed {seed}"));
+        let output = sandbox.test(&node, &format!("{options} --seed {seed}"));
         let printed = stderr(&output);
         let line = printed.lines().find(|line| line.starts_with("drawn for"));
         line.unwrap_or_else(|| panic!("{printed}")).to_owned()
@@ -94,25 +94,25 @@ fn a_swarm_varies_runs_within_the_options() {
 
 #[test]
 fn the_command_of_a_swarm_run_repeats_it() {
-    let place = Place::new();
-    let node = place.node(&[]);
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[]);
     for seed in 1..5 {
         let options = format!("--swarm --latency 40 --rate 30 --seed {seed} {FAULTS}");
-        place.test(&node, &options);
-        let history = place.kept("history.edn");
-        let schedule: Value = serde_json::from_str(&place.kept("schedule.json")).unwrap();
+        sandbox.test(&node, &options);
+        let history = sandbox.kept("history.edn");
+        let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
         let words = schedule["arguments"].as_array().unwrap().iter();
         let words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
-        let (_, text) = place.glomer(&words);
-        assert_eq!(place.kept("history.edn"), history, "{words:?}\n{text}");
+        let (_, text) = sandbox.glomer(&words);
+        assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
     }
 }
 
 #[test]
 fn a_search_draws_what_the_options_do_not_set() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let search = "--clock virtual --until-failure --no-shrink --jobs 2";
-    let (code, text) = flood(&place, search);
+    let (code, text) = flood(&sandbox, search);
     assert_eq!(code, Some(1), "{text}");
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     let drawn = drawn.unwrap_or_else(|| panic!("{text}"));
@@ -122,25 +122,25 @@ fn a_search_draws_what_the_options_do_not_set() {
         "{drawn}"
     );
     assert!(text.contains("\n1 run: 0 valid, 1 invalid"), "{text}");
-    let history = place.kept("history.edn");
-    let again = flood(&place, search);
+    let history = sandbox.kept("history.edn");
+    let again = flood(&sandbox, search);
     assert_eq!(
-        (again.0, place.kept("history.edn")),
+        (again.0, sandbox.kept("history.edn")),
         (code, history.clone())
     );
 
     // The stored command repeats the run without the search.
-    let schedule: Value = serde_json::from_str(&place.kept("schedule.json")).unwrap();
+    let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
     let words = schedule["arguments"].as_array().unwrap().iter();
     let words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
     assert!(!words.contains(&"--until-failure"), "{words:?}");
-    let (code, text) = place.glomer(&words);
+    let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
-    assert_eq!(place.kept("history.edn"), history, "{words:?}\n{text}");
+    assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
 
     // Given options stay as they are.
     let (_, text) = flood(
-        &place,
+        &sandbox,
         &format!("{search} --latency 0 --nemesis-interval 10 --concurrency 5"),
     );
     let drawn = text.lines().find(|line| line.starts_with("seed "));
@@ -152,19 +152,19 @@ fn a_search_draws_what_the_options_do_not_set() {
 
 #[test]
 fn a_search_counts_inconclusive_runs() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let options = "--nemesis kill --nemesis-interval 60 --time-limit 2 --runs 30 --seed 1";
-    let output = place.test(&place.node(&[]), options);
+    let output = sandbox.test(&sandbox.node(&[]), options);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     assert!(printed.contains(" showed nothing"), "{printed}");
-    assert_eq!(place.stored_runs(), 0);
+    assert_eq!(sandbox.stored_runs(), 0);
 }
 
 #[test]
 fn a_search_logs_like_a_single_run_with_the_seed_as_prefix() {
-    let place = Place::new();
-    let node = place.node(&[
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[
         (
             "\n\ndef handle(",
             "print('starts', file=sys.stderr)\n\n\ndef handle(",
@@ -176,10 +176,10 @@ fn a_search_logs_like_a_single_run_with_the_seed_as_prefix() {
     ]);
     let options =
         "--time-limit 3 --rate 10 --log-stderr --log-net-send --log-net-recv --nemesis partition";
-    let output = place.test(&node, &format!("{options} --runs 3 --jobs 2 --seed 5"));
+    let output = sandbox.test(&node, &format!("{options} --runs 3 --jobs 2 --seed 5"));
     let search = stderr(&output);
     for seed in 5..8 {
-        let output = place.test(&node, &format!("{options} --runs 1 --seed {seed}"));
+        let output = sandbox.test(&node, &format!("{options} --runs 1 --seed {seed}"));
         let alone = stderr(&output);
         let name = format!("seed {seed}: ");
         let named = || search.lines().filter_map(|line| line.strip_prefix(&name));
@@ -195,12 +195,12 @@ fn a_search_logs_like_a_single_run_with_the_seed_as_prefix() {
 
 #[test]
 fn a_search_counts_warnings_of_valid_runs() {
-    let place = Place::new();
-    let node = place.node(&[(
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[(
         "        held.add(",
         "        if me == 'n1' and not held:\n            print('glomer error: `broadcast` at node.py:7: KeyError:', rng.random(), file=sys.stderr)\n        held.add(",
     )]);
-    let output = place.test(&node, "--time-limit 3 --rate 10 --runs 3 --seed 5");
+    let output = sandbox.test(&node, "--time-limit 3 --rate 10 --runs 3 --seed 5");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     let line = "Warning in 3 runs, first with seed 5: n1 reported an error: `broadcast` at node.py:7: KeyError: 0.";
@@ -210,8 +210,8 @@ fn a_search_counts_warnings_of_valid_runs() {
 
 #[test]
 fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
-    let place = Place::new();
-    let (code, text) = flood(&place, "--clock virtual --until-failure --jobs 1");
+    let sandbox = Sandbox::new();
+    let (code, text) = flood(&sandbox, "--clock virtual --until-failure --jobs 1");
     assert_eq!(code, Some(1), "{text}");
     for part in [
         " → 1 operation, 1 fault (",
@@ -221,8 +221,8 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
     }
-    assert!(place.kept("index.html").contains("smallest/index.html"));
-    assert!(smallest_folder(&place).join("index.html").exists());
+    assert!(sandbox.kept("index.html").contains("smallest/index.html"));
+    assert!(smallest_folder(&sandbox).join("index.html").exists());
 
     let command = text
         .lines()
@@ -231,53 +231,53 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     // The shell must accept the printed command as it is.
     let again = Command::new("sh")
         .args(["-c", command])
-        .current_dir(place.0.path())
+        .current_dir(sandbox.0.path())
         .output()
         .unwrap();
     assert_eq!(again.status.code(), Some(1), "{command}\n{again:?}");
     assert!(stdout(&again).contains("Why: value "), "{again:?}");
-    let kept = fs::read_to_string(smallest_folder(&place).join("history.edn"));
+    let kept = fs::read_to_string(smallest_folder(&sandbox).join("history.edn"));
     assert!(kept.is_err(), "the smallest run was shrunk again");
     assert_eq!(
-        place.kept("history.edn").matches(":f :broadcast").count(),
+        sandbox.kept("history.edn").matches(":f :broadcast").count(),
         2
     );
 }
 
 #[test]
 fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
-    let place = Place::new();
-    let (code, text) = flood(&place, "--clock virtual --no-shrink");
+    let sandbox = Sandbox::new();
+    let (code, text) = flood(&sandbox, "--clock virtual --no-shrink");
     assert_eq!(code, Some(1), "{text}");
     assert!(!text.contains(" → 1 operation"), "{text}");
-    assert!(!smallest_folder(&place).exists());
+    assert!(!smallest_folder(&sandbox).exists());
     let scratch = tempfile::tempdir().unwrap();
     let shrink = || {
         let mut glomer = Command::new(COMMAND);
         glomer
             .args(["shrink", "store/latest"])
             .env("TMPDIR", scratch.path());
-        glomer.current_dir(place.0.path()).output().unwrap()
+        glomer.current_dir(sandbox.0.path()).output().unwrap()
     };
     let output = shrink();
     let (code, text) = (output.status.code(), stderr(&output) + &stdout(&output));
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 0);
     assert!(text.contains(" → 1 operation, 1 fault ("), "{text}");
-    assert!(place.kept("index.html").contains("smallest/index.html"));
+    assert!(sandbox.kept("index.html").contains("smallest/index.html"));
 
     // The printed path must not begin with `latest`, which soon points to another run.
     assert!(text.contains("--schedule store/broadcast/2"), "{text}");
 
-    let schedule = smallest_folder(&place).join("schedule.json");
+    let schedule = smallest_folder(&sandbox).join("schedule.json");
     let (code, text) = flood(
-        &place,
+        &sandbox,
         &format!("--clock real --schedule {}", schedule.display()),
     );
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("Why: value "), "{text}");
     assert_eq!(
-        place.kept("history.edn").matches(":f :broadcast").count(),
+        sandbox.kept("history.edn").matches(":f :broadcast").count(),
         2
     );
 
@@ -293,37 +293,37 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     ] {
         let mut args = vec!["test", "-w", "broadcast", "--bin", node];
         args.extend(schedule.split(' ').chain(node_args.split_whitespace()));
-        let (code, text) = place.glomer(&args);
+        let (code, text) = sandbox.glomer(&args);
         assert_eq!(code, expected, "{text}");
         assert_eq!(
-            place.kept("history.edn").matches(":f :broadcast").count(),
+            sandbox.kept("history.edn").matches(":f :broadcast").count(),
             2
         );
     }
-    let (code, text) = place.glomer(&["shrink"]);
+    let (code, text) = sandbox.glomer(&["shrink"]);
     assert_eq!(code, Some(255));
     assert!(
         text.contains("valid, so there is nothing to shrink"),
         "{text}"
     );
 
-    let (code, text) = flood(&place, "--schedule nowhere.json");
+    let (code, text) = flood(&sandbox, "--schedule nowhere.json");
     assert_eq!(code, Some(255));
     assert!(text.contains("nowhere.json: No such file"), "{text}");
 }
 
 #[test]
 fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let schedule = r#"{"version": 1, "workload": "unique-ids", "seed": 1, "nodes": ["n0"],
         "concurrency": 1, "time-limit": 2.0,
         "operations": [{"thread": 0, "at": 0.1, "f": "generate", "value": "nil"}],
         "faults": [{"fault": "kill", "value": ":all", "begin": 0.0, "effects": [{"kill": "n0"}]}]}"#;
-    fs::write(place.0.path().join("down.json"), schedule).unwrap();
+    fs::write(sandbox.0.path().join("down.json"), schedule).unwrap();
     let options =
         "test -w unique-ids --schedule down.json --probes false --runs 2 --until-failure --bin";
     let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
-    let (code, printed) = place.glomer(&args);
+    let (code, printed) = sandbox.glomer(&args);
     assert_eq!(code, Some(2), "{printed}");
     assert!(
         printed.contains("2 runs: 0 valid, 0 invalid, 2 unknown"),
@@ -335,22 +335,23 @@ fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
 #[test]
 fn a_smallest_run_with_fewer_nodes_is_repeated_and_explained() {
     for more in ["--until-failure", "--concurrency 6"] {
-        let place = Place::new();
+        let sandbox = Sandbox::new();
         let options = "test -w lin-kv --node-count 3 --time-limit 3 --clock virtual --seed 1";
         let options = format!("{options} {more} --bin");
         let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
-        let (_, printed) = place.glomer(&args);
-        let schedule: Value = serde_json::from_str(&place.kept("smallest/schedule.json")).unwrap();
+        let (_, printed) = sandbox.glomer(&args);
+        let schedule: Value =
+            serde_json::from_str(&sandbox.kept("smallest/schedule.json")).unwrap();
         assert_eq!(schedule["concurrency"], 2, "{printed}");
 
-        let (code, explained) = place.glomer(&["explain", "store/latest/smallest"]);
+        let (code, explained) = sandbox.glomer(&["explain", "store/latest/smallest"]);
         assert_eq!(code, Some(1), "{explained}");
         let (_, repeat) = printed.split_once("To repeat this run:\n").unwrap();
         let repeat = repeat.lines().next().unwrap();
         let mut shell = Command::new("sh");
         let repeated = shell
             .args(["-c", repeat])
-            .current_dir(&place.0)
+            .current_dir(&sandbox.0)
             .output()
             .unwrap();
         assert_eq!(repeated.status.code(), Some(1), "{repeated:?}");

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::place::Place;
+use super::sandbox::Sandbox;
 
 const STORE: &str = "events-2/runs";
 
@@ -21,9 +21,9 @@ fn lines(text: &str) -> Vec<Value> {
 
 #[test]
 fn events_have_their_causes() {
-    let place = Place::with(STORE);
-    place.expect(TEST, 1, "");
-    let file = place.path("store/latest/events.jsonl.gz");
+    let sandbox = Sandbox::with(STORE);
+    sandbox.expect(TEST, 1, "");
+    let file = sandbox.path("store/latest/events.jsonl.gz");
     let text = Command::new("gzip")
         .arg("-dc")
         .arg(file)
@@ -34,7 +34,7 @@ fn events_have_their_causes() {
     let has_cause = |cause: &str| events.iter().any(|event| event["cause"] == cause);
     assert!(has_cause("connection") && !has_cause("loss"));
 
-    let history: Vec<Value> = lines(&place.read("store/latest/history.jsonl"));
+    let history: Vec<Value> = lines(&sandbox.read("store/latest/history.jsonl"));
     for invoked in history.iter().filter(|op| op["type"] == "invoke") {
         let requests = events
             .iter()
@@ -49,8 +49,8 @@ fn events_have_their_causes() {
 
 #[test]
 fn the_words_of_the_nemesis_in_a_history_decide_nothing() {
-    let place = Place::with(STORE);
-    let explain = || place.glomer("explain store/tcp --all").1;
+    let sandbox = Sandbox::with(STORE);
+    let explain = || sandbox.glomer("explain store/tcp --all").1;
     let before: String = explain();
     for part in [
         "lost with its connection",
@@ -61,7 +61,7 @@ fn the_words_of_the_nemesis_in_a_history_decide_nothing() {
         assert!(before.contains(part), "{part} in {before}");
     }
     for word in [":start-partition", ":isolated", ":paused", ":resumed"] {
-        place.edit("store/tcp/history.edn", word, ":other");
+        sandbox.edit("store/tcp/history.edn", word, ":other");
     }
     assert_eq!(explain(), before);
 }

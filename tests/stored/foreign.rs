@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-use super::place::{Place, WHOLE, between};
+use super::sandbox::{Sandbox, WHOLE, between};
 
 const RUN: &str = "store/broadcast/lost";
 const NOTES: &str = "<main>my notes";
@@ -17,15 +17,15 @@ const SCRIPT: &str = "document.documentElement.dataset.foreign=`ran`;fetch(`/wha
 const MARK: &str = "data-foreign=\"ran\"";
 
 /// Returns a store whose run names the program `theirs`, which creates the file `started`.
-fn with_their_program(store: &str) -> Place {
-    let place = Place::with(store);
-    let (started, planted) = (place.path("started"), place.path("planted"));
+fn with_their_program(store: &str) -> Sandbox {
+    let sandbox = Sandbox::with(store);
+    let (started, planted) = (sandbox.path("started"), sandbox.path("planted"));
     let program = format!("#!/bin/sh\ntouch {started:?}\nexec {planted:?} \"$@\"\n");
-    fs::write(place.path("theirs"), program).unwrap();
-    fs::set_permissions(place.path("theirs"), fs::Permissions::from_mode(0o755)).unwrap();
-    place.edit(&settings(store), "\"planted\"", "\"theirs\"");
-    fs::write(place.path("notes"), NOTES).unwrap();
-    place
+    fs::write(sandbox.path("theirs"), program).unwrap();
+    fs::set_permissions(sandbox.path("theirs"), fs::Permissions::from_mode(0o755)).unwrap();
+    sandbox.edit(&settings(store), "\"planted\"", "\"theirs\"");
+    fs::write(sandbox.path("notes"), NOTES).unwrap();
+    sandbox
 }
 
 /// Returns the file that names the programs of the run.
@@ -39,23 +39,23 @@ fn settings(store: &str) -> String {
 }
 
 /// Puts a script into each text of the run, and a link wherever a command writes.
-fn add_scripts_and_links(place: &Place) {
+fn add_scripts_and_links(sandbox: &Sandbox) {
     let (run, tag) = (
-        place.path(RUN),
+        sandbox.path(RUN),
         format!("</script><script>{SCRIPT}</script>"),
     );
     for page in ["index.html", "smallest/index.html"] {
-        place.edit(&format!("{RUN}/{page}"), "<main>", &format!("<main>{tag}"));
+        sandbox.edit(&format!("{RUN}/{page}"), "<main>", &format!("<main>{tag}"));
     }
     for file in ["run.json", "results.json"] {
-        place.edit(&format!("{RUN}/{file}"), "is lost", &tag);
+        sandbox.edit(&format!("{RUN}/{file}"), "is lost", &tag);
     }
-    place.edit(
+    sandbox.edit(
         &format!("{RUN}/results.json"),
         "\"seed\"",
         &format!("\"warnings\": [\"{tag}\"], \"seed\""),
     );
-    place.edit(
+    sandbox.edit(
         &format!("{RUN}/history.edn"),
         ":f :read",
         &format!(":error \"{tag}\", :f :read"),
@@ -94,7 +94,7 @@ fn add_scripts_and_links(place: &Place) {
         "smallest/rate.svg",
     ] {
         let _ = fs::remove_file(run.join(link));
-        symlink(place.path("notes"), run.join(link)).unwrap();
+        symlink(sandbox.path("notes"), run.join(link)).unwrap();
     }
 }
 
@@ -133,20 +133,20 @@ fn open(browser: &Path, address: &str) -> String {
 }
 
 #[track_caller]
-fn assert_unharmed(place: &Place) {
-    assert!(!place.path("started").exists());
-    assert_eq!(place.read("notes"), NOTES);
+fn assert_unharmed(sandbox: &Sandbox) {
+    assert!(!sandbox.path("started").exists());
+    assert_eq!(sandbox.read("notes"), NOTES);
 }
 
 #[test]
 fn no_script_of_a_folder_runs_in_a_browser() {
     let Some(browser) = browser() else { return };
     for store in WHOLE {
-        let place = with_their_program(store);
-        add_scripts_and_links(&place);
-        let server = place.serve("store");
-        place.expect(&format!("explain {RUN}"), 1, "is lost.");
-        let file = |page: &str| format!("file://{}", place.path(RUN).join(page).display());
+        let sandbox = with_their_program(store);
+        add_scripts_and_links(&sandbox);
+        let server = sandbox.serve("store");
+        sandbox.expect(&format!("explain {RUN}"), 1, "is lost.");
+        let file = |page: &str| format!("file://{}", sandbox.path(RUN).join(page).display());
         let served = format!("http://{}/broadcast/lost/index.html", server.address);
         for address in [served, file("explained/index.html")] {
             let page = open(&browser, &address);
@@ -157,23 +157,23 @@ fn no_script_of_a_folder_runs_in_a_browser() {
         }
         // The stored page shows that the script works.
         assert!(store != WHOLE[0] || open(&browser, &file("index.html")).contains(MARK));
-        assert_unharmed(&place);
+        assert_unharmed(&sandbox);
     }
 }
 
 #[test]
 fn serve_sends_no_stored_page_or_script() {
     for store in WHOLE {
-        let place = with_their_program(store);
-        add_scripts_and_links(&place);
-        let server = place.serve("store");
+        let sandbox = with_their_program(store);
+        add_scripts_and_links(&sandbox);
+        let server = sandbox.serve("store");
         let files = "index.html smallest/index.html compare.html live/index.html explained/index.html \
                      other.html other.HTM node-logs/n1.log latency.svg other.svg messages/7.js other.js \
                      node-logs/other.states.js node-logs/n0.states.js";
         for is_running in [false, true] {
             if is_running {
                 fs::write(
-                    place.path(RUN).join("running"),
+                    sandbox.path(RUN).join("running"),
                     std::process::id().to_string(),
                 )
                 .unwrap();
@@ -188,25 +188,29 @@ fn serve_sends_no_stored_page_or_script() {
                 assert!(is_text || !has_script, "{store}: {file}");
             }
         }
-        assert_unharmed(&place);
+        assert_unharmed(&sandbox);
     }
 }
 
 #[test]
 fn a_script_among_the_data_of_an_earlier_version_is_an_error() {
-    let place = Place::with(WHOLE[0]);
+    let sandbox = Sandbox::with(WHOLE[0]);
     let file = "store/test/node-logs/n0.states.js";
-    fs::write(place.path(file), format!("{};({SCRIPT})", place.read(file))).unwrap();
-    place.expect("explain store/test", 255, file);
+    fs::write(
+        sandbox.path(file),
+        format!("{};({SCRIPT})", sandbox.read(file)),
+    )
+    .unwrap();
+    sandbox.expect("explain store/test", 255, file);
 }
 
 #[test]
 fn no_link_brings_a_file_of_the_user_into_a_page() {
-    let place = with_their_program(WHOLE[0]);
-    let log = place.path(RUN).join("node-logs/n0.log");
+    let sandbox = with_their_program(WHOLE[0]);
+    let log = sandbox.path(RUN).join("node-logs/n0.log");
     fs::remove_file(&log).unwrap();
-    symlink(place.path("notes"), log).unwrap();
-    place.expect(
+    symlink(sandbox.path("notes"), log).unwrap();
+    sandbox.expect(
         &format!("explain {RUN}"),
         255,
         "n0.log: a link leads out of the folder",
@@ -216,8 +220,8 @@ fn no_link_brings_a_file_of_the_user_into_a_page() {
 #[test]
 fn the_button_starts_a_program_only_after_the_user_has_seen_it() {
     for store in WHOLE {
-        let place = with_their_program(store);
-        let server = place.serve("store");
+        let sandbox = with_their_program(store);
+        let server = sandbox.serve("store");
         let page = server.get("/broadcast/lost/index.html");
         let token = between(&page, "name=\"glomer-serve\" content=\"", "\"");
         let form = format!("token={token}&run=/broadcast/lost/index.html&change=drop:n0:n1:1");
@@ -228,11 +232,11 @@ fn the_button_starts_a_program_only_after_the_user_has_seen_it() {
                 question.contains(&format!(">{programs}</pre>")),
                 "{question}"
             );
-            assert_unharmed(&place);
+            assert_unharmed(&sandbox);
         }
         let answer = server.post("/what-if", &format!("{form}&agreed=\"{programs}\""));
         assert!(
-            answer.contains(" 303 ") && place.path("started").exists(),
+            answer.contains(" 303 ") && sandbox.path("started").exists(),
             "{answer}"
         );
         // The user agreed to one run.
@@ -247,32 +251,32 @@ fn the_button_starts_a_program_only_after_the_user_has_seen_it() {
 #[test]
 fn shrink_starts_only_programs_that_the_user_knows() {
     for store in WHOLE {
-        let place = with_their_program(store);
-        add_scripts_and_links(&place);
+        let sandbox = with_their_program(store);
+        add_scripts_and_links(&sandbox);
         let shrink = format!("shrink {RUN}");
-        place.expect(&shrink, 255, "  --bin theirs -- broadcast-does-not-retry\n");
+        sandbox.expect(&shrink, 255, "  --bin theirs -- broadcast-does-not-retry\n");
         let own = "test -w broadcast --clock virtual --node-count 1 --time-limit 1 --store own --bin planted";
-        place.glomer(&format!("{own} -- broadcast-does-not-retry"));
-        place.expect(&shrink, 255, "add --yes");
+        sandbox.glomer(&format!("{own} -- broadcast-does-not-retry"));
+        sandbox.expect(&shrink, 255, "add --yes");
 
-        place.edit(&settings(store), "\"theirs\"", "\"planted\"");
-        let without = place.read(&settings(store));
+        sandbox.edit(&settings(store), "\"theirs\"", "\"planted\"");
+        let without = sandbox.read(&settings(store));
         if store == WHOLE[0] {
-            place.edit(
+            sandbox.edit(
                 &settings(store),
                 "\"--bin\"",
                 "\"--always\",\"theirs\",\"--bin\"",
             )
         } else {
-            place.edit(
+            sandbox.edit(
                 &settings(store),
                 "\"always\": null",
                 "\"always\": \"theirs\"",
             )
         }
-        place.expect(&format!("{shrink} --bin planted"), 255, "--always theirs");
-        fs::write(place.path(&settings(store)), without).unwrap();
-        place.expect(&shrink, 1, "→ 1 operation");
-        assert_unharmed(&place);
+        sandbox.expect(&format!("{shrink} --bin planted"), 255, "--always theirs");
+        fs::write(sandbox.path(&settings(store)), without).unwrap();
+        sandbox.expect(&shrink, 1, "→ 1 operation");
+        assert_unharmed(&sandbox);
     }
 }

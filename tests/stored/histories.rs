@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::place::{Place, WHOLE};
+use super::sandbox::{Sandbox, WHOLE};
 
 const RUN: &str = "store/txn-rw-register/20260101T000000.000Z";
 
@@ -17,9 +17,9 @@ const STALE: &str = "\
 ";
 
 /// Returns a store with a run of Maelstrom that had these options and this verdict.
-fn of_maelstrom(options: &str, is_valid: bool) -> Place {
-    let place = Place::with(WHOLE[1]);
-    let dir = place.path(RUN);
+fn maelstrom_store(options: &str, is_valid: bool) -> Sandbox {
+    let sandbox = Sandbox::with(WHOLE[1]);
+    let dir = sandbox.path(RUN);
     fs::create_dir_all(&dir).unwrap();
     let log = format!(
         "2026-01-01 00:00:00,037{{GMT}}\tINFO\t[jepsen test runner] jepsen.core: Command line:\n\
@@ -33,32 +33,32 @@ fn of_maelstrom(options: &str, is_valid: bool) -> Place {
     ] {
         fs::write(dir.join(file), text).unwrap();
     }
-    place
+    sandbox
 }
 
 #[test]
 fn a_run_of_maelstrom_is_explained_with_its_options() {
-    let place = of_maelstrom("", false);
-    place.expect(&format!("explain {RUN}"), 1, "Why: ");
+    let sandbox = maelstrom_store("", false);
+    sandbox.expect(&format!("explain {RUN}"), 1, "Why: ");
     assert!(
-        place
+        sandbox
             .read(&format!("{RUN}/explained/index.html"))
             .contains("txn-rw-register: invalid")
     );
     let weak = "--consistency-models read-committed";
-    of_maelstrom(weak, true).expect(&format!("explain {RUN}"), 0, "looks good");
-    let place = of_maelstrom(&format!("{weak} --availability total"), true);
-    place.expect(&format!("explain {RUN}"), 1, "was valid when it was stored");
+    maelstrom_store(weak, true).expect(&format!("explain {RUN}"), 0, "looks good");
+    let sandbox = maelstrom_store(&format!("{weak} --availability total"), true);
+    sandbox.expect(&format!("explain {RUN}"), 1, "was valid when it was stored");
 }
 
 #[test]
 fn a_run_without_its_messages_has_no_figures_on_messages() {
-    let place = of_maelstrom("", false);
-    let (_, results) = place.glomer(&format!("explain {RUN} --json"));
+    let sandbox = maelstrom_store("", false);
+    let (_, results) = sandbox.glomer(&format!("explain {RUN} --json"));
     assert!(results.contains("ok-count"), "{results}");
     assert!(!results.contains("msgs-per-op"), "{results}");
-    place.expect(&format!("explain {RUN}"), 1, "Why: ");
-    let page = place.read(&format!("{RUN}/explained/index.html"));
+    sandbox.expect(&format!("explain {RUN}"), 1, "Why: ");
+    let page = sandbox.read(&format!("{RUN}/explained/index.html"));
     for figure in ["msgs-per-op", "messages per op", "<dt>messages"] {
         assert!(!page.contains(figure), "{figure}");
     }
@@ -70,20 +70,20 @@ fn check_uses_the_options_of_the_run_unless_the_user_gives_others() {
         "--consistency-models read-committed",
         format!("check {RUN}"),
     );
-    let place = of_maelstrom(weak, true);
-    place.expect(&check, 0, &format!("Checking with {weak}, from "));
+    let sandbox = maelstrom_store(weak, true);
+    sandbox.expect(&check, 0, &format!("Checking with {weak}, from "));
     let strict = format!("{check} --consistency-models strict-serializable");
-    place.expect(&strict, 1, "Why: ");
-    of_maelstrom("", false).expect(&check, 1, "Why: ");
-    let place = of_maelstrom(&format!("{weak} --availability total"), false);
-    place.expect(&check, 1, "--availability total");
-    place.expect(&format!("{check} --availability 0.5"), 0, weak);
+    sandbox.expect(&strict, 1, "Why: ");
+    maelstrom_store("", false).expect(&check, 1, "Why: ");
+    let sandbox = maelstrom_store(&format!("{weak} --availability total"), false);
+    sandbox.expect(&check, 1, "--availability total");
+    sandbox.expect(&format!("{check} --availability 0.5"), 0, weak);
 }
 
 #[test]
 fn serve_lists_and_shows_a_run_of_maelstrom() {
-    let place = of_maelstrom("", false);
-    let server = place.serve("store");
+    let sandbox = maelstrom_store("", false);
+    let server = sandbox.serve("store");
     let page = format!("{}/index.html", &RUN["store".len()..]);
     let list = server.get("/?workload=txn-rw-register&verdict=invalid");
     assert!(
@@ -95,14 +95,14 @@ fn serve_lists_and_shows_a_run_of_maelstrom() {
 
 #[test]
 fn explain_names_a_mistake_of_its_arguments_and_the_way_out() {
-    let place = of_maelstrom("", false);
+    let sandbox = maelstrom_store("", false);
     let other = "explain store/broadcast/lost -w lin-kv";
-    place.expect(other, 1, "-w lin-kv has no effect");
+    sandbox.expect(other, 1, "-w lin-kv has no effect");
     let advice = format!("use `glomer explain {RUN}`");
-    place.expect(&format!("explain {RUN}/results.edn"), 255, &advice);
-    std::os::unix::fs::symlink(place.path(RUN), place.path("latest")).unwrap();
-    place.expect("explain .", 255, "Its newest run is ./latest");
-    fs::write(place.path(RUN).join("history.edn"), "").unwrap();
+    sandbox.expect(&format!("explain {RUN}/results.edn"), 255, &advice);
+    std::os::unix::fs::symlink(sandbox.path(RUN), sandbox.path("latest")).unwrap();
+    sandbox.expect("explain .", 255, "Its newest run is ./latest");
+    fs::write(sandbox.path(RUN).join("history.edn"), "").unwrap();
     let empty = "history.edn: the history has no entries";
-    place.expect(&format!("explain {RUN}"), 255, empty);
+    sandbox.expect(&format!("explain {RUN}"), 255, empty);
 }

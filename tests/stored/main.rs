@@ -10,7 +10,7 @@ mod histories;
 mod home;
 mod nodes;
 mod order;
-mod place;
 mod runs;
+mod sandbox;
 mod support;
 mod whole;

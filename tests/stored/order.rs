@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use glomer_tests::place::{Place, stderr};
+use glomer_tests::sandbox::{Sandbox, stderr};
 
 /// The options with which the schedules were recorded. The two runs differ only in their order.
 const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json";
@@ -12,13 +12,13 @@ const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json"
 fn a_schedule_of_each_version_gives_its_stored_history() {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored/order");
     let histories = ["schedule-1", "schedule-4"].map(|name| {
-        let (place, stored) = (Place::new(), stored.join(name));
+        let (sandbox, stored) = (Sandbox::new(), stored.join(name));
         let file = "schedule.json";
-        fs::copy(stored.join(file), place.0.path().join(file)).unwrap();
-        let output = place.test(Path::new(env!("CARGO_BIN_EXE_flood")), OPTIONS);
+        fs::copy(stored.join(file), sandbox.0.path().join(file)).unwrap();
+        let output = sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), OPTIONS);
         assert!(output.status.success(), "{}", stderr(&output));
         let history = fs::read_to_string(stored.join("history.edn")).unwrap();
-        assert_eq!(place.kept("history.edn"), history, "{name}");
+        assert_eq!(sandbox.kept("history.edn"), history, "{name}");
         history
     });
     assert_ne!(histories[0], histories[1]);

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::place::{Place, WHOLE};
+use super::sandbox::{Sandbox, WHOLE};
 use super::support::stored;
 
 const VALID: &str = "store/broadcast/20261218T021628.669+0000";
@@ -11,8 +11,8 @@ const INVALID: &str = "store/broadcast/20261218T021628.736+0000";
 
 #[test]
 fn serve_lists_the_runs_and_shows_them() {
-    let place = Place::with("version-1/runs");
-    let server = place.serve("store");
+    let sandbox = Sandbox::with("version-1/runs");
+    let server = sandbox.serve("store");
     let get = |path: &str| server.get(path);
 
     let list = get("/");
@@ -34,15 +34,15 @@ fn serve_lists_the_runs_and_shows_them() {
     }
     let part = get(&format!("{}/messages/1.js", &INVALID["store".len()..]));
     assert!(part.contains("part(1,["));
-    assert!(!place.path(INVALID).join("explained").exists());
+    assert!(!sandbox.path(INVALID).join("explained").exists());
 }
 
 #[test]
 fn check_returns_the_same_verdict() {
-    let place = Place::with("version-1/runs");
+    let sandbox = Sandbox::with("version-1/runs");
     for (run, code) in [(VALID, 0), (INVALID, 1)] {
         for file in ["history.edn", "history.jsonl"] {
-            let (found, text) = place.glomer(&format!("check -w broadcast {run}/{file}"));
+            let (found, text) = sandbox.glomer(&format!("check -w broadcast {run}/{file}"));
             assert_eq!(found, Some(code), "{run}/{file}: {text}");
         }
     }
@@ -51,16 +51,16 @@ fn check_returns_the_same_verdict() {
 /// `explain` needs only the files of a run, not the program of its nodes.
 #[test]
 fn explain_shows_runs_of_earlier_versions_on_todays_page() {
-    let place = Place::with("version-1/runs");
-    fs::remove_file(place.path("planted")).unwrap();
+    let sandbox = Sandbox::with("version-1/runs");
+    fs::remove_file(sandbox.path("planted")).unwrap();
     for (run, code, why) in [
         (VALID, 0, "looks good"),
         (INVALID, 1, "Why: value 0 is lost."),
     ] {
-        let (found, text) = place.glomer(&format!("explain {run}"));
+        let (found, text) = sandbox.glomer(&format!("explain {run}"));
         assert_eq!(found, Some(code), "{text}");
         assert!(text.contains(why), "{text}");
-        let page = |name: &str| fs::read_to_string(place.path(run).join(name)).unwrap();
+        let page = |name: &str| fs::read_to_string(sandbox.path(run).join(name)).unwrap();
         let (old, new) = (page("index.html"), page("explained/index.html"));
         let steps = |page: &str| {
             let (_, rest) = page.split_once("\"steps\":").unwrap();
@@ -69,7 +69,7 @@ fn explain_shows_runs_of_earlier_versions_on_todays_page() {
         assert_eq!(steps(&old), steps(&new));
         assert!(!old.contains("id=\"scene\"") && new.contains("id=\"scene\""));
     }
-    let (code, text) = place.glomer("explain .");
+    let (code, text) = sandbox.glomer("explain .");
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("schedule.json"), "{text}");
 }
@@ -77,8 +77,8 @@ fn explain_shows_runs_of_earlier_versions_on_todays_page() {
 /// A run that another tool recorded: its history, and its messages.
 #[test]
 fn explain_reads_the_messages_of_other_tools() {
-    let place = Place::with("version-1/runs");
-    let dir = place.path("run");
+    let sandbox = Sandbox::with("version-1/runs");
+    let dir = sandbox.path("run");
     fs::create_dir(&dir).unwrap();
     let history = r#"{"type":"invoke","process":0,"f":"broadcast","value":7,"time":1000000}
 {"type":"ok","process":0,"f":"broadcast","value":7,"time":2000000}
@@ -94,25 +94,25 @@ fn explain_reads_the_messages_of_other_tools() {
 {"time":1600000,"event":"drop","id":2}
 "#;
     fs::write(dir.join("messages.jsonl"), messages).unwrap();
-    let (code, text) = place.glomer("explain run");
+    let (code, text) = sandbox.glomer("explain run");
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains("name the workload of this run with -w"),
         "{text}"
     );
-    let (code, text) = place.glomer("explain run -w broadcast");
+    let (code, text) = sandbox.glomer("explain run -w broadcast");
     assert_eq!(code, Some(1), "{text}");
     for part in ["Why: value 7 is lost.", "a → b #2 gossip message=7: lost"] {
         assert!(text.contains(part), "{part} in {text}");
     }
     for messages in ["", "\n"] {
         fs::write(dir.join("messages.jsonl"), messages).unwrap();
-        let (code, text) = place.glomer("explain run -w broadcast");
+        let (code, text) = sandbox.glomer("explain run -w broadcast");
         assert_eq!(code, Some(1), "{text}");
     }
     let wrong = messages.replace("\"id\":2}", "\"id\":3}");
     fs::write(dir.join("messages.jsonl"), wrong).unwrap();
-    let (code, text) = place.glomer("explain run -w broadcast");
+    let (code, text) = sandbox.glomer("explain run -w broadcast");
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains("messages.jsonl: line 4: no earlier message has the id 3"),
@@ -122,15 +122,15 @@ fn explain_reads_the_messages_of_other_tools() {
 
 #[test]
 fn a_stored_schedule_can_be_replayed() {
-    let place = Place::with("version-1/runs");
+    let sandbox = Sandbox::with("version-1/runs");
     for (run, code, args) in [(VALID, 0, "mended"), (INVALID, 1, "")] {
-        let (found, text) = place.glomer(&format!(
+        let (found, text) = sandbox.glomer(&format!(
             "test -w broadcast --clock virtual --schedule {run}/schedule.json --no-shrink \
              --recovery-time 1 --bin planted -- broadcast-does-not-retry {args}"
         ));
         assert_eq!(found, Some(code), "{run}: {text}");
         let asked = |dir: &str| {
-            let history = fs::read_to_string(place.path(dir).join("history.edn")).unwrap();
+            let history = fs::read_to_string(sandbox.path(dir).join("history.edn")).unwrap();
             let operations = history
                 .lines()
                 .filter(|line| line.contains(":type :invoke"));
@@ -144,22 +144,22 @@ fn a_stored_schedule_can_be_replayed() {
 
 #[test]
 fn shrink_finds_the_smallest_run() {
-    let place = Place::with("version-1/runs");
-    let (code, text) = place.glomer(&format!("shrink {INVALID} --yes"));
+    let sandbox = Sandbox::with("version-1/runs");
+    let (code, text) = sandbox.glomer(&format!("shrink {INVALID} --yes"));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(" → 1 operation, 1 fault ("), "{text}");
-    let page = fs::read_to_string(place.path(INVALID).join("index.html")).unwrap();
+    let page = fs::read_to_string(sandbox.path(INVALID).join("index.html")).unwrap();
     assert!(page.contains("smallest/index.html"));
 }
 
 /// `glomer` names a file of a newer version in its error, and does not change the run.
 #[test]
 fn files_of_a_newer_version_are_refused() {
-    let place = Place::with("version-1/runs");
+    let sandbox = Sandbox::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
-    let text = fs::read_to_string(place.path("").join(&schedule)).unwrap();
+    let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
     let newer = text.replacen('{', "{\"version\": 5, \"new\": [],", 1);
-    fs::write(place.path("").join(&schedule), newer).unwrap();
+    fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
         "{}: written by a newer version of Glomer, in version 5 of its format",
         schedule.display()
@@ -171,25 +171,25 @@ fn files_of_a_newer_version_are_refused() {
             schedule.display()
         ),
     ] {
-        let (code, text) = place.glomer(&command);
+        let (code, text) = sandbox.glomer(&command);
         assert_eq!(code, Some(255), "{text}");
         assert!(text.contains(&expected), "{text}");
     }
-    assert!(!place.path(INVALID).join("smallest").exists());
+    assert!(!sandbox.path(INVALID).join("smallest").exists());
 }
 
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.
 #[test]
 fn a_schedule_of_version_2_can_be_replayed() {
-    let place = Place::with("version-1/runs");
+    let sandbox = Sandbox::with("version-1/runs");
     let schedule = stored("").join("../version-2/schedule.json");
     let text = fs::read_to_string(schedule).unwrap();
     for (name, text, code) in [
         ("saved", text.clone(), 0),
         ("lost", text.replace("deliver:", "drop:"), 1),
     ] {
-        fs::write(place.path(name), text).unwrap();
-        let (found, text) = place.glomer(&format!(
+        fs::write(sandbox.path(name), text).unwrap();
+        let (found, text) = sandbox.glomer(&format!(
             "test -w broadcast --clock virtual --schedule {name} --no-shrink --recovery-time 1 \
              --bin planted -- broadcast-does-not-retry"
         ));
@@ -200,21 +200,21 @@ fn a_schedule_of_version_2_can_be_replayed() {
 /// The replay of a smallest run is not shrunk again, and `latest` still leads to its schedule.
 #[test]
 fn the_schedule_of_a_smallest_run_is_known_in_any_place() {
-    let place = Place::with(WHOLE[1]);
+    let sandbox = Sandbox::with(WHOLE[1]);
     let old = "store/broadcast/lost/smallest/schedule.json";
     let new = stored("").join("../version-4/smallest.json");
-    fs::copy(new, place.path("new.json")).unwrap();
-    fs::copy(place.path(old), place.path("old.json")).unwrap();
+    fs::copy(new, sandbox.path("new.json")).unwrap();
+    fs::copy(sandbox.path(old), sandbox.path("old.json")).unwrap();
     for (file, is_smallest) in [("new.json", true), (old, true), ("old.json", false)] {
-        let (code, text) = place.glomer(&format!(
+        let (code, text) = sandbox.glomer(&format!(
             "test -w broadcast --clock virtual --schedule {file} --latency 10 --recovery-time 1 \
              --bin planted -- broadcast-does-not-retry"
         ));
         assert_eq!(code, Some(1), "{file}: {text}");
-        let says_so = |file: &str| place.read(file).contains("\"shrunk\": true");
+        let says_so = |file: &str| sandbox.read(file).contains("\"shrunk\": true");
         assert_eq!(says_so("store/latest/schedule.json"), is_smallest, "{file}");
         assert!(says_so("store/latest/smallest/schedule.json"), "{file}");
-        let is_shrunk_again = place.path("store/latest/smallest/run.json").exists();
+        let is_shrunk_again = sandbox.path("store/latest/smallest/run.json").exists();
         assert_eq!(is_shrunk_again, !is_smallest, "{file}: {text}");
     }
 }

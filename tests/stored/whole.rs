@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::place::{Place, WHOLE, between};
+use super::sandbox::{Sandbox, WHOLE, between};
 
 const NOBODY: u32 = 65_534;
 
@@ -24,12 +24,12 @@ const RUNS: [&str; 6] = [
 #[test]
 fn explain_finds_the_stored_verdicts_and_states() {
     for store in WHOLE {
-        let place = Place::with(store);
+        let sandbox = Sandbox::with(store);
         for run in RUNS.map(|run| format!("store/{run}")) {
-            let (_, text) = place.glomer(&format!("explain {run} --json"));
+            let (_, text) = sandbox.glomer(&format!("explain {run} --json"));
             let today: Value = serde_json::from_str(&text).expect(&text);
             let stored: Value =
-                serde_json::from_str(&place.read(&format!("{run}/results.json"))).unwrap();
+                serde_json::from_str(&sandbox.read(&format!("{run}/results.json"))).unwrap();
             for key in ["/valid?", "/net", "/stats/count", "/why/0/what"] {
                 assert_eq!(
                     today.pointer(key),
@@ -37,27 +37,27 @@ fn explain_finds_the_stored_verdicts_and_states() {
                     "{store}/{run}: {key}"
                 );
             }
-            for file in fs::read_dir(place.path(&run).join("node-logs")).unwrap() {
+            for file in fs::read_dir(sandbox.path(&run).join("node-logs")).unwrap() {
                 let name = file.unwrap().file_name().into_string().unwrap();
                 if name.ends_with(".log") || name.ends_with(".js") {
                     let [stored, today] = ["", "explained/"]
-                        .map(|prefix| place.read(&format!("{run}/{prefix}node-logs/{name}")));
+                        .map(|prefix| sandbox.read(&format!("{run}/{prefix}node-logs/{name}")));
                     assert_eq!(stored, today, "{store}/{run}: {name}");
                 }
             }
         }
         assert!(
-            place
+            sandbox
                 .read("store/test/explained/node-logs/n0.states.js")
                 .contains("Flood")
         );
         assert!(
-            place
+            sandbox
                 .read("store/broadcast/lost/explained/smallest/index.html")
                 .contains("is lost")
         );
         assert!(
-            place
+            sandbox
                 .read("store/broadcast/changed/explained/compare.html")
                 .contains("had been lost?")
         );
@@ -67,12 +67,12 @@ fn explain_finds_the_stored_verdicts_and_states() {
 #[test]
 fn check_agrees_with_the_stored_runs() {
     for store in WHOLE {
-        let place = Place::with(store);
+        let sandbox = Sandbox::with(store);
         for run in RUNS.map(|run| format!("store/{run}")) {
-            let output = place.command(&format!("check {run} --json")).output();
+            let output = sandbox.command(&format!("check {run} --json")).output();
             let today: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
             let stored: Value =
-                serde_json::from_str(&place.read(&format!("{run}/results.json"))).unwrap();
+                serde_json::from_str(&sandbox.read(&format!("{run}/results.json"))).unwrap();
             for key in ["/valid?", "/net", "/stats/count", "/why/0/what"] {
                 assert_eq!(
                     today.pointer(key),
@@ -85,14 +85,14 @@ fn check_agrees_with_the_stored_runs() {
 }
 
 /// Returns the exit code and the output of a command that can write no file.
-fn without_space(place: &Place, command: &str) -> (Option<i32>, String) {
+fn without_space(sandbox: &Sandbox, command: &str) -> (Option<i32>, String) {
     let output = Command::new("sh")
         .args([
             "-c",
             &format!("trap '' XFSZ; ulimit -f 0; exec \"$0\" {command}"),
         ])
         .arg(env!("CARGO_BIN_EXE_workbench"))
-        .current_dir(place.path(""))
+        .current_dir(sandbox.path(""))
         .output()
         .unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat());
@@ -102,38 +102,38 @@ fn without_space(place: &Place, command: &str) -> (Option<i32>, String) {
 #[test]
 fn explain_gives_the_verdict_although_it_can_write_nothing() {
     for store in WHOLE {
-        let place = Place::with(store);
+        let sandbox = Sandbox::with(store);
         for options in ["", "--json"] {
-            let (code, text) = without_space(&place, &format!("explain store/test {options}"));
+            let (code, text) = without_space(&sandbox, &format!("explain store/test {options}"));
             assert_eq!(code, Some(1), "{store}: {text}");
             assert!(
                 text.contains(" is lost") && text.contains("gets no report"),
                 "{text}"
             );
         }
-        assert!(!place.path("store/test/explained").exists());
+        assert!(!sandbox.path("store/test/explained").exists());
     }
 }
 
 #[test]
 fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
-    let place = Place::with(WHOLE[1]);
+    let sandbox = Sandbox::with(WHOLE[1]);
     let allow = |path: &str, mode: u32| {
-        fs::set_permissions(place.path(path), fs::Permissions::from_mode(mode)).unwrap();
+        fs::set_permissions(sandbox.path(path), fs::Permissions::from_mode(mode)).unwrap();
     };
-    fs::create_dir(place.path("tmp")).unwrap();
+    fs::create_dir(sandbox.path("tmp")).unwrap();
     // Another user may not reach the folder of the build.
-    fs::copy(env!("CARGO_BIN_EXE_workbench"), place.path("glomer")).unwrap();
+    fs::copy(env!("CARGO_BIN_EXE_workbench"), sandbox.path("glomer")).unwrap();
     for (path, mode) in [("", 0o755), ("tmp", 0o777), ("store/test", 0o555)] {
         allow(path, mode);
     }
     let mut explain = Command::new("sh");
     explain.args(["-c", "./glomer explain store/test"]);
     explain
-        .current_dir(place.path(""))
-        .env("TMPDIR", place.path("tmp"));
+        .current_dir(sandbox.path(""))
+        .env("TMPDIR", sandbox.path("tmp"));
     // Permissions do not stop root.
-    if place.path("tmp").metadata().unwrap().uid() == 0 {
+    if sandbox.path("tmp").metadata().unwrap().uid() == 0 {
         explain.uid(NOBODY);
     }
     let output = explain.output().unwrap();
@@ -141,14 +141,14 @@ fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(1), "{text}");
     let page = between(&text, "Full report: ", "\n");
-    assert!(Path::new(page).starts_with(place.path("tmp")), "{text}");
-    assert!(place.read(page).contains("is lost"));
+    assert!(Path::new(page).starts_with(sandbox.path("tmp")), "{text}");
+    assert!(sandbox.read(page).contains("is lost"));
     assert!(Path::new(page).with_file_name("history.edn").is_file());
 }
 
 #[test]
 fn events_replace_the_page_and_the_logs() {
-    let [old, new] = [WHOLE[0], WHOLE[1]].map(Place::with);
+    let [old, new] = [WHOLE[0], WHOLE[1]].map(Sandbox::with);
     let states = new.read("store/test/node-logs/n0.states.js");
     for run in ["store/broadcast/lost", "store/test"] {
         fs::remove_file(new.path(run).join("index.html")).unwrap();
@@ -160,7 +160,7 @@ fn events_replace_the_page_and_the_logs() {
         states
     );
     // The reason names the message that was dropped.
-    let [old, new] = [old, new].map(|place| place.glomer("explain store/broadcast/lost").1);
+    let [old, new] = [old, new].map(|sandbox| sandbox.glomer("explain store/broadcast/lost").1);
     assert!(new.contains("dropped"), "{new}");
     assert_eq!(
         between(&old, "Why: ", "\n\n"),
@@ -171,13 +171,13 @@ fn events_replace_the_page_and_the_logs() {
 #[test]
 fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
     for store in WHOLE {
-        let place = Place::with(store);
+        let sandbox = Sandbox::with(store);
         fs::rename(
-            place.path("store/broadcast/lost"),
-            place.path("store/broadcast/größer #1"),
+            sandbox.path("store/broadcast/lost"),
+            sandbox.path("store/broadcast/größer #1"),
         )
         .unwrap();
-        let server = place.serve("store");
+        let server = sandbox.serve("store");
         let (list, lost) = (server.get("/"), "/broadcast/gr%C3%B6%C3%9Fer%20%231");
         assert!(
             server
@@ -215,18 +215,18 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
 
 #[test]
 fn a_run_of_a_workload_that_the_command_lacks_keeps_its_results() {
-    let place = Place::with(WHOLE[1]);
+    let sandbox = Sandbox::with(WHOLE[1]);
     for file in ["run.json", "schedule.json"] {
         let file = format!("store/broadcast/lost/{file}");
-        place.edit(
+        sandbox.edit(
             &file,
             r#""workload": "broadcast""#,
             r#""workload": "rumours""#,
         );
     }
     for part in ["lacks the workload rumours", "is lost."] {
-        place.expect("explain store/broadcast/lost", 1, part);
+        sandbox.expect("explain store/broadcast/lost", 1, part);
     }
-    let page = place.serve("store").get("/broadcast/lost/index.html");
+    let page = sandbox.serve("store").get("/broadcast/lost/index.html");
     assert!(page.contains("<title>rumours: invalid") && page.contains("is lost"));
 }

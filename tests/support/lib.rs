@@ -1,8 +1,8 @@
 //! Shared by the tests of the workspace: nodes and the command as processes.
 
 pub mod flood;
-pub mod place;
 pub mod quiet;
+pub mod sandbox;
 pub mod scenarios;
 mod wire;
 

@@ -81,7 +81,7 @@ pub fn assert_has(map: &Edn, entries: &str) {
 /// Jepsen, Elle or Knossos that determines the verdict, the verdict, and the history.
 pub type Row<'a> = (&'a str, &'a str, &'a str, &'a str);
 
-/// The source of a verdict that is stricter than Maelstrom's: a client was promised something that
+/// The source of a verdict that is stricter than Maelstrom's: a guarantee to a client
 /// did not hold.
 pub const STRICTER: &str = "no function of Maelstrom";
 

@@ -17,7 +17,7 @@ fn assert_errors(results: &Edn, valid: bool, types: &str) {
         "{}",
         results.pretty(100)
     );
-    // Such a history shows nothing, although Jepsen calls it invalid.
+    // Such a history is inconclusive, although Jepsen calls it invalid.
     match types {
         "(:empty-transaction-graph)" => assert_has(results, "{:valid? :unknown}"),
         _ => assert_has(results, &format!("{{:valid? {valid}}}")),
@@ -849,7 +849,7 @@ fn each_key_of_a_poll_has_its_own_lag() {
 }
 
 /// Returns the results of a run with the nodes n0 and n1, and a client of each.
-fn of_two_nodes(operations: &str) -> Edn {
+fn check_two_nodes(operations: &str) -> Edn {
     verdict("kafka", &operations.parse().unwrap(), &Setting::new(2))
 }
 
@@ -884,7 +884,7 @@ const TWO_SENT: &str = r#"
 #[test]
 fn each_node_must_deliver_every_acknowledged_message() {
     let all = reader(0, &["[[0 1] [1 2]]"]);
-    let of = |polls: &[&str]| of_two_nodes(&(TWO_SENT.to_owned() + &all + &reader(1, polls)));
+    let of = |polls: &[&str]| check_two_nodes(&(TWO_SENT.to_owned() + &all + &reader(1, polls)));
     assert_errors(&of(&["[[0 1]]", "[[1 2]]"]), true, "()");
     let lacks_last = of(&["[[0 1]]", "[]", "[]", "[]"]);
     assert_errors(&lacks_last, false, "(:undelivered)");
@@ -897,10 +897,10 @@ fn each_node_must_deliver_every_acknowledged_message() {
 }
 
 #[test]
-fn a_node_that_does_not_answer_the_last_polls_breaks_no_promise() {
+fn a_node_that_does_not_answer_the_last_polls_is_safe() {
     let all = reader(0, &["[[0 1] [1 2]]"]);
     let unanswered = reader(1, &["[[0 1]]", "[]", "", ""]);
-    let results = of_two_nodes(&(TWO_SENT.to_owned() + &all + &unanswered));
+    let results = check_two_nodes(&(TWO_SENT.to_owned() + &all + &unanswered));
     assert_errors(&results, true, "()");
     assert_eq!(
         warning(&results),
@@ -908,10 +908,10 @@ fn a_node_that_does_not_answer_the_last_polls_breaks_no_promise() {
          nobody knows whether it would deliver them"
     );
     // No client got message 2.
-    let results = of_two_nodes(&(TWO_SENT.to_owned() + &unanswered));
+    let results = check_two_nodes(&(TWO_SENT.to_owned() + &unanswered));
     assert_has(&results, "{:valid? :unknown, :error-types (:unseen)}");
     let refused = reader(0, &["[[0 1]]", "[]", "[]", "[]"]);
-    let results = of_two_nodes(&(TWO_SENT.to_owned() + &refused + &unanswered));
+    let results = check_two_nodes(&(TWO_SENT.to_owned() + &refused + &unanswered));
     assert_has(&results, "{:valid? false, :error-types (:unseen)}");
 }
 
@@ -919,7 +919,7 @@ fn a_node_that_does_not_answer_the_last_polls_breaks_no_promise() {
 fn another_client_of_the_node_may_replace_one_without_replies() {
     let cut_off = reader(1, &["[]", "[]", "[]", ""]);
     let all = reader(3, &["[[0 1] [1 2]]"]);
-    let results = of_two_nodes(&(TWO_SENT.to_owned() + &cut_off + &all));
+    let results = check_two_nodes(&(TWO_SENT.to_owned() + &cut_off + &all));
     assert_errors(&results, true, "()");
     assert_eq!(results.get("warnings"), None);
 }
@@ -937,7 +937,7 @@ fn nodes_must_not_make_up_committed_offsets() {
              {:type :ok, :process 0, :f :poll, :value [[:poll {"k" [[0 1] [1 2]]}]]}"#;
     // The client committed offset 1. Nodes may return the next offset, and may lag behind.
     for committed in [r#"{"k" 1}"#, r#"{"k" 2 "l" 0}"#, r#"{"k" 0}"#, "{}"] {
-        let results = of_two_nodes(&(polled.clone() + &assign(committed)));
+        let results = check_two_nodes(&(polled.clone() + &assign(committed)));
         assert_errors(&results, true, "()");
     }
     for (committed, error_has) in [
@@ -954,7 +954,7 @@ fn nodes_must_not_make_up_committed_offsets() {
                        {:type :ok, :process 0, :f :send, :value [[:send "l" [0 3]]]}
                        {:type :invoke, :process 0, :f :poll, :value [[:poll]]}
                        {:type :ok, :process 0, :f :poll, :value [[:poll {"l" [[0 3]]}]]}"#;
-        let results = of_two_nodes(&(polled.clone() + &assign(committed) + later));
+        let results = check_two_nodes(&(polled.clone() + &assign(committed) + later));
         assert_errors(&results, false, "(:uncommitted-offset)");
         assert_has(&error(&results, "uncommitted-offset"), error_has);
     }
@@ -962,7 +962,8 @@ fn nodes_must_not_make_up_committed_offsets() {
     let failed = r#"{:type :invoke, :process 2, :f :poll, :value [[:poll]]}
                     {:type :info, :process 2, :f :poll, :value [[:poll]]}"#;
     let end = reader(0, &["[[0 1] [1 2]]"]);
-    let of = |committed| of_two_nodes(&(TWO_SENT.to_owned() + failed + &assign(committed) + &end));
+    let of =
+        |committed| check_two_nodes(&(TWO_SENT.to_owned() + failed + &assign(committed) + &end));
     assert_errors(&of(r#"{"k" 2}"#), true, "()");
     assert_errors(&of(r#"{"k" 3}"#), false, "(:uncommitted-offset)");
 }
@@ -977,14 +978,14 @@ fn a_node_that_forgets_committed_offsets_causes_a_warning() {
     };
     let polled = TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]);
     let forgotten = polled + &assign("{}").repeat(3);
-    let results = of_two_nodes(&forgotten);
+    let results = check_two_nodes(&forgotten);
     assert_errors(&results, true, "()");
     assert_eq!(
         warning(&results),
         "n0 acknowledged committed offsets, but never returned one, so its new clients poll old \
          messages again"
     );
-    let results = of_two_nodes(&(forgotten + &assign(r#"{"k" 1}"#)));
+    let results = check_two_nodes(&(forgotten + &assign(r#"{"k" 1}"#)));
     assert_eq!(results.get("warnings"), None);
 }
 
@@ -997,7 +998,7 @@ fn a_committed_offset_may_be_that_of_the_next_message() {
                {{:type :invoke, :process 0, :f :send, :value [[:send "k" 1]]}}
                {{:type :ok, :process 0, :f :send, :value [[:send "k" [1000 1]]]}}"#
         );
-        of_two_nodes(&(history + &reader(0, &["[[1000 1]]"])))
+        check_two_nodes(&(history + &reader(0, &["[[1000 1]]"])))
     };
     assert_errors(&of(r#"{"k" 1000, "l" 1000}"#), true, "()");
     assert_errors(&of(r#"{"k" 1001}"#), false, "(:uncommitted-offset)");
@@ -1011,7 +1012,7 @@ fn an_empty_poll_keeps_the_position_of_a_client() {
         // Without this key, the client is not a reader that must get all messages.
         let client = reader(1, polls).replace(", :seek-to-beginning? true", "");
         let all = reader(0, &["[[0 1] [1 2] [2 3]]"]);
-        of_two_nodes(&(TWO_SENT.to_owned() + third + &client + &all))
+        check_two_nodes(&(TWO_SENT.to_owned() + third + &client + &all))
     };
     assert_errors(&of(&["[[0 1]]", "[]", "[[1 2]]"]), true, "()");
     let skipped = of(&["[[0 1]]", "[]", "[]", "[[2 3]]"]);
@@ -1025,7 +1026,7 @@ fn an_empty_poll_keeps_the_position_of_a_client() {
 fn a_reader_that_begins_in_the_middle_must_get_the_rest() {
     let of = |polls: &[&str]| {
         let middle = reader(0, polls).replace(":seek-to-beginning? true", r#":offsets {"k" 1}"#);
-        of_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &middle))
+        check_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &middle))
     };
     assert_errors(&of(&["[[1 2]]"]), true, "()");
     let refused = of(&["[]", "[]", "[]"]);
@@ -1036,7 +1037,7 @@ fn a_reader_that_begins_in_the_middle_must_get_the_rest() {
 #[test]
 fn a_node_that_polls_other_messages_has_answered() {
     let texts = reader(0, &[r#"[[0 "1"] [1 "2"]]"#]);
-    let results = of_two_nodes(&(TWO_SENT.to_owned() + &texts));
+    let results = check_two_nodes(&(TWO_SENT.to_owned() + &texts));
     assert_has(&results, "{:valid? false}");
     assert_eq!(results.get("warnings"), None);
 }
@@ -1046,7 +1047,7 @@ fn the_first_poll_of_a_client_must_not_skip_uncommitted_messages() {
     let of = |committed: &str, polls: &[&str]| {
         let committed = format!(":committed {committed}");
         let client = reader(1, polls).replace(":seek-to-beginning? true", &committed);
-        of_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &client))
+        check_two_nodes(&(TWO_SENT.to_owned() + &reader(0, &["[[0 1] [1 2]]"]) + &client))
     };
     assert_errors(&of(r#"{"k" 0}"#, &["[[1 2]]"]), true, "()");
     assert_errors(&of("{}", &["[]", "[[0 1]]"]), true, "()");

@@ -585,7 +585,7 @@ fn registers_do_not_return_old_values_in_real_time() {
 }
 
 #[test]
-fn a_history_without_a_successful_write_shows_nothing() {
+fn a_history_without_a_successful_write_is_inconclusive() {
     for (workload, write, read) in [
         ("txn-list-append", "[[:append 1 1]]", "[[:r 1 []]]"),
         ("txn-rw-register", "[[:w 1 1]]", "[[:r 1 nil]]"),

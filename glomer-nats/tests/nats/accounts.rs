@@ -67,7 +67,7 @@ fn users_with_inboxes_of_their_own_run_nodes_and_call_them() {
         ),
         ("lww-kv", r#"{"type": "read", "key": 1}"#, "does not exist"),
     ] {
-        let output = Output::of(&[&["call", node, body], &ann[..]].concat());
+        let output = Output::run(&[&["call", node, body], &ann[..]].concat());
         assert!(output.stdout.contains(reply), "{node}: {output:?}");
     }
     #[cfg(feature = "test")]
@@ -76,7 +76,7 @@ fn users_with_inboxes_of_their_own_run_nodes_and_call_them() {
         let tester = as_user(&url, "tester", "_INBOX_tester");
         let test = ["test", "-w", "echo", "--time-limit", "1", "--store"];
         let store = [store.path().to_str().unwrap()];
-        let output = Output::of(&[&test[..], &store, &tester].concat());
+        let output = Output::run(&[&test[..], &store, &tester].concat());
         assert_eq!(output.code, 0, "{output:?}");
     }
     up.signal(Signal::SIGINT);
@@ -126,7 +126,7 @@ fn a_missing_right_ends_each_command_with_the_error_of_the_server() {
             "node" => &["--", "sh", "-c", "echo started >&2; cat"],
             _ => &[],
         };
-        let output = Output::of(&[args, user, program].concat());
+        let output = Output::run(&[args, user, program].concat());
         assert!(![0, 2].contains(&output.code), "{args:?}: {output:?}");
         assert!(output.stderr.contains(&expected), "{args:?}: {output:?}");
         assert!(!output.stderr.contains("started"), "{args:?}: {output:?}");
@@ -140,7 +140,7 @@ fn a_node_without_enough_subscriptions_ends_with_the_error_of_the_server() {
     };
     let url = server.url();
     let node = ["node", "--id", "n1", "--nodes", "n1", "--server", &url];
-    let output = Output::of(&[&node[..], &["--", "cat"]].concat());
+    let output = Output::run(&[&node[..], &["--", "cat"]].concat());
     assert_eq!(output.code, 1, "{output:?}");
     let expected = "maximum subscriptions exceeded; raise the limit";
     assert!(output.stderr.contains(expected), "{output:?}");
@@ -176,7 +176,7 @@ fn a_message_without_permission_is_lost_and_its_sender_continues() {
     services.prints("the services of the cluster default run");
     let call = |node: &str, body: Value| {
         let ann = as_user(&url, "ann", "");
-        Output::of(&[&["call", node, &body.to_string()], &ann[..6]].concat()).stdout
+        Output::run(&[&["call", node, &body.to_string()], &ann[..6]].concat()).stdout
     };
 
     let reply = call("n1", json!({"type": "add", "pass_on": ["n2"]}));
@@ -209,8 +209,8 @@ fn account(jetstream: &str) -> String {
 
 fn start_services(server: &Server, options: &[&str]) -> Running {
     let url = server.url();
-    let place = ["services", "--server", &url, "--cluster", "tested"];
-    Running::of(glomer_nats(&[&place[..], options].concat()))
+    let target = ["services", "--server", &url, "--cluster", "tested"];
+    Running::spawn(glomer_nats(&[&target[..], options].concat()))
 }
 
 #[test]

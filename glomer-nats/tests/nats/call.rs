@@ -5,7 +5,7 @@ use glomer_nats_support::{Output, Server, fake_server};
 #[test]
 fn an_unreachable_server_is_an_error_with_its_address() {
     // No program listens on port 1.
-    let output = Output::of(&[
+    let output = Output::run(&[
         "call",
         "n1",
         r#"{"type":"read"}"#,
@@ -19,14 +19,14 @@ fn an_unreachable_server_is_an_error_with_its_address() {
 
 #[test]
 fn an_invalid_body_is_rejected() {
-    let output = Output::of(&["call", "n1", "read", "--server", "127.0.0.1:1"]);
+    let output = Output::run(&["call", "n1", "read", "--server", "127.0.0.1:1"]);
     assert_eq!(output.code, 1, "{output:?}");
     assert!(output.stderr.contains("not a message body"), "{output:?}");
 }
 
 #[test]
 fn an_invalid_node_name_is_rejected() {
-    let output = Output::of(&["call", "n.1", r#"{"type":"read"}"#]);
+    let output = Output::run(&["call", "n.1", r#"{"type":"read"}"#]);
     assert_eq!(output.code, 2, "{output:?}");
     assert!(output.stderr.contains("it holds `.`"), "{output:?}");
 }
@@ -37,7 +37,7 @@ fn a_node_that_does_not_run_is_an_error_with_its_name() {
         return;
     };
     let url = server.url();
-    let output = Output::of(&["call", "n7", r#"{"type":"read"}"#, "--server", &url]);
+    let output = Output::run(&["call", "n7", r#"{"type":"read"}"#, "--server", &url]);
     assert_eq!(output.code, 1, "{output:?}");
     assert!(
         output.stderr.contains("the node n7 of the cluster"),
@@ -50,7 +50,7 @@ fn a_node_that_does_not_run_is_an_error_with_its_name() {
 fn an_outdated_server_is_rejected_with_its_version() {
     let info = r#"{"server_id": "x", "version": "2.10.22", "max_payload": 1048576}"#;
     let url = fake_server(info);
-    let output = Output::of(&["call", "n1", r#"{"type":"read"}"#, "--server", &url]);
+    let output = Output::run(&["call", "n1", r#"{"type":"read"}"#, "--server", &url]);
     assert_eq!(output.code, 1, "{output:?}");
     let expected = "is nats-server 2.10.22, but 2.10.23 or later is required";
     assert!(output.stderr.contains(expected), "{output:?}");
@@ -64,7 +64,7 @@ fn rejected_credentials_are_an_error_with_a_solution() {
     let call = |more: &[&str]| {
         let url = server.url();
         let args = ["call", "n1", r#"{"type":"read"}"#, "--server", &url];
-        Output::of(&[&args, more].concat())
+        Output::run(&[&args, more].concat())
     };
     let output = call(&[]);
     assert!(

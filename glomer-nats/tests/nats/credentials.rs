@@ -19,7 +19,7 @@ fn base64(bytes: &[u8]) -> String {
             .iter()
             .fold(0, |bits, byte| bits << 8 | u32::from(*byte));
         let bits = bits << (8 * (3 - chunk.len()));
-        let digit = move |place| DIGITS[(bits >> (18 - 6 * place)) as usize % 64];
+        let digit = move |index| DIGITS[(bits >> (18 - 6 * index)) as usize % 64];
         (0..=chunk.len())
             .map(digit)
             .map(char::from)

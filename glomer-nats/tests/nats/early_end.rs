@@ -30,7 +30,7 @@ impl LongTest {
             .args(options.split(' '))
             .current_dir(&folder);
         LongTest {
-            command: Running::of(command),
+            command: Running::spawn(command),
             folder,
         }
     }
@@ -146,7 +146,7 @@ fn a_crash_ends_the_run_as_under_glomer_test() {
 }
 
 #[test]
-fn a_kill_from_outside_is_only_a_doubt() {
+fn a_kill_from_outside_is_only_a_caveat() {
     let Some(server) = Server::start() else {
         return;
     };

@@ -16,7 +16,7 @@ fn start(server: &Server, disk: &TempDir) -> Running {
     command.env("GLOMER_DISK", disk.path());
     command.args(["--server", &server.url(), "--cluster", "test"]);
     command.args(["--id", "n1", "--nodes", "n1,n2"]);
-    let node = Running::of(command);
+    let node = Running::spawn(command);
     node.prints("n1 is ready");
     node
 }
@@ -66,7 +66,7 @@ fn a_node_that_uses_a_disk_stops_without_a_folder() {
     };
     let mut command = Command::new(example("tally"));
     command.args(["--server", &server.url(), "--id", "n1", "--nodes", "n1"]);
-    let mut node = Running::of(command);
+    let mut node = Running::spawn(command);
     assert_eq!(node.ends(), Some(1));
     node.prints("set GLOMER_DISK to a folder");
 }

@@ -26,8 +26,8 @@ async fn a_write_without_space_is_a_definite_error() {
         return;
     };
     let url = server.url();
-    let place = ["--server", &url, "--cluster", "tested"];
-    let services = Running::start(&[&["services", "--timeout", "100"], &place[..]].concat());
+    let target = ["--server", &url, "--cluster", "tested"];
+    let services = Running::start(&[&["services", "--timeout", "100"], &target[..]].concat());
     services.prints("the services of the cluster tested run");
     let client = async_nats::connect(&url).await.unwrap();
     let value = "v".repeat(50_000);

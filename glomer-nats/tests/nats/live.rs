@@ -20,7 +20,7 @@ fn start(server: &Server, arguments: &[&str]) -> Vec<Running> {
 fn tested(server: &Server, workload: &str, more: &[&str]) -> (Output, TempDir, Value) {
     let store = TempDir::new().unwrap();
     let (dir, url) = (store.path().to_str().unwrap(), server.url());
-    let place = [
+    let target = [
         "test",
         "--server",
         &url,
@@ -40,7 +40,7 @@ fn tested(server: &Server, workload: &str, more: &[&str]) -> (Output, TempDir, V
         "1",
     ];
     let times = ["--nemesis-interval", "1", "--recovery-time", "1"];
-    let output = Output::of(&[&place[..], &workload, &times, more].concat());
+    let output = Output::run(&[&target[..], &workload, &times, more].concat());
     let results = store.path().join("latest/results.json");
     let results = fs::read(results).unwrap_or_else(|error| panic!("{error}: {output:?}"));
     (output, store, serde_json::from_slice(&results).unwrap())
@@ -192,11 +192,11 @@ fn faults_of_a_killed_test_expire() {
     let nodes = start(&server, &[]);
     let url = server.url();
     let store = TempDir::new().unwrap();
-    let place = ["--server", &url, "--cluster", "test", "--store"];
-    let place = [&place[..], &[store.path().to_str().unwrap()]].concat();
+    let target = ["--server", &url, "--cluster", "test", "--store"];
+    let target = [&target[..], &[store.path().to_str().unwrap()]].concat();
     let faults = ["--nemesis", "partition", "--nemesis-interval", "1"];
     let test = ["test", "-w", "broadcast", "--time-limit", "600"];
-    let mut test = Running::start(&[&test[..], &place, &faults].concat());
+    let mut test = Running::start(&[&test[..], &target, &faults].concat());
     nodes[0].prints("links of n1 are broken");
     test.signal(Signal::SIGKILL);
     assert_eq!(test.ends(), None);
@@ -266,7 +266,7 @@ fn a_cluster_without_nodes_is_an_error_with_its_name() {
         return;
     };
     let url = server.url();
-    let output = Output::of(&[
+    let output = Output::run(&[
         "test",
         "-w",
         "broadcast",
@@ -292,7 +292,7 @@ fn options_for_local_nodes_are_rejected() {
         ["--links", "tcp"],
         ["--jobs", "2"],
     ] {
-        let output = Output::of(&[&["test", "--server", &server][..], &more].concat());
+        let output = Output::run(&[&["test", "--server", &server][..], &more].concat());
         assert_eq!(output.code, 255, "{output:?}");
         assert!(output.stderr.contains(more[0]), "{output:?}");
         assert!(!output.stderr.contains("add --clock"), "{output:?}");
@@ -308,8 +308,8 @@ fn a_test_rejects_nodes_with_no_faults() {
     node.prints("n1 is ready");
     let store = TempDir::new().unwrap();
     let (dir, url) = (store.path().to_str().unwrap(), server.url());
-    let place = ["--server", &url, "--cluster", "test", "--store", dir];
-    let output = Output::of(&[&["test", "-w", "echo"][..], &place].concat());
+    let target = ["--server", &url, "--cluster", "test", "--store", dir];
+    let output = Output::run(&[&["test", "-w", "echo"][..], &target].concat());
     assert_eq!(output.code, 255, "{output:?}");
     assert!(output.stderr.contains("--no-faults"), "{output:?}");
 }

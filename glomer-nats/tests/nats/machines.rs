@@ -68,7 +68,7 @@ impl Machines {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.of(node)]);
         command.arg(env!("CARGO_BIN_EXE_glomer-nats")).args(args);
-        Running::of(command)
+        Running::spawn(command)
     }
 
     fn link(&self, node: &str, state: &str) {
@@ -99,9 +99,9 @@ fn a_disconnected_machine_catches_up() {
     let program = example("broadcast-node");
     let url = server.url();
     let start = |node: &&str| {
-        let place = ["node", "--server", &url, "--cluster", "test", "--id", node];
+        let target = ["node", "--server", &url, "--cluster", "test", "--id", node];
         let nodes = ["--nodes", "n1,n2,n3", "--", program.to_str().unwrap()];
-        machines.run(node, &[&place[..], &nodes].concat())
+        machines.run(node, &[&target[..], &nodes].concat())
     };
     let nodes: Vec<Running> = NODES.iter().map(start).collect();
     for (node, id) in nodes.iter().zip(NODES) {

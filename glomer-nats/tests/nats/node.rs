@@ -17,7 +17,7 @@ fn a_program_replies_to_clients_and_ends_with_its_input() {
     let mut nodes = carriers(&server, &["n1"], &PLAIN);
     let url = server.url();
     let body = r#"{"type": "echo", "echo": {"a": [1, 2.50, "ü"]}}"#;
-    let output = Output::of(&["call", "n1", body, "--server", &url, "--cluster", "test"]);
+    let output = Output::run(&["call", "n1", body, "--server", &url, "--cluster", "test"]);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(
         output.stdout.contains(r#""echo": {"a": [1, 2.5,"#),
@@ -221,7 +221,7 @@ fn the_node_of_a_killed_carrier_ends_and_can_be_started_again() {
 /// Messages to the service would reach the node, too.
 #[test]
 fn a_node_cannot_have_the_name_of_a_service() {
-    let output = Output::of(&[
+    let output = Output::run(&[
         "node",
         "--id",
         "lin-kv",

@@ -67,7 +67,7 @@ fn rolling_restart(urls: Vec<String>, restarts: usize) -> impl FnOnce() -> VecDe
     }
 }
 
-/// `src/inbound.rs` relies on this, although the protocol does not promise it.
+/// `src/inbound.rs` relies on this, although the protocol does not guarantee it.
 #[tokio::test]
 async fn the_greatest_count_ends_a_subscription_at_once_and_keeps_the_messages_in_flight() {
     let Some(server) = Server::start() else {

@@ -12,7 +12,7 @@ pub(crate) fn test(server: &Server, options: &str) -> Output {
     let (store, url) = (TempDir::new().unwrap(), server.url());
     let words =
         format!("test --server {url} --cluster test --time-limit 1 --rate 30 {options} --store");
-    let output = Output::of(&Vec::from_iter(
+    let output = Output::run(&Vec::from_iter(
         words.split(' ').chain(store.path().to_str()),
     ));
     // A refused test stores nothing.
@@ -70,7 +70,7 @@ fn no_test_deletes_a_folder_of_the_user() {
         .args(["--id", "n1", "--nodes", "n1", "--"])
         .args(PLAIN)
         .env("GLOMER_DISK", disk.path());
-    let node = Running::of(command);
+    let node = Running::spawn(command);
     node.prints("n1 is ready");
     let client = TestClient::new(&server);
     let process = || client.call("n1", &json!({"type": "pid"}))["pid"].take();
@@ -93,7 +93,7 @@ fn a_test_is_refused_while_another_one_runs() {
     command
         .args(["-w", "echo", "--time-limit", "600"])
         .current_dir(&store);
-    let mut first = Running::of(command);
+    let mut first = Running::spawn(command);
     nodes[0].prints("Start n1");
     let said = format!("another test uses n1: process {}", first.id());
     // A refused test does not end the reservation.
@@ -122,7 +122,7 @@ fn up_with_a_write(server: &Server) -> Running {
     let at_init = "send(message['src'], type='init_ok', in_reply_to=1); \
         send('lin-kv', type='write', key=1, value=0, msg_id=1)";
     command.args(scripted(at_init, ""));
-    let up = Running::of(command);
+    let up = Running::spawn(command);
     up.prints("n1: received write_ok");
     up
 }
@@ -167,7 +167,7 @@ fn printed_commands_are_not_refused() {
             "--store",
             store.path().to_str().unwrap(),
         ]);
-        let output = Output::of(&words);
+        let output = Output::run(&words);
         assert_ne!(output.code, 255, "{line}: {output:?}");
     };
     run(&test(&server, "-w echo").stderr);
@@ -190,7 +190,7 @@ fn later_runs_leave_the_folder_of_the_user_alone() {
         .args(["--id", "n1", "--nodes", "n1", "--"])
         .args(program)
         .env("GLOMER_DISK", disk.path());
-    let node = Running::of(command);
+    let node = Running::spawn(command);
     node.prints("n1 is ready");
     let output = test(&server, "-w echo --runs 3");
     assert!(

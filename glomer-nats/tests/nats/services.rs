@@ -130,7 +130,7 @@ fn replicas_need_a_cluster_of_servers() {
         return;
     };
     let url = server.url();
-    let output = Output::of(&["services", "--server", &url, "--replicas", "3"]);
+    let output = Output::run(&["services", "--server", &url, "--replicas", "3"]);
     assert_eq!(output.code, 1, "{output:?}");
     assert!(
         output.stderr.contains("--replicas 3 requires a cluster"),

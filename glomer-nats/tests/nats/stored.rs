@@ -60,9 +60,9 @@ impl Stream {
                 let subject = message.subject.clone();
                 let payload = message.payload.clone().into();
                 let append = context.publish_with_headers(subject, headers.clone(), payload);
-                let place = append.await.unwrap().await.unwrap().sequence;
-                assert!(place <= message.sequence);
-                if place == message.sequence {
+                let sequence = append.await.unwrap().await.unwrap().sequence;
+                assert!(sequence <= message.sequence);
+                if sequence == message.sequence {
                     break;
                 }
             }
@@ -115,8 +115,8 @@ async fn a_record_of_a_newer_version_is_rejected_and_not_changed() {
     let client = async_nats::connect(server.url()).await.unwrap();
     // The services must fail at once, not after their time limit.
     let url = server.url();
-    let place = ["--server", &url, "--cluster", "tested"];
-    let services = Running::start(&[&["services", "--timeout", "600000"], &place[..]].concat());
+    let target = ["--server", &url, "--cluster", "tested"];
+    let services = Running::start(&[&["services", "--timeout", "600000"], &target[..]].concat());
     services.prints("the services of the cluster tested run");
     for service in ["lin-kv", "lww-kv"] {
         let requests = [

@@ -56,7 +56,7 @@ impl Certificates {
     }
 
     /// Returns the options of a server that requires client certificates.
-    fn of_server(&self) -> Vec<String> {
+    fn server_options(&self) -> Vec<String> {
         let files = [
             ("--tlscert", "server.pem"),
             ("--tlskey", "server-key.pem"),
@@ -68,7 +68,7 @@ impl Certificates {
     }
 
     /// Returns the options of the command for such a server.
-    fn of_client(&self) -> Vec<String> {
+    fn client_options(&self) -> Vec<String> {
         self.options([
             ("--tls-ca", "ca.pem"),
             ("--tls-cert", "client.pem"),
@@ -84,16 +84,16 @@ fn words(options: &[String]) -> Vec<&str> {
 fn call(server: &Server, options: &[String]) -> Output {
     let url = server.url();
     let args = ["call", "n1", r#"{"type": "read"}"#, "--server", &url];
-    Output::of(&[&args[..], &words(options)].concat())
+    Output::run(&[&args[..], &words(options)].concat())
 }
 
 #[test]
 fn client_and_server_verify_their_certificates() {
     let certificates = Certificates::new();
-    let Some(server) = Server::with(&words(&certificates.of_server())) else {
+    let Some(server) = Server::with(&words(&certificates.server_options())) else {
         return;
     };
-    let output = call(&server, &certificates.of_client());
+    let output = call(&server, &certificates.client_options());
     assert!(output.stderr.contains("does not run"), "{output:?}");
     // The system does not trust the authority.
     let output = call(&server, &[]);
@@ -106,7 +106,7 @@ fn a_client_with_a_certificate_rejects_a_server_without_tls() {
     let Some(server) = Server::with(&["--user", "ann", "--pass", "secret"]) else {
         return;
     };
-    let mut options = certificates.of_client().split_off(2);
+    let mut options = certificates.client_options().split_off(2);
     options.extend(["--user", "ann", "--password", "secret"].map(str::to_owned));
     let output = call(&server, &options);
     assert_eq!(output.code, 1, "{output:?}");
@@ -116,19 +116,19 @@ fn a_client_with_a_certificate_rejects_a_server_without_tls() {
 #[test]
 fn a_node_reconnects_to_another_server_of_an_encrypted_cluster() {
     let certificates = Certificates::new();
-    let options = certificates.of_server();
+    let options = certificates.server_options();
     let Some(mut servers) = Server::cluster_with(2, &words(&options)) else {
         return;
     };
     let url = servers[0].url();
     let node = ["node", "--server", &url, "--id", "n1", "--nodes", "n1"];
-    let options = certificates.of_client();
+    let options = certificates.client_options();
     let node = Running::start(&[&node[..], &words(&options), &["--"], &PLAIN].concat());
     node.prints("n1 is ready");
     servers[0].kill();
     node.prints("connected to NATS again");
     until("reached", || {
-        let output = call(&servers[1], &certificates.of_client());
+        let output = call(&servers[1], &certificates.client_options());
         output.stdout.contains("read_ok")
     });
 }

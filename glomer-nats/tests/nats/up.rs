@@ -27,7 +27,7 @@ fn up_starts_and_ends_server_services_and_nodes() {
     }
     let mut up = Running::start(&[&["up", "--nodes", "2", "--"], &PLAIN[..]].concat());
     let url = server_url(&up);
-    let call = |node: &str, body: &str| Output::of(&["call", node, body, "--server", &url]);
+    let call = |node: &str, body: &str| Output::run(&["call", node, body, "--server", &url]);
     let output = call("n2", r#"{"type": "echo", "echo": 5}"#);
     assert_eq!(output.code, 0, "{output:?}");
     let output = call("n2", r#"{"type": "disk"}"#);
@@ -83,7 +83,7 @@ fn a_killed_up_leaves_no_process_and_the_next_one_removes_its_folder() {
         command.args(["-c", python, env!("CARGO_BIN_EXE_glomer-nats")]);
         command.args(["up", "--nodes", "1", "--"]).args(program);
         command.env("TMPDIR", temporary.path());
-        Running::of(command)
+        Running::spawn(command)
     };
     // The program continues after the end of its input.
     let script = format!(
@@ -134,7 +134,7 @@ fn a_missing_or_failing_server_program_is_an_error_with_its_name() {
     ] {
         let mut command = glomer_nats(&["up", "--", "false"]);
         command.env("NATS_SERVER", program);
-        let mut up = Running::of(command);
+        let mut up = Running::spawn(command);
         assert_eq!(up.ends(), Some(1));
         up.prints(printed);
     }
@@ -186,23 +186,23 @@ fn the_commands_of_the_manual_work() {
     let shorter = ["--recovery-time", "1", "--nemesis-interval", "1"];
     let kept = ["--store", store.path().to_str().unwrap()];
     let test: Vec<&str> = [&test, &server[..], &shorter, &kept].concat();
-    let output = Output::of(&test);
+    let output = Output::run(&test);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(!output.stderr.contains("earlier runs"), "{output:?}");
 
     let has_taken_it = || {
-        let output = Output::of(&[tell, &server[..]].concat());
+        let output = Output::run(&[tell, &server[..]].concat());
         output.stdout.contains("broadcast_ok")
     };
     until("broadcast", has_taken_it);
     let has_it = || {
-        let output = Output::of(&[read, &server[..]].concat());
+        let output = Output::run(&[read, &server[..]].concat());
         output.stdout.contains("read_ok") && output.stdout.contains("7000")
     };
     until("delivered", has_it);
 
     // These nodes do not use their disks.
-    let output = Output::of(&test);
+    let output = Output::run(&test);
     assert_eq!(output.code, 0, "{output:?}");
     // The server ends with the command, unless the command is killed.
     up.signal(Signal::SIGINT);
@@ -217,7 +217,7 @@ fn up_says_that_it_ignores_a_disk_and_ends_by_a_signal_without_its_server() {
     let disk = TempDir::new().unwrap();
     let mut command = glomer_nats(&["up", "--server", &server.url(), "--"]);
     command.args(PLAIN).env("GLOMER_DISK", disk.path());
-    let mut up = Running::of(command);
+    let mut up = Running::spawn(command);
     up.prints(&format!(
         "GLOMER_DISK={} has no effect",
         disk.path().display()
@@ -236,7 +236,7 @@ fn up_ends_with_its_own_server() {
     let temporary = TempDir::new().unwrap();
     let mut command = glomer_nats(&["up", "--nodes", "1", "--"]);
     command.args(PLAIN).env("TMPDIR", temporary.path());
-    let mut up = Running::of(command);
+    let mut up = Running::spawn(command);
     up.prints("Press Ctrl-C");
     // Each line of the server's log begins with the number of its process in brackets.
     let log: String = fs::read_to_string(content(&temporary)[0].join("nats-server.log")).unwrap();

@@ -7,7 +7,7 @@ fn a_cluster_of_outdated_servers_is_rejected() {
     let info =
         r#"{"server_id": "x", "version": "2.10.29", "max_payload": 1048576, "cluster": "c"}"#;
     let url = fake_server(info);
-    let output = Output::of(&["services", "--server", &url]);
+    let output = Output::run(&["services", "--server", &url]);
     assert_eq!(output.code, 1, "{output:?}");
     let expected = "is nats-server 2.10.29, and lin-kv needs 2.11.0";
     assert!(output.stderr.contains(expected), "{output:?}");

@@ -72,7 +72,7 @@ pub fn solution(name: &str) -> PathBuf {
 
 impl Output {
     /// Runs the command to its end.
-    pub fn of(args: &[&str]) -> Self {
+    pub fn run(args: &[&str]) -> Self {
         let mut command = glomer_nats(args);
         clean_environment(&mut command);
         let mut command = tokio::process::Command::from(command);
@@ -110,11 +110,11 @@ struct Printed {
 impl Running {
     /// Starts the command.
     pub fn start(args: &[&str]) -> Self {
-        Self::of(glomer_nats(args))
+        Self::spawn(glomer_nats(args))
     }
 
     /// Starts another command.
-    pub fn of(mut command: Command) -> Self {
+    pub fn spawn(mut command: Command) -> Self {
         let mut child = clean_environment(&mut command)
             .stderr(Stdio::piped())
             .stdout(Stdio::piped())

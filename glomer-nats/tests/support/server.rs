@@ -160,7 +160,7 @@ impl Server {
             ])
             .arg(self.store.path())
             .args(&self.options);
-        let process = self.process.insert(Running::of(command));
+        let process = self.process.insert(Running::spawn(command));
         // This is the last line of the start. A server with a cluster opens its port for other
         // servers after all others.
         if self.options.iter().any(|option| option == "--cluster") {

@@ -1,4 +1,4 @@
-//! Correct CRDTs for each order of delivery, and their versions with a planted mistake.
+//! Correct CRDTs for each order of delivery, and their versions with a planted bug.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! An observed-remove set with named edits and a check of its value, and its versions with a planted mistake.
+//! An observed-remove set with named edits and a check of its value, and its versions with a planted bug.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -69,7 +69,7 @@ impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
     fn apply(&mut self, update: Self::Update) {
         for (tag, member) in update {
             if let Some(member) = member {
-                let is_copy: bool = self.added.insert(tag, member).is_some();
+                let is_copy = self.added.insert(tag, member).is_some();
                 if MISTAKE == if is_copy { REVIVES } else { NEEDS_CAUSES } {
                     self.removed.remove(&tag);
                 }

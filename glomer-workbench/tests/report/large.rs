@@ -110,9 +110,9 @@ fn ten_minutes(store: &Path) -> PathBuf {
 #[ignore = "measures"]
 fn times() {
     let browser = browser().expect("a browser");
-    let place = TempDir::new().unwrap();
+    let dir = TempDir::new().unwrap();
     let run = env::var_os("GLOMER_REPORT").map(PathBuf::from);
-    let run = run.unwrap_or_else(|| ten_minutes(&place.path().join("store")));
+    let run = run.unwrap_or_else(|| ten_minutes(&dir.path().join("store")));
     let run = fs::canonicalize(run).expect("a stored run");
     let script = format!(
         "const frame = Object.assign(document.createElement('iframe'), {{ width: 1280, height: 900 }});
@@ -133,7 +133,7 @@ fn times() {
          console.log(`MEASURED opened in ${{opened}} ms, answered in ${{found}} ms`);",
         run.display()
     );
-    let file = place.path().join("times.html");
+    let file = dir.path().join("times.html");
     fs::write(
         &file,
         format!("<meta charset=utf-8><body><script type=module>{script}</script>"),
@@ -152,7 +152,7 @@ fn times() {
         ])
         .args(["--allow-file-access-from-files", "--enable-logging=stderr"])
         .arg("--remote-debugging-port=0")
-        .arg(format!("--user-data-dir={}", place.path().display()))
+        .arg(format!("--user-data-dir={}", dir.path().display()))
         .arg(format!("file://{}", file.display()))
         .stderr(Stdio::piped())
         .process_group(0)

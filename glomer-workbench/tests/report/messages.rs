@@ -507,7 +507,7 @@ fn the_diagram_knows_what_became_of_each_message() {
         return;
     };
     for ((_, fate, class, said), result) in cases.iter().zip(results) {
-        let [classes, text] = [0, 1].map(|place| result[place].as_str().unwrap());
+        let [classes, text] = [0, 1].map(|index| result[index].as_str().unwrap());
         assert_eq!(
             classes.contains("lost"),
             *class == "lost",

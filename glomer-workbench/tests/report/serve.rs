@@ -349,7 +349,7 @@ fn links_filter_the_runs_by_workload_and_verdict() {
             "valid 1"
         ]
     );
-    let followed = |place: usize| runs(&server.get(&links[place].1));
+    let followed = |index: usize| runs(&server.get(&links[index].1));
     assert_eq!(followed(0).len(), 3);
     assert!(followed(2)[0].starts_with("valid echo"));
     assert!(followed(4)[0].starts_with("invalid broadcast"));
@@ -381,7 +381,7 @@ fn a_missing_store_is_an_error_with_its_path() {
     );
 }
 
-/// A run in real time can be watched while it goes on.
+/// A run in real time can be watched while it is in progress.
 #[test]
 fn a_run_has_a_page_before_it_ends() {
     let home = tempfile::tempdir().unwrap();

@@ -24,7 +24,7 @@ use glomer_workbench::internal::engine::{Action, Engine};
 use glomer_workbench::workloads::{Asks, Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload};
 use serde_json::{Value, json};
 
-/// Returns a plan that ends at the cut.
+/// Returns a plan that ends with the main phase.
 fn plan(workload: impl Workload, nodes: usize) -> Plan {
     let mut plan = plan_of(&AnyWorkload::new(workload), nodes);
     plan.setting.asks = Asks::Nothing;
@@ -63,7 +63,7 @@ impl Ran {
         ops.filter(move |op| op.kind == kind)
     }
 
-    fn of_nemesis(&self) -> Vec<&Op> {
+    fn nemesis_ops(&self) -> Vec<&Op> {
         let ops = self.history.0.iter();
         ops.filter(|op| op.process == Process::Nemesis).collect()
     }
@@ -345,7 +345,7 @@ fn a_partition_drops_messages_until_it_heals() {
     let servers = ran.journal.servers();
     assert!(ran.journal.dropped() > 0);
     assert_eq!(servers.sent - servers.received, ran.journal.dropped());
-    let strikes = ran.of_nemesis();
+    let strikes = ran.nemesis_ops();
     assert_eq!(
         (strikes[0].f.as_str(), strikes[0].time),
         ("start-partition", 0)
@@ -404,7 +404,7 @@ fn a_one_way_partition_drops_in_one_direction() {
     plan.faults = OneWayPartition.into();
     plan.nemesis_interval = secs(1_000);
     let ran = run(plan, &mut flooding(5));
-    let begun = ran.of_nemesis()[1].clone();
+    let begun = ran.nemesis_ops()[1].clone();
     assert_eq!(begun.f, "start-one-way-partition");
     let cut = cut(&begun);
     assert!(!cut.is_empty(), "{:?}", begun.value);
@@ -436,7 +436,7 @@ fn the_end_of_a_partition_keeps_the_cuts_of_other_faults() {
     plan.nemesis_interval = secs(1);
     plan.time_limit = secs(20);
     let ran = run(plan, &mut flooding(5));
-    let strikes = ran.of_nemesis();
+    let strikes = ran.nemesis_ops();
     let mut on: BTreeMap<String, BTreeSet<(String, String)>> = BTreeMap::new();
     let mut checked = 0;
     for (strike, next) in strikes.iter().zip(&strikes[1..]) {
@@ -479,7 +479,7 @@ fn skew_changes_the_clocks_of_nodes() {
             .iter()
             .any(|done| done.starts_with("Rate") || done.starts_with("Leap"))
     );
-    assert_eq!(ran.of_nemesis()[0].f, "start-skew");
+    assert_eq!(ran.nemesis_ops()[0].f, "start-skew");
 }
 
 #[test]
@@ -494,7 +494,7 @@ fn wipe_kills_a_minority_and_empties_its_disks() {
     };
     assert!(count("Wipe") > 2);
     assert_eq!(count("Wipe"), count("Kill"));
-    let strikes = ran.of_nemesis();
+    let strikes = ran.nemesis_ops();
     assert_eq!(strikes[0].f, "wipe");
     let glomer_workbench::edn::Edn::Map(effects) = &strikes[1].value else {
         panic!("{:?}", strikes[1])
@@ -515,7 +515,7 @@ fn the_nemesis_starts_and_stops_loss() {
         0 < servers.received && servers.received < servers.sent,
         "{servers:?}"
     );
-    let strikes = ran.of_nemesis();
+    let strikes = ran.nemesis_ops();
     assert_eq!(strikes[0].f, "start-loss");
     assert_eq!(strikes[1].value.to_string(), "1.0");
     assert_eq!(strikes.last().unwrap().f, "stop-loss");
@@ -579,7 +579,7 @@ fn restarted_nodes_receive_init_and_topology_again() {
     }
     // Operations on dead nodes time out.
     assert!(ran.ops(OpType::Info).count() > 0);
-    let last = ran.of_nemesis().last().unwrap().value.to_string();
+    let last = ran.nemesis_ops().last().unwrap().value.to_string();
     assert!(
         last.contains(":started") || last.contains(":already-running"),
         "{last}"

@@ -115,7 +115,7 @@ fn a_schedule_can_be_written_by_hand_and_operations_wait_for_their_thread() {
         .map(|op| format!("{} {} {}", op.time / 1_000_000, op.process, op.value))
         .collect();
     assert_eq!(asked, ["500 2 7", "1000 0 \"slow\"", "1750 0 \"waits\""]);
-    paused.extend(ran.of_nemesis().iter().map(|op| op.value.to_string()));
+    paused.extend(ran.nemesis_ops().iter().map(|op| op.value.to_string()));
     assert_eq!(paused, [":one", r#"{"b" :paused}"#]);
 }
 

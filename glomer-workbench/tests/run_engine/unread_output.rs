@@ -85,7 +85,7 @@ fn replies_after_the_timeout_cause_one_warning() {
 }
 
 #[test]
-fn a_reply_after_the_timeout_gets_a_warning_and_reading_goes_on() {
+fn a_reply_after_the_timeout_gets_a_warning_and_reading_continues() {
     let last_answer = |faults: Faults| {
         let mut echoes = 0;
         let mut node = |number: usize, src: &str, body: &Value| -> Vec<(String, Value)> {

@@ -54,7 +54,11 @@ impl Shared {
         loop {
             beat.tick().await;
             let node = self.node.lock().unwrap_or_else(PoisonError::into_inner);
-            for (peer, missing) in node.unacknowledged.iter().filter(|(_, values)| !values.is_empty()) {
+            for (peer, missing) in node
+                .unacknowledged
+                .iter()
+                .filter(|(_, values)| !values.is_empty())
+            {
                 self.send(
                     &node.name,
                     peer,
@@ -79,7 +83,9 @@ impl Shared {
                 let peers = names
                     .filter_map(Value::as_str)
                     .filter(|name| *name != node.name);
-                node.unacknowledged = peers.map(|peer| (peer.to_owned(), BTreeSet::new())).collect();
+                node.unacknowledged = peers
+                    .map(|peer| (peer.to_owned(), BTreeSet::new()))
+                    .collect();
                 if !self.flood {
                     tokio::spawn(self.clone().gossip());
                 }

@@ -8,7 +8,7 @@ use super::Trial;
 use super::printed::NO_SHRINKING;
 use crate::case::Way;
 use crate::child;
-use crate::place::quoted;
+use crate::sandbox::quoted;
 use crate::stored::{Operation, Stored};
 use crate::tally::{Check, Tally};
 
@@ -16,8 +16,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Some(run) = trial.outcome.runs.first() else {
         return;
     };
-    let explained = trial.place.run_on("explain", &run.folder, "--json");
-    let checked = trial.place.run_on("check", &run.folder, "");
+    let explained = trial.sandbox.run_on("explain", &run.folder, "--json");
+    let checked = trial.sandbox.run_on("check", &run.folder, "");
     let shown = || {
         [trial.outcome, &explained, &checked]
             .map(|outcome| outcome.shown())
@@ -48,7 +48,7 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
     let replay = match trial.case.way {
         Way::Test => {
             let variables = format!("{NO_SHRINKING} {}={}", child::SCHEDULE, quoted(&schedule));
-            trial.place.run_test(&variables)
+            trial.sandbox.run_test(&variables)
         }
         // The schedule has all but the programs. A challenge has rules of its own.
         Way::Run | Way::Search => {
@@ -57,11 +57,11 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
                 .retain(|name, _| ["bin", "always", "eventually"].contains(name));
             case.set("no-shrink", "");
             case.set("schedule", schedule);
-            trial.place.run_case(&case)
+            trial.sandbox.run_case(&case)
         }
         _ => return,
     };
-    // A replay may be valid where its run shows nothing, and a valid `Test` stores no run.
+    // A replay may be valid where its run is inconclusive, and a valid `Test` stores no run.
     let has_verdict = run.results["valid?"] != "unknown" && !run.lacks_a_function();
     let agrees = match replay.runs.first() {
         Some(again) => {
@@ -92,8 +92,8 @@ pub(super) fn content(run: &Stored) -> Vec<impl PartialEq> {
         .collect()
 }
 
-/// Cuts the history of a stored run at a line, as a full disk or a copy may.
-pub(super) fn check_cut_run(trial: &Trial<'_>, tally: &mut Tally) {
+/// Truncates the history of a stored run at a line, as a full disk or a copy may.
+pub(super) fn check_truncated_run(trial: &Trial<'_>, tally: &mut Tally) {
     let rng = trial.rng("cut");
     let run = trial.outcome.runs.first();
     let Some(run) = run.filter(|run| run.operations.len() > 1 && rng.chance(0.2)) else {
@@ -106,8 +106,8 @@ pub(super) fn check_cut_run(trial: &Trial<'_>, tally: &mut Tally) {
         fs::write(run.folder.join(file), history).unwrap();
     }
     for command in ["explain", "check"] {
-        let outcome = trial.place.run_on(command, &run.folder, "");
-        tally.check(Check::CutRunIsRefused, outcome.code == 255, || {
+        let outcome = trial.sandbox.run_on(command, &run.folder, "");
+        tally.check(Check::TruncatedRunIsRefused, outcome.code == 255, || {
             format!("The history keeps {kept} lines.\n{}", outcome.shown())
         });
     }

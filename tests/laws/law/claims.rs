@@ -38,7 +38,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     if let Some((change, replay)) = change.zip(replay) {
         let option = format!(" test --what-if {change} ");
         let command = without_shrinking(replay).replacen(" test ", &option, 1);
-        let changed = trial.place.run(&command);
+        let changed = trial.sandbox.run(&command);
         tally.check(Check::ChangeMakesRunValid, changed.code == 0, || {
             format!("{}\n{}", trial.outcome.shown(), changed.shown())
         });
@@ -93,7 +93,7 @@ fn carriers(run: &Stored) -> Option<impl Iterator<Item = &Message>> {
     is_plain.then(|| messages.filter(move |message| has(&message.body, value)))
 }
 
-/// Returns whether a fault struck a message, or `None` if another fault may have done the same.
+/// Returns whether a fault affected a message, or `None` if another fault may have done the same.
 fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
     let began = |names: &[&str]| {
         let mut faults = run.events("fault");

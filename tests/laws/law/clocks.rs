@@ -20,7 +20,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let mut case = trial.case.clone();
     case.set("clock", "real");
     case.options.remove("turn-latency");
-    let real = trial.place.run_case(&case);
+    let real = trial.sandbox.run_case(&case);
     let shown = || format!("{}\n{}", trial.outcome.shown(), real.shown());
     let runs = [&trial.outcome.runs[0], &real.runs[0]];
     // Whether a `cas` ever succeeds is a matter of chance.

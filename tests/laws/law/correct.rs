@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Trial, claims};
 use crate::case::Way;
 use crate::catalogue::Behaviour;
-use crate::place::Outcome;
+use crate::sandbox::Outcome;
 use crate::stored::{Stored, list};
 use crate::tally::{Check, Tally};
 use crate::terminal;
@@ -31,7 +31,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         check_warnings(run, stored.chain(printed).collect(), tally);
     }
     if matches!(case.way, Way::Search | Way::Test) {
-        let repeats = !terminal::doubts_repeatability(&outcome.text);
+        let repeats = !terminal::reports_nondeterminism(&outcome.text);
         tally.check(Check::SeedRepeats, repeats, || outcome.shown());
     }
     if case.node.behaviour == Behaviour::Correct {
@@ -52,7 +52,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 /// command has Maelstrom's rule for a function that never succeeded.
 pub(super) fn blames(outcome: &Outcome) -> bool {
     let is_allowed =
-        |run: &Stored| !run.has_probes() && run.lacks_a_function() && !run.breaks_a_promise();
+        |run: &Stored| !run.has_probes() && run.lacks_a_function() && !run.violates_safety();
     let is_test = outcome.verdict_of_test.is_some();
     let mut invalid = outcome.runs.iter().filter(|run| run.is_invalid());
     let is_blamed = invalid.any(|run| !is_allowed(run));

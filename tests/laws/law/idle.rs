@@ -6,7 +6,7 @@ use crate::catalogue::Behaviour;
 use crate::tally::{Check, Tally};
 use crate::terminal;
 
-/// Without probes, a replay of so many operations may pass with a doubt. docs/reference/verdicts.md has this limit.
+/// Without probes, a replay of so many operations may pass with a caveat. docs/reference/verdicts.md has this limit.
 const SMALL: usize = 50;
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
@@ -19,7 +19,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         Way::Challenge(_) => Check::IdleFailsChallenge,
         _ => Check::IdleFailsCommand,
     };
-    for (number, outcome) in trial.place.outcomes().iter().enumerate() {
+    for (number, outcome) in trial.sandbox.outcomes().iter().enumerate() {
         // `explain` and `check` store no run, and a `Test` that passes does not either.
         let runs = if outcome.runs.is_empty() {
             &trial.outcome.runs

@@ -16,7 +16,7 @@ mod words;
 use glomer_runtime::Rng;
 
 use crate::case::{Case, Way};
-use crate::place::{Outcome, Place};
+use crate::sandbox::{Outcome, Sandbox};
 use crate::stored::Stored;
 use crate::tally::Tally;
 use crate::terminal::{self, Diagram};
@@ -24,7 +24,7 @@ use crate::terminal::{self, Diagram};
 /// A case that has run.
 struct Trial<'a> {
     case: &'a Case,
-    place: &'a Place,
+    sandbox: &'a Sandbox,
     outcome: &'a Outcome,
 }
 
@@ -57,14 +57,14 @@ impl Trial<'_> {
 }
 
 /// Runs a case, and checks each law that applies to it.
-pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
+pub(crate) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
     if case.way == Way::Nats {
-        return nats::check(case, place, tally);
+        return nats::check(case, sandbox, tally);
     }
-    let outcome = &place.run_case(case);
+    let outcome = &sandbox.run_case(case);
     let trial = &Trial {
         case,
-        place,
+        sandbox,
         outcome,
     };
     correct::check(trial, tally);
@@ -80,5 +80,5 @@ pub(crate) fn check(case: &Case, place: &Place, tally: &mut Tally) {
     // This law also applies to the commands of the others.
     idle::check(trial, tally);
     // No other law could read the run after this.
-    agreement::check_cut_run(trial, tally);
+    agreement::check_truncated_run(trial, tally);
 }

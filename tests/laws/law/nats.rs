@@ -2,16 +2,16 @@
 
 use super::{Trial, agreement, correct, idle};
 use crate::case::Case;
-use crate::place::Place;
+use crate::sandbox::Sandbox;
 use crate::stored::Stored;
 use crate::tally::{Check, Tally};
 
 /// Runs a case over NATS, and checks the laws that need no virtual time.
-pub(super) fn check(case: &Case, place: &Place, tally: &mut Tally) {
-    let outcome = &crate::nats::run(case, place);
+pub(super) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
+    let outcome = &crate::nats::run(case, sandbox);
     let trial = &Trial {
         case,
-        place,
+        sandbox,
         outcome,
     };
     correct::check(trial, tally);
@@ -26,7 +26,7 @@ pub(super) fn check(case: &Case, place: &Place, tally: &mut Tally) {
     local.set("nodes", case.nodes.join(","));
     local.set("clock", "virtual");
     local.set("no-shrink", "");
-    let local = place.run_case(&local);
+    let local = sandbox.run_case(&local);
     // Whether a `cas` ever succeeds is a matter of chance.
     let lacks: bool = local.runs.iter().any(Stored::lacks_a_function);
     if outcome

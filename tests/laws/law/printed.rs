@@ -1,9 +1,9 @@
-//! A printed command or test line repeats the failure, and passes with the correct node.
+//! A printed command or test line reproduces the failure, and passes with the correct node.
 
 use super::Trial;
 use super::correct::blames;
 use crate::catalogue::{Behaviour, Source};
-use crate::place::{Outcome, quoted};
+use crate::sandbox::{Outcome, quoted};
 use crate::tally::{Check, Tally};
 use crate::{SEARCH, child, nodes, terminal};
 
@@ -13,7 +13,7 @@ pub(super) const NO_SHRINKING: &str = "GLOMER_SHRINK=0";
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Trial {
         case,
-        place,
+        sandbox,
         outcome,
     } = trial;
     if outcome.code == 0 || outcome.code == 255 {
@@ -22,19 +22,19 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let fix = format!("{}={}", nodes::FIXED, case.node.name);
     let fix = (case.node.behaviour == Behaviour::Wrong).then_some(fix);
     let show = |again: &Outcome| format!("{}\n{}", outcome.shown(), again.shown());
-    // A correct node may have runs that show nothing. Their commands need not fail.
+    // A correct node may have inconclusive runs. Their commands need not fail.
     let must_repeat = outcome.is_invalid() || case.node.behaviour == Behaviour::Idle;
     if !must_repeat {
         return;
     }
     for printed in terminal::commands(&outcome.text).into_iter().take(2) {
         let command = without_shrinking(printed);
-        let again = place.run(&command);
+        let again = sandbox.run(&command);
         tally.check(Check::CommandRepeats, repeats(trial, &again), || {
             show(&again)
         });
         if let Some(fix) = &fix {
-            let fixed = place.run(&format!("{fix} {command}"));
+            let fixed = sandbox.run(&format!("{fix} {command}"));
             let passes = if printed.contains(" --schedule ") {
                 fixed.code == 0
             } else {
@@ -47,23 +47,23 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         && case.node.source == Source::Planted
     {
         let variables = format!("{NO_SHRINKING} {}={}", child::LINE, quoted(line));
-        let again = place.run_test(&variables);
+        let again = sandbox.run_test(&variables);
         tally.check(Check::LineRepeats, repeats(trial, &again), || show(&again));
         if let Some(fix) = &fix {
-            let fixed = place.run_test(&format!("{fix} {variables}"));
+            let fixed = sandbox.run_test(&format!("{fix} {variables}"));
             tally.check(Check::LinePassesAfterFix, fixed.code == 0, || show(&fixed));
         }
     }
     if let Some((variables, arguments)) = terminal::cargo_test(&outcome.text) {
         assert!(terminal::names(arguments, SEARCH), "{arguments}");
-        let again = place.run_test(&format!("{NO_SHRINKING} {variables}"));
+        let again = sandbox.run_test(&format!("{NO_SHRINKING} {variables}"));
         let holds = repeats(trial, &again);
         tally.check(Check::SeedOfTestRepeats, holds, || show(&again));
         if let Some(fix) = &fix {
-            let fixed = place.run_test(&format!("{fix} {variables}"));
+            let fixed = sandbox.run_test(&format!("{fix} {variables}"));
             // A test in which no run of the correct node shows anything fails with any seed.
-            let shows_nothing = || !fixed.is_invalid() && place.run_test(fix).code != 0;
-            let passes = fixed.code == 0 || shows_nothing();
+            let is_inconclusive = || !fixed.is_invalid() && sandbox.run_test(fix).code != 0;
+            let passes = fixed.code == 0 || is_inconclusive();
             tally.check(Check::SeedOfTestPassesAfterFix, passes, || show(&fixed));
         }
     }
@@ -82,8 +82,8 @@ pub(super) fn without_shrinking(command: &str) -> String {
 fn repeats(trial: &Trial<'_>, again: &Outcome) -> bool {
     let why = again.runs.first().map(|run| &run.why()["what"]);
     let is_same = trial.runs().any(|run| Some(&run.why()["what"]) == why);
-    let has_mistake = trial
+    let has_bug = trial
         .runs()
         .any(|run| run.is_invalid() && !run.lacks_a_function());
-    !matches!(again.code, 0 | 255) && (is_same || !has_mistake)
+    !matches!(again.code, 0 | 255) && (is_same || !has_bug)
 }

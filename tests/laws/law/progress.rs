@@ -1,4 +1,4 @@
-//! A stuck node never looks good, a slow node breaks no promise, and a fault that cannot affect a node changes
+//! A stuck node never looks good, a slow node violates no safety property, and a fault that cannot affect a node changes
 //! nothing. These laws run the case of a correct node again, inside `nodes/wrapper.rs`.
 
 use glomer_runtime::Rng;
@@ -6,7 +6,7 @@ use glomer_runtime::Rng;
 use super::Trial;
 use crate::case::{Case, Way, pick};
 use crate::catalogue::{Behaviour, Source};
-use crate::place::Outcome;
+use crate::sandbox::Outcome;
 use crate::stored::Stored;
 use crate::tally::{Check, Tally};
 use crate::terminal;
@@ -31,7 +31,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         .choose(&case.nodes)
         .filter(|_| rng.chance(0.7))
         .map_or("all", |node| node);
-    let is_stuck: bool = rng.chance(0.6);
+    let is_stuck = rng.chance(0.6);
     let flaw: String = if is_stuck {
         // The checker of registers takes error 20 for a result.
         let codes: &str = match case.node.workload {
@@ -53,15 +53,15 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     };
     case.wrapper = vec![node.to_owned(), flaw, case.node.program().to_owned()];
     case.set("bin", env!("CARGO_BIN_EXE_wrapper"));
-    let outcome = trial.place.run_case(&case);
+    let outcome = trial.sandbox.run_case(&case);
     assert!(outcome.code != 255, "{}", outcome.shown());
     if is_stuck {
         check_stuck(trial, case.clone(), &outcome, tally);
         check_harmless_fault(trial, case, &outcome, tally);
     } else {
         tally.check(
-            Check::SlowBreaksNoPromise,
-            !outcome.runs[0].breaks_a_promise(),
+            Check::SlowIsSafe,
+            !outcome.runs[0].violates_safety(),
             || outcome.shown(),
         );
     }
@@ -77,14 +77,14 @@ fn check_stuck(trial: &Trial<'_>, mut case: Case, outcome: &Outcome, tally: &mut
     if !run.nodes.iter().any(is_stuck) {
         return;
     }
-    let is_named: bool = terminal::calls_stuck(&outcome.text) && run.stuck().iter().any(is_stuck);
-    let holds: bool = !terminal::is_all_clear(&outcome.text)
+    let is_named = terminal::calls_stuck(&outcome.text) && run.stuck().iter().any(is_stuck);
+    let holds = !terminal::is_all_clear(&outcome.text)
         && (is_named
-            || run.breaks_a_promise()
+            || run.violates_safety()
             || !run.stuck().is_empty() && trial.case.node.has_idle_backups());
     tally.check(Check::StuckIsNamed, holds, || outcome.shown());
     case.set("require-progress", "true");
-    let required = trial.place.run_case(&case);
+    let required = trial.sandbox.run_case(&case);
     tally.check(Check::StuckFailsIfRequired, required.code == 1, || {
         required.shown()
     });
@@ -111,8 +111,8 @@ fn check_harmless_fault(trial: &Trial<'_>, mut case: Case, outcome: &Outcome, ta
         return;
     }
     case.set("nemesis", [&faults[..], &["skew"]].concat().join(","));
-    let skewed = trial.place.run_case(&case);
-    let is_same: bool = skewed.code == outcome.code
+    let skewed = trial.sandbox.run_case(&case);
+    let is_same = skewed.code == outcome.code
         && skewed.stdout.lines().last() == outcome.stdout.lines().last();
     tally.check(Check::HarmlessFaultChangesNothing, is_same, || {
         format!("{}\n{}", outcome.shown(), skewed.shown())

@@ -23,7 +23,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         return;
     }
     for run in trial.runs() {
-        let mut arrows = Page::of(run).arrows;
+        let mut arrows = Page::new(run).arrows;
         arrows.retain(|arrow| arrow.is_received);
         arrows.sort_by_key(|arrow| arrow.steps.1);
         let cut: Vec<u64> = cut_turn(trial, run);
@@ -100,14 +100,14 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
             .clone()
             .filter(move |(_, event)| event["event"] == kind);
         let events =
-            events.map(|(place, event)| (place, time(event), &run.messages[&number(&event["id"])]));
+            events.map(|(index, event)| (index, time(event), &run.messages[&number(&event["id"])]));
         events.filter(move |(_, _, message)| end(message) == node)
     };
     let mut received = of_node("receive", |message| &message.dest);
     // The network sends this message in the name of a node.
     let sent = of_node("send", |message| &message.src);
     let mut sent = sent.filter(|(_, _, message)| message.body["type"] != "reconnected");
-    let is_cut = |place: usize| cut.contains(&number(&run.events[place]["id"]));
+    let is_cut = |index: usize| cut.contains(&number(&run.events[index]["id"]));
     let (mut last_read, mut now) = (0, i64::MIN);
     for entry in log {
         let (logged, event) = match entry {
@@ -116,9 +116,9 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
             Entry::Wrote(logged) => (logged, sent.next()),
         };
         // The end of a run may cut the last turn short.
-        let Some((place, time, message)) = event else {
+        let Some((index, time, message)) = event else {
             // Some workloads have no final phase that such a run could lack.
-            let is_last_turn = !cut.is_empty() && received.all(|(place, ..)| is_cut(place));
+            let is_last_turn = !cut.is_empty() && received.all(|(index, ..)| is_cut(index));
             return if is_last_turn || run.summary["lacks_final_phase"] == true {
                 Ok(())
             } else {
@@ -128,15 +128,15 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
         if !is_same(logged, message) {
             return Err(format!("logged {logged} where the events have {message:?}"));
         }
-        if time < now || place < last_read {
+        if time < now || index < last_read {
             return Err(format!("logged {logged} later than its event at {time} ns"));
         }
         now = time;
         if matches!(entry, Entry::Read(_)) {
-            last_read = place;
+            last_read = index;
         }
     }
-    match received.find(|(place, ..)| !is_cut(*place)) {
+    match received.find(|(index, ..)| !is_cut(*index)) {
         Some((_, time, message)) if run.summary["lacks_final_phase"] != true => {
             Err(format!("never read {message:?}, received at {time} ns"))
         }

@@ -1,4 +1,4 @@
-//! `Test` and the command agree for a seed, with any number of jobs, and two mistakes give two kinds of failures.
+//! `Test` and the command agree for a seed, with any number of jobs, and two bugs give two kinds of failures.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::agreement::content;
 use super::printed::NO_SHRINKING;
 use crate::case::{Case, Way, pick};
 use crate::catalogue::{Behaviour, Source};
-use crate::place::Outcome;
+use crate::sandbox::Outcome;
 use crate::stored::Stored;
 use crate::tally::{Check, Tally};
 use crate::{child, terminal};
@@ -40,8 +40,8 @@ fn failures(outcome: &Outcome) -> Vec<impl PartialEq> {
 fn check_jobs(trial: &Trial<'_>, tally: &mut Tally) {
     let mut case: Case = trial.case.clone();
     case.set("jobs", 3);
-    let (first, other) = (trial.outcome, trial.place.run_case(&case));
-    let is_same: bool = first.code == other.code && failures(first) == failures(&other);
+    let (first, other) = (trial.outcome, trial.sandbox.run_case(&case));
+    let is_same = first.code == other.code && failures(first) == failures(&other);
     tally.check(Check::JobsChangeNothing, is_same, || {
         format!("{}\n{}", first.shown(), other.shown())
     });
@@ -66,10 +66,10 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
     case.set("no-shrink", "");
     case.options.remove("shrink-limit");
     let test = trial
-        .place
+        .sandbox
         .run_test(&format!("{NO_SHRINKING} {}=1", child::AS_PROCESSES));
-    let command = trial.place.run_case(&case);
-    // The rules differ for searches that show nothing.
+    let command = trial.sandbox.run_case(&case);
+    // The rules differ for inconclusive searches.
     if test
         .runs
         .iter()
@@ -94,7 +94,7 @@ fn check_kinds(trial: &Trial<'_>, tally: &mut Tally) {
         case.node.program().to_owned(),
     ];
     case.set("bin", env!("CARGO_BIN_EXE_wrapper"));
-    let outcome = trial.place.run_case(&case);
+    let outcome = trial.sandbox.run_case(&case);
     let mistake = |run: &Stored| {
         let log: String = run.read(&format!("node-logs/{}.log", case.nodes[0]));
         ["first mistake", "second mistake"]
@@ -108,7 +108,7 @@ fn check_kinds(trial: &Trial<'_>, tally: &mut Tally) {
             .iter()
             .map(|run| run.summary["failure"].to_string())
             .collect();
-        let holds: bool = kinds.len() == 2 && terminal::kinds_of_failures(&outcome.text) == 2;
-        tally.check(Check::TwoMistakesAreTwoKinds, holds, || outcome.shown());
+        let holds = kinds.len() == 2 && terminal::kinds_of_failures(&outcome.text) == 2;
+        tally.check(Check::TwoBugsAreTwoKinds, holds, || outcome.shown());
     }
 }

@@ -17,7 +17,7 @@ struct Subjects<'a> {
 }
 
 impl Subjects<'_> {
-    fn of(run: &Stored) -> Subjects<'_> {
+    fn new(run: &Stored) -> Subjects<'_> {
         let cited: Vec<u64> = list(&run.why()["operations"]).iter().map(number).collect();
         let lines = run.why_lines();
         let on_link = |src: &str, dest: &str| -> Vec<u64> {
@@ -36,9 +36,9 @@ impl Subjects<'_> {
             }
         }
         let change = run.summary["remedy"].as_str().unwrap_or_default();
-        if let [_, src, dest, place, ..] = change.split(':').collect::<Vec<&str>>()[..] {
-            let place: usize = place.parse().expect(change);
-            messages.push(vec![on_link(src, dest)[place - 1]]);
+        if let [_, src, dest, position, ..] = change.split(':').collect::<Vec<&str>>()[..] {
+            let position: usize = position.parse().expect(change);
+            messages.push(vec![on_link(src, dest)[position - 1]]);
         }
         // The headline may be the text of an assertion, in which Glomer cannot know the names.
         let prose = lines
@@ -67,7 +67,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Some(run) = trial.smallest() else {
         return;
     };
-    let (subjects, diagram) = (Subjects::of(run), trial.diagram());
+    let (subjects, diagram) = (Subjects::new(run), trial.diagram());
     let shown = |what: String| format!("The diagram lacks {what}.\n{}", trial.outcome.shown());
     if !run.operations.is_empty() {
         tally.check(Check::SmallestRunHasDiagram, diagram.is_some(), || {
@@ -83,7 +83,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         let ids = run.messages_of(operation);
         // Some operations of `kafka` send nothing.
         if !ids.is_empty() {
-            let is_shown: bool = is_drawn(&ids) || diagram.operations.contains(&operation.index);
+            let is_shown = is_drawn(&ids) || diagram.operations.contains(&operation.index);
             tally.check(Check::DiagramHasOperations, is_shown, || {
                 shown(format!("operation {}: messages {ids:?}", operation.index))
             });
@@ -104,7 +104,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 }
 
 fn check_page(run: &Stored, tally: &mut Tally) {
-    let (subjects, page) = (Subjects::of(run), Page::of(run));
+    let (subjects, page) = (Subjects::new(run), Page::new(run));
     let is_cited = |index: &u64| subjects.operations.iter().any(|op| op.index == *index);
     let mut arrows = page.arrows.iter();
     let opening = arrows.find(|arrow| {

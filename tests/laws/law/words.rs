@@ -4,7 +4,7 @@
 use super::Trial;
 use crate::case::Way;
 use crate::catalogue::{Behaviour, Source};
-use crate::place::Outcome;
+use crate::sandbox::Outcome;
 use crate::tally::{Check, Tally};
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
@@ -25,7 +25,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let mut other = (*case).clone();
     other.has_other_words = true;
     other.set("store", "other/smallest/shows nothing");
-    let other = trial.place.run_case(&other);
+    let other = trial.sandbox.run_case(&other);
     let shown = || format!("{}\n{}", outcome.shown(), other.shown());
     let first = |outcome: &Outcome| {
         let run = outcome

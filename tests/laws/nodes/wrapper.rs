@@ -50,7 +50,7 @@ impl Flaw<'_> {
         let ["stuck", number, scope, code] = self.parts[..] else {
             return false;
         };
-        let is_request: bool = is_client(&message["src"]) && !sets_up(message);
+        let is_request = is_client(&message["src"]) && !sets_up(message);
         self.requests += u64::from(is_request);
         if !is_request || self.requests < number.parse().expect("a number") {
             return false;

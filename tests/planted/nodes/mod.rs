@@ -1,4 +1,4 @@
-//! Nodes with one planted mistake each, and the correct version of each node.
+//! Nodes with one planted bug each, and the correct version of each node.
 
 pub(crate) mod broadcast;
 pub(crate) mod counter;

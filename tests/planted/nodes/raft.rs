@@ -27,7 +27,7 @@ pub(crate) enum Mistake {
     /// A leader also commits entries of older terms once a majority has them (Figure 8 of the
     /// paper).
     CountsOlderTerms,
-    /// A follower replaces the rest of its log with the entries of a message, also if the message is
+    /// A follower replaces the rest of its log with the entries of a message, even if the message is
     /// older than some of its entries.
     TruncatesLog,
     /// A candidate counts late votes for it from earlier terms.
@@ -121,7 +121,7 @@ impl Raft {
     }
 
     fn term_of(&self, index: usize) -> u64 {
-        let entry = index.checked_sub(1).and_then(|place| self.log.get(place));
+        let entry = index.checked_sub(1).and_then(|offset| self.log.get(offset));
         entry.map_or(0, |entry| entry.term)
     }
 

@@ -12,7 +12,7 @@ use glomer_runtime::prelude::*;
 pub(crate) enum Mistake {
     /// A node adds the parts that others send, although it may know them already.
     CountsTwice,
-    /// A node takes the parts that arrive last, also if it knows newer ones.
+    /// A node takes the parts that arrive last, even if it knows newer ones.
     TakesOldParts,
     /// A node does not store the parts. After a restart, the others ignore its lower count.
     ForgetsParts,

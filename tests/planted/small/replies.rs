@@ -59,7 +59,7 @@ fn generate(node: &mut Node, cx: &Context) -> Result<String, Error> {
     let Node { mistake, .. } = *node;
     node.requests += 1;
     let (name, number) = (cx.node_id(), node.requests);
-    // Twice the same on a node that starts anew with its number.
+    // Twice the same on a node that starts again with its number.
     let unique = format!("{name}-{}-{number}", cx.rng().next_u64());
     Ok(match () {
         () if mistake.is("is busy") => return Err(Error::temporarily_unavailable("busy")),

@@ -60,7 +60,7 @@ impl Planted {
         self.0 == Some(name)
     }
 
-    fn of(mistake: Option<Mistake>, init: &Init) -> Planted {
+    fn new(mistake: Option<Mistake>, init: &Init) -> Planted {
         let is_here = |mistake: &Mistake| match mistake.at {
             At::Every => true,
             At::First => init.node_ids.first() == Some(&init.node_id),
@@ -71,7 +71,7 @@ impl Planted {
 }
 
 fn program<S: 'static>(make: fn(Planted) -> S, mistake: Option<Mistake>) -> Program {
-    Program::with(move |init| make(Planted::of(mistake, init)))
+    Program::with(move |init| make(Planted::new(mistake, init)))
 }
 
 /// Returns whether the run shows the mistake.

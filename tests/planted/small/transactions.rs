@@ -35,7 +35,7 @@ impl Front {
         }
     }
 
-    /// Returns the operations to perform, each with its place in the transaction.
+    /// Returns the operations to perform, each with its index in the transaction.
     fn plan(&self, txn: &[Mop]) -> Vec<(usize, Mop)> {
         let mistake = self.mistake;
         let mut plan: Vec<(usize, Mop)> = txn.iter().cloned().enumerate().collect();
@@ -59,8 +59,8 @@ impl Front {
 
     /// Returns the result for the client.
     fn finish(&mut self, cx: &Context, mut txn: Vec<Mop>, done: Vec<(usize, Value)>) -> Vec<Mop> {
-        for (place, value) in done {
-            txn[place].2 = value;
+        for (index, value) in done {
+            txn[index].2 = value;
         }
         if self.mistake.is("confuses clients") {
             let first = self.results.entry(cx.msg_id()).or_insert(txn);
@@ -224,7 +224,7 @@ async fn register_txn(
         node.clock += 1;
         let mut changed = BTreeMap::new();
         let mut done = Vec::new();
-        for (place, (_, key, value)) in node.front.plan(&txn) {
+        for (index, (_, key, value)) in node.front.plan(&txn) {
             let Some(new) = value.as_u64() else {
                 let value = node.registers.get(&key).map(|register| register.value);
                 let value = match value {
@@ -232,7 +232,7 @@ async fn register_txn(
                     None if mistake.is("returns 0 for a missing value") => Some(0),
                     _ => value,
                 };
-                done.push((place, value.into()));
+                done.push((index, value.into()));
                 continue;
             };
             if !(mistake.is("keeps the first write of a transaction") && changed.contains_key(&key))
@@ -245,7 +245,7 @@ async fn register_txn(
                 node.registers.insert(key, register.clone());
                 changed.insert(key, register);
             }
-            done.push((place, value));
+            done.push((index, value));
         }
         (node.front.finish(cx, txn, done), changed)
     });
@@ -360,7 +360,7 @@ fn lists_show_each_mistake() {
 }
 
 #[test]
-fn lists_without_a_write_show_nothing() {
+fn lists_without_a_write_are_inconclusive() {
     let refuses = Mistake {
         name: "refuses writes",
         at: At::Every,

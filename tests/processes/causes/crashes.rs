@@ -70,7 +70,7 @@ fn a_failing_disk_undoes_a_turn() {
         .run::<Ids>();
     let crash =
         "stopped because its disk failed, and lost its write of `last`; its generate_ok to c";
-    assert_explains(&Failure::of(tests), crash, true);
+    assert_explains(&Failure::new(tests), crash, true);
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn a_kill_undoes_a_turn() {
         .always(never_goes_back)
         .run::<Ids>();
     assert_explains(
-        &Failure::of(tests),
+        &Failure::new(tests),
         "was killed, and lost its write of `last`; its generate_ok to c",
         true,
     );
@@ -108,7 +108,7 @@ fn a_lying_disk_explains_a_duplicate() {
         .nemesis((faults::LyingDisk, faults::Kill))
         .run::<Ids>();
     assert_explains(
-        &Failure::of(tests),
+        &Failure::new(tests),
         "lost its write of `last`, which its lying disk had reported as durable",
         false,
     );
@@ -118,7 +118,7 @@ fn a_lying_disk_explains_a_duplicate() {
 fn an_erased_disk_explains_a_duplicate() {
     let tests = search().nodes(3).nemesis(faults::Wipe).run::<Ids>();
     assert_explains(
-        &Failure::of(tests),
+        &Failure::new(tests),
         "had its disk erased, and lost its write of `last`",
         false,
     );
@@ -131,7 +131,7 @@ fn a_panic_undoes_its_own_write() {
         ..Ids::default()
     });
     assert_explains(
-        &Failure::of(tests),
+        &Failure::new(tests),
         "ended after a panic, and lost its write of `last`",
         false,
     );
@@ -140,7 +140,7 @@ fn a_panic_undoes_its_own_write() {
 #[test]
 fn a_node_that_never_writes_gets_no_hint() {
     let test = slow_disk().nemesis(faults::Kill).always(never_goes_back);
-    let Failure(text) = Failure::of(test.run_with(|_| Ids {
+    let Failure(text) = Failure::new(test.run_with(|_| Ids {
         never_writes: true,
         ..Ids::default()
     }));
@@ -184,5 +184,5 @@ fn a_broken_invariant_does_not_hide_the_error_of_its_turn() {
         loads_text: true,
         ..Ids::default()
     });
-    Failure::of(tests).assert_shows(&[], &["n0 replied with an error", "the value of `last`"]);
+    Failure::new(tests).assert_shows(&[], &["n0 replied with an error", "the value of `last`"]);
 }

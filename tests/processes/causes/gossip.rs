@@ -77,7 +77,7 @@ fn slow_the_default_limit_lets_a_small_node_shrink_to_the_end() {
         .time_limit(secs(20));
     let tests = test.nemesis(faults::network()).run::<Node>();
     assert!(tests.smallest().unwrap().is_smallest);
-    Failure::of(tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
+    Failure::new(tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn an_answer_to_an_older_message_is_named() {
         confirms_all: true,
         ..Node::default()
     });
-    Failure::of(tests).assert_shows(&[], &["The confirm #", "had sent before it got the value"]);
+    Failure::new(tests).assert_shows(&[], &["The confirm #", "had sent before it got the value"]);
 }
 
 /// A counter that does not recognise copies.
@@ -122,6 +122,6 @@ fn a_copy_is_drawn_and_named() {
         .nodes(2)
         .rate(5.0)
         .time_limit(secs(5));
-    let failure = Failure::of(test.nemesis(faults::Duplicate).run::<Sum>());
+    let failure = Failure::new(test.nemesis(faults::Duplicate).run::<Sum>());
     failure.assert_shows(&["a copy"], &["The network delivered the more #", "twice"]);
 }

@@ -9,7 +9,7 @@ use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::Tests;
 
 /// The output of a test that failed.
@@ -17,7 +17,7 @@ struct Failure(String);
 
 impl Failure {
     #[track_caller]
-    fn of(tests: Tests) -> Failure {
+    fn new(tests: Tests) -> Failure {
         let text: String = panic_of(|| tests.assert_valid());
         assert!(text.lines().count() <= 60, "the output is too long");
         Failure(text)
@@ -39,7 +39,7 @@ impl Failure {
     /// Asserts that the diagram and the reasons have these parts in order, also those of the stored run.
     #[track_caller]
     fn assert_shows(&self, drawn: &[&str], said: &[&str]) {
-        let (_, stored) = Place::new().glomer(&["explain", self.folder().to_str().unwrap()]);
+        let (_, stored) = Sandbox::new().glomer(&["explain", self.folder().to_str().unwrap()]);
         for text in [&self.0, &stored] {
             let (_, why) = text.rsplit_once("Why: ").expect(text);
             assert_in_order(text, drawn);

@@ -1,16 +1,16 @@
 //! The output and the page of the command.
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 
 use super::assert_in_order;
 
 /// Tests the Python node with these changes, and returns the output.
-fn test(place: &Place, changes: &[(&str, &str)], options: &str) -> String {
-    let node = place.node(changes);
+fn test(sandbox: &Sandbox, changes: &[(&str, &str)], options: &str) -> String {
+    let node = sandbox.node(changes);
     let words = format!(
         "test -w broadcast --node-count 2 --time-limit 2 --clock virtual --seed 1 {options} --bin"
     );
-    place
+    sandbox
         .glomer(&Vec::from_iter(
             words.split_whitespace().chain(node.to_str()),
         ))
@@ -19,32 +19,32 @@ fn test(place: &Place, changes: &[(&str, &str)], options: &str) -> String {
 
 #[test]
 fn the_saving_message_stands_below_the_reason_that_it_removes() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     let words = "test -w broadcast --node-count 2 --time-limit 2 --nemesis partition --clock virtual --seed 1 --bin /bin/sh -- -c";
     let node = [
         "echo 'glomer error: no settings file' >&2; exec \"$0\"",
         env!("CARGO_BIN_EXE_flood"),
     ];
-    let (_, text) = place.glomer(&Vec::from_iter(words.split(' ').chain(node)));
+    let (_, text) = sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
     let parts = ["no settings file", "is lost", "delivered, the run is valid"];
     assert_in_order(text.rsplit_once("Why: ").expect(&text).1, &parts);
-    let page: String = place.kept("smallest/index.html");
+    let page: String = sandbox.kept("smallest/index.html");
     let second: &str = page.split("<div class=\"reason\">").nth(2).unwrap();
     assert_in_order(second, &[parts[1], parts[2], "class=\"remedy\""]);
 }
 
 #[test]
 fn the_page_of_a_crash_opens_at_the_traceback() {
-    let place = Place::new();
+    let sandbox = Sandbox::new();
     test(
-        &place,
+        &sandbox,
         &[("        peers = [", "        1 / 0\n        peers = [")],
         "--no-shrink",
     );
-    place.glomer(&["explain", "store/latest"]);
+    sandbox.glomer(&["explain", "store/latest"]);
     for page in ["index.html", "explained/index.html"] {
         assert_in_order(
-            &place.kept(page),
+            &sandbox.kept(page),
             &[
                 "aria-current=\"page\">Node logs",
                 "<details open>",
@@ -56,10 +56,10 @@ fn the_page_of_a_crash_opens_at_the_traceback() {
 
 #[test]
 fn the_page_of_a_valid_run_shows_the_evidence() {
-    let place = Place::new();
-    test(&place, &[], "--rate 10");
+    let sandbox = Sandbox::new();
+    test(&sandbox, &[], "--rate 10");
     assert_in_order(
-        &place.kept("index.html"),
+        &sandbox.kept("index.html"),
         &[
             "The run is valid",
             "<li>broadcast: ",

@@ -61,7 +61,7 @@ fn a_timeout_and_its_late_reply_are_drawn_and_named() {
         .nodes(3)
         .rate(10.0)
         .time_limit(secs(20));
-    let failure = Failure::of(
+    let failure = Failure::new(
         test.nemesis(faults::network())
             .run_with(|_| Counter::Retrying),
     );
@@ -91,7 +91,7 @@ fn busy() -> Test {
 
 #[test]
 fn a_lost_update_names_both_writes_and_the_page_opens_there() {
-    let failure = Failure::of(busy().run_with(|_| Counter::Racing));
+    let failure = Failure::new(busy().run_with(|_| Counter::Racing));
     failure.assert_shows(&[], &["overwrote the write #", "had read key \"n0\""]);
     let page: String = failure.page();
     let (before, _) = page.split_once("overwrote").unwrap();
@@ -102,7 +102,7 @@ fn a_lost_update_names_both_writes_and_the_page_opens_there() {
 
 #[test]
 fn an_overtaken_write_is_named() {
-    let failure = Failure::of(busy().run_with(|_| Counter::Caching(0)));
+    let failure = Failure::new(busy().run_with(|_| Counter::Caching(0)));
     failure.assert_shows(&[], &["The write #", "had overtaken it."]);
 }
 
@@ -112,6 +112,6 @@ fn the_timeout_of_a_refused_addition_is_named() {
         .rate(3.0)
         .time_limit(secs(8))
         .latency(Latency::exponential(ms(300)));
-    let failure = Failure::of(test.run_with(|_| Counter::Refusing));
+    let failure = Failure::new(test.run_with(|_| Counter::Refusing));
     failure.assert_shows(&[], &["definite error", "The cas #", "timed out at"]);
 }

@@ -123,8 +123,8 @@ fn slowest(faults: impl Into<Faults>) -> Duration {
     let seen = slowest.clone();
     let test = g_set(faults).judge(move |tested| {
         let ops: Vec<&Op> = tested.run.history.client_ops().collect();
-        for (place, begun) in ops.iter().enumerate() {
-            let mut later = ops[place + 1..].iter();
+        for (index, begun) in ops.iter().enumerate() {
+            let mut later = ops[index + 1..].iter();
             if begun.kind == OpType::Invoke
                 && let Some(ended) = later.find(|op| op.process == begun.process)
             {

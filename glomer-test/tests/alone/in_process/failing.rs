@@ -218,8 +218,8 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
 
     // Run the printed command with a `cargo` that runs this program instead of building it.
     let repeat = last[3].strip_prefix("To repeat this run: ").unwrap();
-    let place = tempfile::tempdir().unwrap();
-    let cargo = place.path().join("cargo");
+    let dir = tempfile::tempdir().unwrap();
+    let cargo = dir.path().join("cargo");
     let program = std::env::current_exe().unwrap();
     let script = format!(
         "#!/bin/sh\n[ \"$1 $2 $3 $5\" = \"test -p glomer-test --\" ] && exec {:?} \"$4\" \"$6\"\n",
@@ -231,7 +231,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
         let path = std::env::var("PATH").unwrap();
         let output = Command::new("sh")
             .args(["-c", repeat])
-            .env("PATH", format!("{}:{path}", place.path().display()))
+            .env("PATH", format!("{}:{path}", dir.path().display()))
             .env("GLOMER_SHRINK", shrink)
             .output();
         printed(&output.unwrap())

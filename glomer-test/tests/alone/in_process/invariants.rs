@@ -17,12 +17,12 @@ fn start_ring(ring: &mut Ring, cx: &Context) {
 
 #[every("50ms")]
 fn pass_on(ring: &mut Ring, cx: &Context) {
-    let place = cx
+    let index = cx
         .node_ids()
         .iter()
         .position(|id| id == cx.node_id())
         .unwrap();
-    let next = &cx.node_ids()[(place + 1) % cx.node_ids().len()];
+    let next = &cx.node_ids()[(index + 1) % cx.node_ids().len()];
     if std::mem::take(&mut ring.has_token) {
         cx.send(next, Token {});
     }

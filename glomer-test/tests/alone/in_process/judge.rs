@@ -269,7 +269,7 @@ impl Fault for Own {
 }
 
 #[test]
-fn the_effects_of_a_fault_decide_whether_it_struck_and_not_its_name() {
+fn the_effects_of_a_fault_decide_whether_it_took_effect_and_not_its_name() {
     let cut = || Effect::Partition([(0, [1].into())].into());
     let warnings = |tests: Tests| tests.warnings().concat();
     let quiet = |fault: Own| {
@@ -420,7 +420,7 @@ fn a_failure_fits_one_screen() {
 }
 
 #[test]
-fn a_failed_check_is_the_reason_also_in_a_run_that_shows_nothing() {
+fn a_failed_check_is_the_reason_even_in_an_inconclusive_run() {
     let test = lin_kv().seeds([0]).judge(|_| panic!("never content"));
     let text = failure(test.run::<Store>());
     assert_has(
@@ -445,7 +445,7 @@ fn a_test_without_operations_fails() {
 }
 
 #[test]
-fn runs_that_show_nothing_end_no_test_and_a_warning_names_their_cause() {
+fn inconclusive_runs_end_no_test_and_a_warning_names_their_cause() {
     let test = Test::new(LinKv::default())
         .nodes(1)
         .rate(3.0)
@@ -485,7 +485,7 @@ fn a_replay_passes_when_its_failure_is_gone() {
     let replay = || Test::new(LinKv::default()).schedule(smallest.schedule.clone());
     replay().run::<Store>().assert_valid();
 
-    // A correct node finds no key, and a node without replies shows nothing.
+    // A correct node finds no key, and a run without replies is inconclusive.
     let one = |workload: &str, f: &str, value: &str| {
         let schedule = json!({
             "workload": workload, "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,

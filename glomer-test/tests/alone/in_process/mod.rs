@@ -1,14 +1,14 @@
 //! Runs workloads against nodes in this process with the public type `Test`.
 
-mod after_cut;
+mod after_main_phase;
 mod disks;
 mod exhaustive;
 mod failing;
+mod inconclusive;
 mod invariants;
 mod isolation;
 mod judge;
 mod last_turn;
-mod nothing_shown;
 mod record;
 mod shapes;
 mod small;

@@ -202,7 +202,7 @@ impl Executor {
 }
 
 #[test]
-fn a_caught_panic_gives_one_warning_with_its_text_and_place() {
+fn a_caught_panic_gives_one_warning_with_its_text_and_location() {
     let tests = echoes(2).seeds([0]).run::<Executor>();
     let [warning] = &tests.warnings()[..] else {
         panic!("{:?}", tests.warnings());
@@ -231,7 +231,7 @@ fn the_log_of_a_process_reports_a_caught_panic() {
     let [(_, panic)] = &errors.caught_panics[..] else {
         panic!("{log:?}");
     };
-    assert!(panic.place.starts_with(file!()), "{panic}");
+    assert!(panic.dir.starts_with(file!()), "{panic}");
     assert_eq!((&*panic.message, errors.total()), ("a task failed", 0));
 }
 

@@ -20,7 +20,7 @@ struct Member {
 }
 
 thread_local! {
-    /// The time of n0, which never leads. The time of another node begins anew after its kill.
+    /// The time of n0, which never leads. The time of another node begins again after its kill.
     static TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
 }
 
@@ -52,7 +52,7 @@ fn leads(member: &Member) -> bool {
     member.leads
 }
 
-/// Returns the node that an effect strikes.
+/// Returns the node that an effect targets.
 fn struck(effect: &NamedEffect) -> &str {
     match effect {
         NamedEffect::Kill(node) | NamedEffect::Pause(node) => node,
@@ -68,7 +68,7 @@ fn struck(effect: &NamedEffect) -> &str {
 }
 
 #[test]
-fn an_aimed_fault_strikes_the_node_that_has_the_role_at_that_time() {
+fn an_aimed_fault_targets_the_node_that_has_the_role_at_that_time() {
     for fault in [
         Aimed::kill("leader", leads),
         Aimed::pause("leader", leads),

@@ -85,12 +85,12 @@ impl Workload for Compactions {
     }
 }
 
-fn workload(most_keys: usize) -> Extended<LinKv, Compactions> {
-    Extended::new(LinKv::default(), Compactions(most_keys), 0.1)
+fn workload(max_keys: usize) -> Extended<LinKv, Compactions> {
+    Extended::new(LinKv::default(), Compactions(max_keys), 0.1)
 }
 
-fn compacting(most_keys: usize) -> Test {
-    let test = Test::new(workload(most_keys)).nodes(1).rate(30.0);
+fn compacting(max_keys: usize) -> Test {
+    let test = Test::new(workload(max_keys)).nodes(1).rate(30.0);
     test.time_limit(secs(3)).seeds(0..3)
 }
 
@@ -113,9 +113,8 @@ fn both_workloads_check_their_operations_also_in_a_recorded_history() {
     let test = compacting(100).require_progress().judge(|tested| {
         let mut setting = Setting::new(1);
         setting.concurrency = tested.run.schedule.concurrency;
-        for (most_keys, expected) in [(100, Validity::True), (0, Validity::False)] {
-            let verdict =
-                AnyWorkload::new(workload(most_keys)).check(&setting, &tested.run.history);
+        for (max_keys, expected) in [(100, Validity::True), (0, Validity::False)] {
+            let verdict = AnyWorkload::new(workload(max_keys)).check(&setting, &tested.run.history);
             assert_eq!(verdict.validity(), expected);
         }
     });

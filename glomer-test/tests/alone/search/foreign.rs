@@ -95,7 +95,7 @@ fn a_failure_shows_the_description_instead_of_the_bytes() {
 fn the_message_that_would_save_a_run_is_named_by_its_kind() {
     let lost = OneMessage::dropped("Append").between("n0", "n1");
     let test: Test = echoes().latency(Latency::constant(ms(5))).nemesis(lost);
-    // Without an operation, the saved run would show nothing.
+    // Without an operation, the saved run would be inconclusive.
     let test: Test =
         test.nemesis_interval(secs(1))
             .always(|_: &mut (), turn: &Turn<'_, Library>| {

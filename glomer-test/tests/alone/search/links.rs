@@ -217,7 +217,7 @@ fn a_node_learns_of_a_new_connection_before_each_gap() {
     test.always(|_: &mut (), turn: &Turn<'_, Counting>| {
         for (peer, numbers) in &turn.state.received {
             let last = numbers.len() - 1;
-            let before = last.checked_sub(1).map_or(0, |place| numbers[place]);
+            let before = last.checked_sub(1).map_or(0, |index| numbers[index]);
             let connections = turn.state.connections.get(peer);
             let is_new = connections.is_some_and(|starts| starts.contains(&last));
             assert!(

@@ -165,7 +165,7 @@ fn all_follow(states: &BTreeMap<&str, &Proxy>) {
 }
 
 #[test]
-fn states_are_checked_after_the_recovery_on_a_calm_network() {
+fn states_are_checked_after_the_recovery_on_a_healed_network() {
     let test = partitioned(echoes()).eventually(all_follow);
     let stormy = test
         .clone()
@@ -180,7 +180,7 @@ fn states_are_checked_after_the_recovery_on_a_calm_network() {
 
 #[test]
 fn the_recovery_begins_after_the_last_slow_message() {
-    // On an ordered link, the beats of the calm network wait behind the slow ones.
+    // On an ordered link, the beats of the healed network wait behind the slow ones.
     let test: Test = echoes().links(LinkKind::Ordered).recovery_time(secs(1));
     let test: Test = test.latency(Latency::constant(secs(20)));
     test.eventually(all_follow).run::<Proxy>().assert_valid();

@@ -10,23 +10,23 @@ use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 
 /// A folder with the store and the program that its runs refer to. Its user has tested no program yet.
-pub(super) struct Place(TempDir);
+pub(super) struct Sandbox(TempDir);
 
-impl Place {
+impl Sandbox {
     /// Unpacks a store such as `version-1/runs` to `store`.
-    pub(super) fn with(store: &str) -> Place {
-        let place = Place(tempfile::tempdir().unwrap());
+    pub(super) fn with(store: &str) -> Sandbox {
+        let sandbox = Sandbox(tempfile::tempdir().unwrap());
         let (version, store) = store.split_once('/').unwrap();
         let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored");
         let mut unpack = Command::new("tar");
         unpack
             .arg("-xmzf")
             .arg(stored.join(version).join("runs.tar.gz"));
-        unpack.arg(store).current_dir(place.0.path());
+        unpack.arg(store).current_dir(sandbox.0.path());
         assert!(unpack.status().unwrap().success());
-        fs::rename(place.path(store), place.path("store")).unwrap();
-        symlink(env!("CARGO_BIN_EXE_planted"), place.path("planted")).unwrap();
-        place
+        fs::rename(sandbox.path(store), sandbox.path("store")).unwrap();
+        symlink(env!("CARGO_BIN_EXE_planted"), sandbox.path("planted")).unwrap();
+        sandbox
     }
 
     pub(super) fn path(&self, path: &str) -> PathBuf {

@@ -33,7 +33,7 @@ fn run(on_probe: fn(i64, i64) -> i64) -> Tests {
 }
 
 #[test]
-fn losing_old_additions_breaks_a_promise() {
+fn losing_old_additions_violates_safety() {
     assert!(run(|_, delta| delta).refused().is_some());
 }
 

@@ -32,18 +32,18 @@ pub const LOGS_RESTARTS: [(&str, &str); 2] = [
 
 /// An empty folder for runs in virtual time.
 #[derive(Debug)]
-pub struct Place(pub TempDir);
+pub struct Sandbox(pub TempDir);
 
-impl Default for Place {
-    fn default() -> Place {
-        Place::new()
+impl Default for Sandbox {
+    fn default() -> Sandbox {
+        Sandbox::new()
     }
 }
 
-impl Place {
+impl Sandbox {
     /// Creates the folder, which lasts as long as the value.
-    pub fn new() -> Place {
-        Place(tempfile::tempdir().unwrap())
+    pub fn new() -> Sandbox {
+        Sandbox(tempfile::tempdir().unwrap())
     }
 
     /// Writes the Python node with some of its lines replaced.

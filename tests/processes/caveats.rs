@@ -1,9 +1,9 @@
-//! Runs that break no promise only because they examined too little.
+//! Runs that violate no safety property only because they examined too little.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use glomer_tests::place::Place;
+use glomer_tests::sandbox::Sandbox;
 
 /// A node that keeps everything to itself. `MISTAKE` stands for a line of Python.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -30,14 +30,14 @@ for line in sys.stdin:
 /// Runs `glomer test`, which must end with this code and print this text. `explain` must agree.
 #[track_caller]
 fn assert_ends(mistake: &str, options: &str, code: i32, part: &str) {
-    let place = Place::new();
-    let node = place.0.path().join("node.py");
+    let sandbox = Sandbox::new();
+    let node = sandbox.0.path().join("node.py");
     fs::write(&node, NODE.replace("MISTAKE", mistake)).unwrap();
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
     let test: String =
         format!("test --bin ./node.py --clock virtual --seed 1 --no-shrink {options}");
     for command in [&*test, "explain store/latest"] {
-        let (ended, text) = place.glomer(&Vec::from_iter(command.split_whitespace()));
+        let (ended, text) = sandbox.glomer(&Vec::from_iter(command.split_whitespace()));
         let words: String = Vec::from_iter(text.split_whitespace()).join(" ");
         assert_eq!(ended, Some(code), "{command}\n{text}");
         assert!(words.contains(part), "{command}\n{text}");
@@ -94,7 +94,7 @@ fn a_mute_node_is_named_also_in_a_short_run_and_under_a_fault() {
 }
 
 #[test]
-fn transactions_whose_results_lack_their_reads_show_nothing() {
+fn transactions_whose_results_lack_their_reads_are_inconclusive() {
     let mistake = r#"reply["txn"] = [op for op in body["txn"] if op[0] != "r"]"#;
     for workload in ["txn-rw-register", "txn-list-append"] {
         let options: String = format!("-w {workload} --node-count 3 --time-limit 3 --rate 30");
@@ -108,6 +108,6 @@ fn a_search_of_runs_that_end_before_the_first_leader_blames_no_node() {
                  --bin";
     let words = words.split_whitespace();
     let words = words.chain([env!("CARGO_BIN_EXE_solution"), "--", "lin_kv"]);
-    let (code, text) = Place::new().glomer(&Vec::from_iter(words));
+    let (code, text) = Sandbox::new().glomer(&Vec::from_iter(words));
     assert_eq!(code, Some(2), "{text}");
 }

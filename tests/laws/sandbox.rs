@@ -52,16 +52,16 @@ impl Outcome {
     }
 }
 
-pub(crate) struct Place {
+pub(crate) struct Sandbox {
     folder: TempDir,
     seed: u64,
     known_runs: RefCell<BTreeSet<PathBuf>>,
     outcomes: RefCell<Vec<Rc<Outcome>>>,
 }
 
-impl Place {
+impl Sandbox {
     /// Creates the folder with the files that options name. With `stays`, the folder outlasts the value.
-    pub(crate) fn new(case: &Case, stays: bool) -> Place {
+    pub(crate) fn new(case: &Case, stays: bool) -> Sandbox {
         // A hard link to this program needs its file system.
         let parent = env!("CARGO_TARGET_TMPDIR");
         fs::create_dir_all(parent).unwrap();
@@ -76,7 +76,7 @@ impl Place {
             format!("{}\n", u64::from(u32::MAX) + 7),
         )
         .unwrap();
-        Place {
+        Sandbox {
             folder,
             seed: case.seed,
             known_runs: RefCell::default(),

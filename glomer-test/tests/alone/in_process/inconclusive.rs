@@ -71,7 +71,7 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
     test().exhaustive(1).run::<Store>().assert_valid();
 }
 
-/// Has refusing nodes if the variable `REFUSES` is set. Some seeds show nothing with correct nodes.
+/// Has refusing nodes if the variable `REFUSES` is set. Some seeds are inconclusive with correct nodes.
 #[test]
 fn a_short_search() {
     let test = Test::new(LinKv::default()).nodes(1).rate(3.0);
@@ -88,10 +88,10 @@ fn a_short_search() {
 }
 
 #[test]
-fn the_line_of_a_seed_that_shows_nothing_fails_only_with_the_wrong_node() {
+fn the_line_of_a_seed_that_is_inconclusive_fails_only_with_the_wrong_node() {
     let run = |variables: &[(&str, &str)]| {
         let output = Command::new(std::env::current_exe().unwrap())
-            .args(["nothing_shown::a_short_search", "--nocapture"])
+            .args(["inconclusive::a_short_search", "--nocapture"])
             .envs(variables.iter().copied())
             .output()
             .unwrap();
@@ -146,7 +146,7 @@ fn counted(verdict: fn(usize) -> Verdict) -> Tests {
 }
 
 #[test]
-fn a_checker_says_in_a_field_that_a_run_shows_nothing() {
+fn a_checker_says_in_a_field_that_a_run_is_inconclusive() {
     fn if_odd(count: usize, verdict: Verdict) -> Verdict {
         [Verdict::new(true), verdict][count % 2].clone()
     }
@@ -183,7 +183,7 @@ fn data_in_the_words_of_a_failure_does_not_hinder_shrinking() {
 }
 
 #[test]
-fn a_counter_without_an_addition_shows_nothing() {
+fn a_counter_without_an_addition_is_inconclusive() {
     #[derive(Default)]
     struct Zero;
 
@@ -354,7 +354,7 @@ fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
 }
 
 #[test]
-fn a_fault_that_struck_nothing_excuses_no_timeout() {
+fn a_fault_that_had_no_effect_excuses_no_timeout() {
     let test = Test::new(LinKv::default()).nodes(2).nemesis(Partition);
     let test = test
         .nemesis_interval(ms(300))
