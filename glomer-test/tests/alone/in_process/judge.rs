@@ -83,7 +83,11 @@ fn an_invariant_holds_between_two_timers_of_the_same_moment() {
         !text.contains("Also: ") && !text.contains(":valid?"),
         "{text}"
     );
-    assert!(text.lines().count() < 40, "{text}");
+    // This hint depends on the machine.
+    let lines = text
+        .lines()
+        .filter(|line| !line.contains("The PATH has no"));
+    assert!(lines.count() < 40, "{text}");
 
     let text = panic_message(|| {
         let mut cluster = Cluster::<Door>::new(1).always(is_closed).start();
