@@ -1,16 +1,17 @@
-//! All that the laws know of Glomer's sentences and of its diagram. After a change of words, change this file.
+//! Reads Glomer's sentences and its diagram. The patterns of the sentences are in `phrases.rs`.
 
+use crate::phrases;
 use crate::sandbox::GLOMER;
 
 /// Returns whether an output calls the node correct without a caveat.
 pub(crate) fn is_all_clear(text: &str) -> bool {
-    let is_done = |line: &str| line.starts_with("Challenge ") && line.ends_with(" is done.");
-    text.contains("Everything looks good!") || text.lines().any(is_done)
+    let is_done = |line: &str| fill::<1>(phrases::CHALLENGE_DONE, line).is_some();
+    text.contains(phrases::ALL_CLEAR) || text.lines().any(is_done)
 }
 
 /// Returns whether an output says that a node is stuck.
 pub(crate) fn calls_stuck(text: &str) -> bool {
-    text.contains(" is stuck") || text.contains(" are stuck")
+    text.contains(phrases::IS_STUCK) || text.contains(phrases::ARE_STUCK)
 }
 
 /// Returns the printed commands of `glomer test`.
@@ -94,33 +95,30 @@ pub(crate) enum Claim {
 /// The most by which a time in a sentence differs from the exact one, in ns.
 pub(crate) const ROUNDING: i64 = 500_001;
 
-/// Returns the claim of a warning, if this file knows its words.
+/// Returns the claim of a warning, if it makes one that the files can refute.
 pub(crate) fn claim_of_warning(warning: &str) -> Option<Claim> {
-    if let Some([node, _, _, index]) = fill(
-        "that {} did not serve was the {} of {} s (operation {})",
-        warning,
-    ) {
-        Some(Claim::NotServed(node, index.parse().ok()?))
-    } else if let Some([f]) = fill("no `{}` succeeded", warning) {
+    if let Some([node, _, _, index]) = fill(phrases::NOT_SERVED, warning) {
+        Some(Claim::NotServed(node, index.parse().expect(warning)))
+    } else if let Some([f]) = fill(phrases::NONE_SUCCEEDED, warning) {
         Some(Claim::NoneSucceeded(f))
-    } else if let Some([fault]) = fill("fault `{}` never began", warning) {
+    } else if let Some([fault]) = fill(phrases::NEVER_BEGAN, warning) {
         Some(Claim::FaultNeverBegan(fault))
-    } else if let Some([fault]) = fill("fault `{}` had no effect", warning) {
+    } else if let Some([fault]) = fill(phrases::NO_EFFECT, warning) {
         Some(Claim::FaultHadNoEffect(fault))
     } else {
-        let is_empty = warning.contains("clients performed no operation");
+        let is_empty = warning.contains(phrases::NO_OPERATION);
         is_empty.then_some(Claim::NoOperation)
     }
 }
 
 /// Returns whether an output says that a second run with the same seed was different.
 pub(crate) fn reports_nondeterminism(text: &str) -> bool {
-    text.contains("may not repeat its run") || text.contains("a second run with ")
+    text.contains(phrases::NOT_REPRODUCIBLE) || text.contains(phrases::SECOND_RUN)
 }
 
 /// Returns the value that a headline calls lost.
 pub(crate) fn lost_value(headline: &str) -> Option<u64> {
-    let [value] = fill("{} is lost", headline)?;
+    let [value] = fill(phrases::LOST, headline)?;
     value.parse().ok()
 }
 
@@ -134,18 +132,22 @@ pub(crate) fn claims(line: &str) -> Vec<Claim> {
             .filter_map(|before| before.rsplit(' ').next());
         latest = latest.max(times.filter_map(nanos).max().unwrap_or(latest));
         claims.extend(claim_of_operation(sentence));
-        let sent = ["at", "only at", "again only at"]
-            .map(|at| format!("{{}} sent it to {{}} {at} {{}} s"));
+        let known = claims.len();
+        let sent = [phrases::SENT, phrases::SENT_LATE, phrases::RESENT_LATE];
         if let Some([src, dest, time]) = sent.iter().find_map(|pattern| fill(pattern, sentence)) {
-            claims.extend(nanos(&time).map(|time| Claim::Sent(src, dest, time)));
+            claims.push(Claim::Sent(src, dest, nanos(&time).expect(sentence)));
         }
-        if let Some([node]) = fill("obody sent it to {} again.", sentence) {
+        if let Some([node]) = fill(phrases::NOT_RESENT, sentence) {
             claims.push(Claim::NotSentTo(node, latest + ROUNDING));
-        } else if let Some([node]) = fill("obody sent it to {}.", sentence) {
+        } else if let Some([node]) = fill(phrases::NOT_SENT_TO, sentence) {
             claims.push(Claim::NotSentTo(node, i64::MIN));
-        } else if let Some([node]) = fill("{} sent it to no other node.", sentence) {
+        } else if let Some([node]) = fill(phrases::NOT_SENT_BY, sentence) {
             claims.push(Claim::NotSentBy(node));
         }
+        assert!(
+            claims.len() > known || !sentence.contains(" sent it to "),
+            "tests/laws/phrases.rs lacks the pattern of this claim: {sentence}"
+        );
     }
     claims
 }
@@ -153,16 +155,14 @@ pub(crate) fn claims(line: &str) -> Vec<Claim> {
 fn claim_of_operation(sentence: &str) -> Option<Claim> {
     let (time, node, index) = match fill(" at {} s on {} (operation {})", sentence) {
         Some([time, node, index]) => (time, Some(node), index),
-        None => {
-            fill(" at {} s (operation {})", sentence).map(|[time, index]| (time, None, index))?
-        }
+        None => fill(phrases::OPERATION_AT, sentence).map(|[time, index]| (time, None, index))?,
     };
     Some(Claim::OperationAt(index.parse().ok()?, nanos(&time)?, node))
 }
 
 /// Returns a line of a reason without the state of a node and without the body of a message.
 pub(crate) fn without_data(line: &str) -> &str {
-    if line.starts_with("State of ") {
+    if line.starts_with(phrases::STATE) {
         ""
     } else {
         line.split('{').next().unwrap_or(line)
@@ -204,7 +204,7 @@ fn fill<const N: usize>(pattern: &str, text: &str) -> Option<[String; N]> {
 pub(crate) fn kinds_of_failures(text: &str) -> usize {
     let table = text
         .lines()
-        .skip_while(|line| !line.ends_with("kind of failure"));
+        .skip_while(|line| !line.ends_with(phrases::FAILURE_TABLE));
     table
         .skip(1)
         .take_while(|line| line.starts_with(' '))

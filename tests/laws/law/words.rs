@@ -24,7 +24,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     }
     let mut other = (*case).clone();
     other.has_other_words = true;
-    other.set("store", "other/smallest/shows nothing");
+    other.set("store", "other/smallest/is inconclusive/shows nothing");
     let other = trial.sandbox.run_case(&other);
     let shown = || format!("{}\n{}", outcome.shown(), other.shown());
     let first = |outcome: &Outcome| {
