@@ -7,13 +7,13 @@ on:
 permissions:
   contents: read
 jobs:
-  part:
-    name: ${{ matrix.part }}
+  job:
+    name: ${{ matrix.job }}
     strategy:
       fail-fast: false
       matrix:
-        part: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, benches, how_to, readme]
-    runs-on: ${{ matrix.part == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
+        job: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, benches, how_to, readme]
+    runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v6
@@ -23,16 +23,16 @@ jobs:
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
         with:
-          key: ${{ matrix.part }}
+          key: ${{ matrix.job }}
           workspaces: |
             .
             benches
             examples/libraries
-      - run: .ci/full ${{ matrix.part }}
+      - run: .ci/full ${{ matrix.job }}
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
-          name: failed-runs-${{ matrix.part }}
+          name: failed-runs-${{ matrix.job }}
           if-no-files-found: ignore
           path: |
             target/*/glomer-reports
