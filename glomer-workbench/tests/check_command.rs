@@ -288,7 +288,7 @@ fn exit_code_2_also_means_an_empty_history() {
             let output = check(args, history);
             assert_eq!(output.status.code(), Some(2), "{output:?}");
             assert!(
-                text(&output.stderr).contains("it shows nothing"),
+                text(&output.stderr).contains("it is inconclusive"),
                 "{output:?}"
             );
         }

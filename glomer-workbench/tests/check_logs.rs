@@ -87,7 +87,7 @@ fn a_log_without_its_workload_gets_advice() {
 fn a_cut_line_may_explain_a_read() {
     let cut =
         log(&[r#"put "value": 1"#, r#"get "value": 2"#]) + r#"{"op": "put", "value": 2, "sta"#;
-    expect(&cut, "", REFUSED, "the cut line may have written");
+    expect(&cut, "", REFUSED, "the truncated line may have written");
 }
 
 #[test]

@@ -323,7 +323,10 @@ fn runs_with_too_few_transactions_are_unknown() {
         printed.contains("0 valid, 0 invalid, 2 unknown"),
         "{printed}"
     );
-    assert!(printed.contains("2 of 2 runs showed nothing"), "{printed}");
+    assert!(
+        printed.contains("2 of 2 runs were inconclusive"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -560,7 +563,7 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
         assert!(printed.ends_with(&format!("glomer {right}\n")), "{printed}");
     }
     let of_workload = |name| stderr(&sandbox.glomer(&["test", "--bin", "node.sh", "-w", name]));
-    assert!(of_workload("tickets").contains("Type `cargo glomer`"));
+    assert!(of_workload("tickets").contains("type `cargo glomer`"));
     assert!(!of_workload("brodcast").contains("cargo glomer"));
     assert!(of_workload("3c").ends_with("type -w broadcast\n"));
     for (given, right) in [("5b", "kafka"), ("raft", "own")] {

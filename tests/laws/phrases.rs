@@ -28,7 +28,7 @@ phrases! {
     NEVER_BEGAN = "fault `{}` never began";
     NO_EFFECT = "fault `{}` had no effect";
     NO_OPERATION = "clients performed no operation";
-    NOT_REPRODUCIBLE = "may not repeat its run";
+    NOT_REPRODUCIBLE = "may not reproduce its run";
     SECOND_RUN = "a second run with ";
     LOST = "{} is lost" from ["value {} is lost"];
     SENT = "{} sent it to {} at {} s" from ["{} sent it to {} at {}"];
@@ -39,6 +39,7 @@ phrases! {
     NOT_SENT_TO = "obody sent it to {}.";
     NOT_SENT_BY = "{} sent it to no other node.";
     OPERATION_AT = " at {} s (operation {})" from [" at {} (operation {})"];
+    OPERATION_ON = " at {} s on {} (operation {})" from ["\"on {} \""];
     STATE = "State of ";
     FAILURE_TABLE = "kind of failure";
 }

@@ -153,7 +153,7 @@ pub(crate) fn claims(line: &str) -> Vec<Claim> {
 }
 
 fn claim_of_operation(sentence: &str) -> Option<Claim> {
-    let (time, node, index) = match fill(" at {} s on {} (operation {})", sentence) {
+    let (time, node, index) = match fill(phrases::OPERATION_ON, sentence) {
         Some([time, node, index]) => (time, Some(node), index),
         None => fill(phrases::OPERATION_AT, sentence).map(|[time, index]| (time, None, index))?,
     };

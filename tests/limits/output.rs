@@ -105,11 +105,11 @@ fn a_long_log_keeps_its_ends_and_its_errors() {
             driver,
             "--node-count 1 --time-limit 10",
             0,
-            "its middle is cut",
+            "its middle is omitted",
         );
         let read = |file: &str| fs::read_to_string(dir.path().join(file)).unwrap();
         let log: String = read("store/latest/node-logs/n0.log");
-        assert!(log.starts_with("begin 1\n") && log.contains("bytes are cut here"));
+        assert!(log.starts_with("begin 1\n") && log.contains("bytes are omitted here"));
         let last: serde_json::Value = serde_json::from_str(log.lines().last().unwrap()).unwrap();
         let printed: String = read("printed");
         assert!(
@@ -137,7 +137,7 @@ fn an_endless_log_is_cut_while_the_node_writes() {
         REAL,
         "--time-limit 10",
         0,
-        "its middle is cut",
+        "its middle is omitted",
     );
     for driver in [TRACED, PROTOCOL] {
         run("endless-log", driver, "", 255, "did not complete a turn");

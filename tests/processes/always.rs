@@ -291,7 +291,7 @@ fn the_check_after_the_faults_works_with_traced_nodes() {
     let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_searched"), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("n0 and n1 disagree"), "{text}");
-    assert!(!text.contains("may not repeat"), "{text}");
+    assert!(!text.contains("may not reproduce"), "{text}");
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn the_evidence_names_the_faults_of_a_set_that_had_no_effect() {
     let test = test.time_limit(secs(5)).tolerate_unknown().seeds(3..4);
     let evidence = test.shrink(Duration::ZERO).run::<Flood>().evidence();
     let (_, idle) = evidence.split_once("`duplicate`").expect(&evidence);
-    assert!(idle.contains(" struck nothing"), "{evidence}");
+    assert!(idle.contains(" affected nothing"), "{evidence}");
 }
 
 #[test]

@@ -211,7 +211,10 @@ fn end_on_panic_replies_and_ends_the_node() {
         .lines()
         .map_while(Result::ok)
         .collect();
-    assert!(log.last().unwrap().contains("the node ends"), "{log:?}");
+    assert!(
+        log.last().unwrap().contains("exiting: a handler panicked"),
+        "{log:?}"
+    );
     let (status, ..) = node.finish();
     assert_eq!(status.code(), Some(1));
 }

@@ -108,7 +108,7 @@ fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
     fs::write(probed.0.path().join("store/latest/probes.edn"), first).unwrap();
     let (code, text) = probed.glomer(&["explain", "store/latest"]);
     assert!(
-        code == Some(255) && text.contains("probes.edn: the file is cut"),
+        code == Some(255) && text.contains("probes.edn: the file is truncated"),
         "{text}"
     );
 }

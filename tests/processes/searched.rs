@@ -119,11 +119,11 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
     let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 -- random");
     assert_eq!(code, Some(0), "{text}");
     assert!(
-        text.contains("Seeds that may not repeat their runs: 1, first 0"),
+        text.contains("Seeds that may not reproduce their runs: 1, first 0"),
         "{text}"
     );
     assert!(text.contains("`thread_rng`"), "{text}");
-    let closing = "Valid, but seed 0 may not repeat its run.";
+    let closing = "Valid, but seed 0 may not reproduce its run.";
     assert!(text.contains(closing), "{text}");
 }
 
@@ -155,7 +155,7 @@ fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
 fn a_traced_node_repeats_with_random_numbers_of_the_system() {
     let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --traced -- random");
     assert_eq!(code, Some(0), "{text}");
-    assert!(!text.contains("may not repeat"), "{text}");
+    assert!(!text.contains("may not reproduce"), "{text}");
     assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
 }
 

@@ -157,7 +157,7 @@ fn a_search_counts_inconclusive_runs() {
     let output = sandbox.test(&sandbox.node(&[]), options);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    assert!(printed.contains(" showed nothing"), "{printed}");
+    assert!(printed.contains(" inconclusive"), "{printed}");
     assert_eq!(sandbox.stored_runs(), 0);
 }
 

@@ -50,7 +50,11 @@ fn check_refuses_a_cut_history() {
         let start: String = sandbox.read(&file).split_inclusive('\n').take(8).collect();
         fs::write(sandbox.path(&file), start).unwrap();
         for what in [RUN, &file, &format!("{RUN} --availability 0")] {
-            sandbox.expect(&format!("check {what}"), 255, "the file is cut or changed");
+            sandbox.expect(
+                &format!("check {what}"),
+                255,
+                "the file is truncated or changed",
+            );
         }
     }
 }

@@ -279,7 +279,7 @@ fn an_edit_that_json_would_change_is_refused() {
 
 #[test]
 fn a_list_fails_if_no_answers_explain_a_value_or_too_many_remain() {
-    for (additions, said) in [(7, "fails the check"), (15, "shows nothing")] {
+    for (additions, said) in [(7, "fails the check"), (15, "inconclusive: ")] {
         let add = |number: usize| format!("u{number} = n0.edit(1)\n");
         // Only the library knows which of the earlier updates u99 has brought to n1.
         let calls = format!(

@@ -364,7 +364,7 @@ fn lists_without_a_write_are_inconclusive() {
     let refuses = Mistake {
         name: "refuses writes",
         at: At::Every,
-        shown: Shown::Unknown("that write succeeded, so the history shows nothing"),
+        shown: Shown::Unknown("that write succeeded, so the history is inconclusive"),
     };
     assert_found(&lists(), Lists::new, &[refuses]);
 }

@@ -66,7 +66,10 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
         }
         let text = failure(refusing(test().exhaustive(1), code));
         assert!(text.starts_with("lin-kv is unknown"), "{text}");
-        assert!(text.contains("without deviations shows nothing"), "{text}");
+        assert!(
+            text.contains("without deviations is inconclusive"),
+            "{text}"
+        );
     }
     test().exhaustive(1).run::<Store>().assert_valid();
 }
@@ -78,7 +81,7 @@ fn a_short_search() {
     let test = test.time_limit(secs(4)).seeds(0..30);
     let test = test.judge(|run| {
         if run.validity() == Validity::Unknown {
-            println!("seed {} shows nothing", run.seed);
+            println!("seed {} has no verdict", run.seed);
         }
     });
     match std::env::var_os("REFUSES") {
@@ -99,11 +102,11 @@ fn the_line_of_a_seed_that_is_inconclusive_fails_only_with_the_wrong_node() {
         (output.status.success(), String::from_utf8(text).unwrap())
     };
     let (_, text) = run(&[]);
-    let (before, _) = text.split_once(" shows nothing").expect(&text);
+    let (before, _) = text.split_once(" has no verdict").expect(&text);
     let seed: &str = before.rsplit(' ').next().unwrap();
     let (passes, text) = run(&[("GLOMER_SEED", seed)]);
     assert!(
-        passes && text.contains("went on with its other seeds"),
+        passes && text.contains("continued with its other seeds"),
         "{text}"
     );
     let (passes, text) = run(&[("GLOMER_SEED", seed), ("REFUSES", "1")]);
@@ -152,6 +155,7 @@ fn a_checker_says_in_a_field_that_a_run_is_inconclusive() {
     }
     let inconclusive: [fn(usize) -> Verdict; 3] = [
         |count| if_odd(count, Verdict::inconclusive("too few.")),
+        // Older checkers rely on this phrase.
         |count| if_odd(count, Verdict::unknown("so it shows nothing")),
         |count| if_odd(count, Verdict::unknown("so it shows nothing.")),
     ];

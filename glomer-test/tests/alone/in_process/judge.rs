@@ -434,7 +434,9 @@ fn a_failed_check_is_the_reason_even_in_an_inconclusive_run() {
             "\nWhy: never content (a check of the test at ",
         ],
     );
-    assert!(!text.contains("shows nothing"), "{text}");
+    for phrase in ["shows nothing", "is inconclusive", "Inconclusive:"] {
+        assert!(!text.contains(phrase), "{text}");
+    }
 }
 
 #[test]
@@ -462,12 +464,12 @@ fn inconclusive_runs_end_no_test_and_a_warning_names_their_cause() {
     );
     assert_has(
         &tests.evidence(),
-        &[&format!("; {unknown} runs showed nothing")],
+        &[&format!("; {unknown} runs inconclusive")],
     );
     assert_has(
         &tests.warnings()[0],
         &[
-            "of 30 runs showed nothing",
+            "of 30 runs were inconclusive",
             "raise the rate or the time limit",
         ],
     );
