@@ -57,7 +57,7 @@ fn a_cluster_writes_its_page() {
 }
 
 #[handler("doubt")]
-fn caveat(_: &Sieve) -> Result<(), Error> {
+fn doubt(_: &Sieve) -> Result<(), Error> {
     Err(Error::crash("perhaps"))
 }
 
@@ -65,7 +65,7 @@ fn caveat(_: &Sieve) -> Result<(), Error> {
 fn the_film_of_a_cluster_has_its_faults_and_unknown_outcomes() {
     catch_unwind(|| {
         let mut cluster = Cluster::<Sieve>::new(3).start();
-        cluster.call("n0", Caveat {}).unwrap_err();
+        cluster.call("n0", Doubt {}).unwrap_err();
         cluster.partition(["n0"], ["n1", "n2"]);
         cluster.pause("n1");
         cluster.run_for(secs(1));

@@ -231,7 +231,7 @@ fn the_log_of_a_process_reports_a_caught_panic() {
     let [(_, panic)] = &errors.caught_panics[..] else {
         panic!("{log:?}");
     };
-    assert!(panic.dir.starts_with(file!()), "{panic}");
+    assert!(panic.place.starts_with(file!()), "{panic}");
     assert_eq!((&*panic.message, errors.total()), ("a task failed", 0));
 }
 
