@@ -119,7 +119,7 @@ pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {
 
 /// Asserts that at most a tenth of 200 runs of 10 s show nothing, with every fault that spares a majority.
 #[track_caller]
-pub(crate) fn few_runs_show_nothing<S: Default + 'static>(workload: impl Workload) {
+pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(workload: impl Workload) {
     let test = Test::new(workload).nodes(3).nemesis(sparing_a_majority());
     let tests = test.time_limit(secs(10)).seeds(0..200).run::<S>();
     println!("{}", tests.evidence());

@@ -101,7 +101,7 @@ fn txn(state: &mut State, mut txn: Vec<MicroOperation>) -> Vec<MicroOperation> {
     state.now.clock += 1;
     for (kind, key, value) in &mut txn {
         match (kind, value) {
-            (Kind::Read, value) => *value = state.registers.get(key).map(|it| it.value),
+            (Kind::Read, value) => *value = state.registers.get(key).map(|register| register.value),
             (Kind::Write, Some(value)) => {
                 let written = state.now;
                 let value = *value;

@@ -23,13 +23,10 @@ fn assert_reads_are_recent(tested: &Tested) {
         let Some(end) = end.filter(|end| end.f == "read" && end.kind == OpType::Ok) else {
             continue;
         };
-        let least = sum(&|_, done| done.is_some_and(|done| done + recent < begin.time));
-        let most = sum(&|begun, _| begun <= end.time);
+        let min = sum(&|_, done| done.is_some_and(|done| done + recent < begin.time));
+        let max = sum(&|begun, _| begun <= end.time);
         let value = end.value.as_int().unwrap();
-        assert!(
-            (least..=most).contains(&value),
-            "{value}, not {least}..={most}"
-        );
+        assert!((min..=max).contains(&value), "{value}, not {min}..={max}");
     }
 }
 

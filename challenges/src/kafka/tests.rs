@@ -2,12 +2,12 @@ use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms};
 use glomer_test::workloads::Kafka;
 
-use crate::faults::{all, few_runs_show_nothing, searches, sparing_a_majority, storm};
+use crate::faults::{all, few_runs_are_inconclusive, searches, sparing_a_majority, storm};
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_show_nothing() {
-    few_runs_show_nothing::<State>(Kafka::default());
+fn slow_few_runs_are_inconclusive() {
+    few_runs_are_inconclusive::<State>(Kafka::default());
 }
 
 #[test]

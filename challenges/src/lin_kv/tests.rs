@@ -7,7 +7,7 @@ use glomer_test::workloads::LinKv;
 use serde_json::json;
 
 use crate::faults::{
-    all, few_runs_show_nothing, network, pairs, searches, sparing_a_majority, storm,
+    all, few_runs_are_inconclusive, network, pairs, searches, sparing_a_majority, storm,
 };
 use crate::raft::invariants::Seen;
 
@@ -36,8 +36,8 @@ fn succeeded(cluster: &Cluster<State>) -> usize {
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_show_nothing() {
-    few_runs_show_nothing::<State>(LinKv::default());
+fn slow_few_runs_are_inconclusive() {
+    few_runs_are_inconclusive::<State>(LinKv::default());
 }
 
 #[test]
@@ -190,7 +190,7 @@ fn a_new_cluster_begins_with_a_majority() {
             cluster.run_for(secs(8));
             let up: Vec<&str> = ["n0", "n1", "n2"]
                 .into_iter()
-                .filter(|it| *it != down)
+                .filter(|node| *node != down)
                 .collect();
             put(&mut cluster, up[0], seed);
             // The node that comes later has a vote, too.
@@ -353,7 +353,10 @@ fn a_node_without_a_majority_replies_before_its_client_gives_up() {
     let mut cluster = cluster(3, 1);
     cluster.run_for(secs(3));
     let leader = cluster.state("n0", |state| state.raft.leader()).unwrap();
-    for node in ["n0", "n1", "n2"].into_iter().filter(|it| *it != leader) {
+    for node in ["n0", "n1", "n2"]
+        .into_iter()
+        .filter(|node| *node != leader)
+    {
         cluster.crash(node);
     }
     // The leader first logs the writes, and then resigns.

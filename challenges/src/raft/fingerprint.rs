@@ -15,7 +15,7 @@ pub(super) struct Fingerprint(u64);
 impl Fingerprint {
     /// Describes a value by its `Debug` text, which may show skipped fields and untagged variants. Maps and
     /// sets are in braces there.
-    pub(super) fn of_debug(value: &impl Debug) -> Result<Self, fmt::Error> {
+    pub(super) fn from_debug(value: &impl Debug) -> Result<Self, fmt::Error> {
         let mut text = String::new();
         write!(text, "{value:?}")?;
         let (mut rest, mut group, mut outer) = (&*text, Group::default(), Vec::new());
@@ -40,7 +40,7 @@ impl Fingerprint {
     }
 
     /// Describes a value by all that it gives to serde. Unlike its JSON, that includes each `Some`.
-    pub(super) fn of_data<T: Serialize + ?Sized>(value: &T) -> Result<Self, fmt::Error> {
+    pub(super) fn from_data<T: Serialize + ?Sized>(value: &T) -> Result<Self, fmt::Error> {
         let mut group = Group {
             type_name: type_name::<T>(),
             ..Group::default()
@@ -94,7 +94,7 @@ struct Group {
 
 impl Group {
     fn add<T: Serialize + ?Sized>(&mut self, member: &T) -> fmt::Result {
-        self.entry.write_u64(Fingerprint::of_data(member)?.0);
+        self.entry.write_u64(Fingerprint::from_data(member)?.0);
         Ok(())
     }
 
@@ -261,8 +261,8 @@ mod tests {
     /// Returns whether the data and the `Debug` texts of two values are the same.
     fn same<T: Debug + Serialize>(one: T, other: T) -> [bool; 2] {
         [
-            Fingerprint::of_data(&one) == Fingerprint::of_data(&other),
-            Fingerprint::of_debug(&one) == Fingerprint::of_debug(&other),
+            Fingerprint::from_data(&one) == Fingerprint::from_data(&other),
+            Fingerprint::from_debug(&one) == Fingerprint::from_debug(&other),
         ]
     }
 
@@ -290,7 +290,7 @@ mod tests {
         let awkward = || "{}[](),'\"\\ é\0a".chars();
         let new = || -> HashMap<String, Vec<HashSet<char>>> {
             awkward()
-                .map(|it| (it.to_string(), vec![awkward().collect()]))
+                .map(|text| (text.to_string(), vec![awkward().collect()]))
                 .collect()
         };
         for _ in 0..20 {

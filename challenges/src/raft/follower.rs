@@ -54,7 +54,7 @@ impl Follower {
         let is_absent = self.heard + ABSENCE < now;
         let is_outdated = |snapshot: &mut Outgoing| snapshot.applied < log.base;
         self.snapshot
-            .take_if(|it| !needs_snapshot || is_absent || is_outdated(it));
+            .take_if(|snapshot| !needs_snapshot || is_absent || is_outdated(snapshot));
         if !needs_snapshot || self.is_silent(now) {
             return None;
         }

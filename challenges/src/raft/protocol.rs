@@ -388,7 +388,9 @@ impl<M: StateMachine> Raft<M> {
         }
         let needed = match &self.role {
             Role::Leader(Leadership { followers, .. }) => {
-                let needs = followers.values().filter_map(|it| it.needs_after(cx.now()));
+                let needs = followers
+                    .values()
+                    .filter_map(|follower| follower.needs_after(cx.now()));
                 needs.filter(|index| *index >= self.log.base.index).min()
             }
             _ => None,

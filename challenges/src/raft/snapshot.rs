@@ -18,14 +18,16 @@ pub(super) fn take<M: StateMachine>(replica: &Replica<M>) -> Result<Box<RawValue
         Disk::check(&[replica])?;
         let json = to_raw_value(replica).or_abort()?;
         let (original, loaded) = (&replica.machine, &read::<M>(&json)?.machine);
-        if Fingerprint::of_data(loaded).or_abort()? != Fingerprint::of_data(original).or_abort()? {
+        if Fingerprint::from_data(loaded).or_abort()?
+            != Fingerprint::from_data(original).or_abort()?
+        {
             return Err(Error::abort(
                 "its JSON loads as a state with other data; avoid `Some(None)`, untagged variants with \
                  the same JSON, lists that change their order, and fields that serde writes but does not read",
             ));
         }
-        if Fingerprint::of_debug(loaded).or_abort()?
-            != Fingerprint::of_debug(original).or_abort()?
+        if Fingerprint::from_debug(loaded).or_abort()?
+            != Fingerprint::from_debug(original).or_abort()?
         {
             return Err(Error::abort(
                 "its JSON loads as a state with another `Debug` text; store each skipped field, and avoid \

@@ -29,7 +29,7 @@ impl Waiters {
 
     /// Wakes the requests up to this number.
     pub(super) fn wake(&mut self, reached: u64) {
-        while let Some(first) = self.0.first_entry().filter(|it| *it.key() <= reached) {
+        while let Some(first) = self.0.first_entry().filter(|entry| *entry.key() <= reached) {
             let signal = first.remove();
             let mut progress = signal.lock();
             progress.is_over = true;

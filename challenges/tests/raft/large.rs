@@ -11,7 +11,9 @@ fn leave_behind(seed: u64, large: usize) -> (Cluster<State>, &'static str, [&'st
     cluster.crash(followers[0]);
     cluster.run_for(secs(2));
     let values = (0..2100).map(|number| "é\"".repeat(if number < large { 4000 } else { 1 }));
-    let calls: Vec<_> = values.map(|it| cluster.invoke(leader, added(it))).collect();
+    let calls: Vec<_> = values
+        .map(|value| cluster.invoke(leader, added(value)))
+        .collect();
     for call in calls {
         cluster.wait(call).unwrap();
     }

@@ -80,7 +80,7 @@ fn takes_snapshots(field: &str) -> bool {
     let has_snapshot = cluster.disk("n0").value("machine").is_some();
     let has_advice = cluster
         .log()
-        .any(|it| it.2.text.contains("keeps its whole log"));
+        .any(|(_, _, record)| record.text.contains("keeps its whole log"));
     assert_ne!(has_snapshot, has_advice, "{field}");
     has_snapshot
 }

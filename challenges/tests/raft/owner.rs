@@ -65,8 +65,8 @@ fn use_own_key(_: &Shards, cx: &Context) {
 #[handler("sort", reply = "values")]
 async fn sort(state: &Shared<Shards>, cx: &Context, number: u64) -> Result<Vec<Value>, Error> {
     let shard = match number % 2 {
-        0 => state.part(|it| &it.even, |it| &mut it.even),
-        _ => state.part(|it| &it.odd, |it| &mut it.odd),
+        0 => state.part(|state| &state.even, |state| &mut state.even),
+        _ => state.part(|state| &state.odd, |state| &mut state.odd),
     };
     Raft::change(&shard, cx, json!(number), ms(800)).await?;
     Raft::query(&shard, cx, 9, ms(800)).await

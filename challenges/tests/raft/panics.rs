@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 thread_local! {
     /// The greatest number of changes that any replica has counted. A cluster runs on the test's thread.
-    static MOST: Cell<u64> = const { Cell::new(0) };
+    static MAX_CHANGES: Cell<u64> = const { Cell::new(0) };
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ impl StateMachine for Divider {
 
     fn apply(&mut self, divisor: &u64) -> u64 {
         self.changes += 1;
-        MOST.set(MOST.get().max(self.changes));
+        MAX_CHANGES.set(MAX_CHANGES.get().max(self.changes));
         100 / divisor
     }
 
@@ -42,15 +42,24 @@ async fn divide(state: &Shared<Replicated>, cx: &Context, by: u64) -> Result<u64
 }
 
 fn no_replica_applies_one_change_twice(by: u64) {
-    MOST.set(0);
+    MAX_CHANGES.set(0);
     let builder = Cluster::<Replicated>::new(3).seed(1);
     let mut cluster = builder.tolerate_panics().start();
     cluster.run_for(secs(3));
     let _ = cluster.call("n0", Divide { by });
     cluster.run_for(secs(5));
-    assert_eq!(MOST.get(), 1, "applications of one change to one replica");
+    assert_eq!(
+        MAX_CHANGES.get(),
+        1,
+        "applications of one change to one replica"
+    );
     let advice = "the change 0; if this change always panics";
-    assert_eq!(cluster.log().any(|it| it.2.text.contains(advice)), by == 0);
+    assert_eq!(
+        cluster
+            .log()
+            .any(|(_, _, record)| record.text.contains(advice)),
+        by == 0
+    );
 }
 
 #[test]

@@ -29,7 +29,7 @@ fn read_after_a_late_append(seed: u64) -> Option<Result<Vec<Value>, Error>> {
     cluster.partition([old], rest);
     let new = loop {
         cluster.run_for(ms(10));
-        if let Some(new) = rest.into_iter().find(|it| leads(&cluster, it)) {
+        if let Some(new) = rest.into_iter().find(|node| leads(&cluster, node)) {
             break new;
         }
     };

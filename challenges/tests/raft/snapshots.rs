@@ -127,6 +127,6 @@ fn neither_a_hash_map_nor_an_answer_that_does_not_load_prevents_a_snapshot() {
     assert!(cluster.disk("n0").range("log").start > 20);
     cluster.restart("n0");
     cluster.run_for(secs(3));
-    let sum = (0..=50).map(|it| it * it).sum();
+    let sum = (0..=50).map(|n| n * n).sum();
     assert_eq!(cluster.call("n0", Square { number: 50 }), Ok(sum));
 }

@@ -96,7 +96,7 @@ fn raft_and_spread_open_the_disks_of_an_earlier_version() {
             network.extend(
                 output
                     .messages()
-                    .map(|it| serde_json::from_slice::<Value>(it.line).unwrap()),
+                    .map(|message| serde_json::from_slice::<Value>(message.line).unwrap()),
             );
             assert_eq!(node.take_log(), []);
         }

@@ -65,7 +65,7 @@ pub(super) fn builder<S: Default + 'static>() -> Builder<S> {
 }
 
 pub(super) fn leads(cluster: &Cluster<State>, node: &str) -> bool {
-    cluster.state(node, |it| it.raft.leads(it.raft.term()))
+    cluster.state(node, |state| state.raft.leads(state.raft.term()))
 }
 
 /// Starts a cluster. Returns it with its leader and its followers.

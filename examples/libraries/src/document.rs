@@ -32,7 +32,7 @@ impl Edit {
         } else {
             999
         };
-        let text: String = letter(rng);
+        let text = letter(rng);
         Edit::Insert { at, text }
     }
 

@@ -23,7 +23,9 @@ pub mod registers;
 /// # Panics
 /// If the name is not `n` and a number.
 pub fn node_number(name: &str) -> u64 {
-    let index = name.strip_prefix('n').and_then(|it| it.parse::<u64>().ok());
+    let index = name
+        .strip_prefix('n')
+        .and_then(|digits| digits.parse::<u64>().ok());
     index.expect("names of nodes are n0, n1 and so on") + 1
 }
 

@@ -76,7 +76,13 @@ impl Replica<Edit> for Document {
     }
 
     fn sync_request(&self) -> Option<Vec<u8>> {
-        Some(self.doc.get_heads().iter().flat_map(|it| it.0).collect())
+        Some(
+            self.doc
+                .get_heads()
+                .iter()
+                .flat_map(|hash| hash.0)
+                .collect(),
+        )
     }
 
     fn sync_reply(&self, request: &[u8]) -> Vec<u8> {

@@ -56,9 +56,9 @@ impl Replica<Edit> for Set {
 
     /// A member has an addition that no removal saw.
     fn check_value(value: &BTreeSet<u64>, edits: &[Applied<Edit>]) {
-        let all = |edit: Edit| edits.iter().filter(move |it| *it.edit == edit);
-        let stays = |member, add| !all(Edit::Remove(member)).any(|it| it.saw(add));
-        let members = (0..3).filter(|&it| all(Edit::Add(it)).any(|add| stays(it, add)));
+        let all = |edit: Edit| edits.iter().filter(move |other| *other.edit == edit);
+        let stays = |member, add| !all(Edit::Remove(member)).any(|removal| removal.saw(add));
+        let members = (0..3).filter(|&member| all(Edit::Add(member)).any(|add| stays(member, add)));
         assert_eq!(*value, members.collect());
     }
 }
@@ -101,7 +101,7 @@ impl Replica<MapEdit<u64>> for Registers {
         let update = match *edit {
             MapEdit::Update { key, edit } => {
                 let context = map.read_ctx().derive_add_ctx(*id);
-                map.update(key, context, |register, it| register.write(edit, it))
+                map.update(key, context, |register, ctx| register.write(edit, ctx))
             }
             MapEdit::Remove { key } => map.rm(key, map.get(&key).derive_rm_ctx()),
         };
@@ -116,7 +116,7 @@ impl Replica<MapEdit<u64>> for Registers {
     fn value(&self) -> Self::Value {
         let entries = self.0.iter().map(|entry| entry.val);
         entries
-            .map(|(key, it)| (*key, BTreeSet::from_iter(it.read().val)))
+            .map(|(key, register)| (*key, BTreeSet::from_iter(register.read().val)))
             .collect()
     }
 }
@@ -138,8 +138,8 @@ impl Replica<MapEdit<Edit>> for Sets {
         map.apply(match *edit {
             MapEdit::Update { key, edit } => {
                 let context = map.read_ctx().derive_add_ctx(*id);
-                map.update(key, context, |set, it| match edit {
-                    Edit::Add(member) => set.add(member, it),
+                map.update(key, context, |set, ctx| match edit {
+                    Edit::Add(member) => set.add(member, ctx),
                     Edit::Remove(member) => set.rm(member, set.contains(&member).derive_rm_ctx()),
                 })
             }
@@ -155,7 +155,7 @@ impl Replica<MapEdit<Edit>> for Sets {
     fn value(&self) -> Self::Value {
         let entries = self.0.iter().map(|entry| entry.val);
         entries
-            .map(|(key, it)| (*key, BTreeSet::from_iter(it.read().val)))
+            .map(|(key, set)| (*key, BTreeSet::from_iter(set.read().val)))
             .collect()
     }
 }

@@ -47,7 +47,9 @@ impl Replica<Edit> for Document {
 
     fn value(&self) -> Self::Value {
         let map: Map = self.map();
-        let entries = map.iter().map(|(key, it)| (key.to_owned(), it.to_string()));
+        let entries = map
+            .iter()
+            .map(|(key, value)| (key.to_owned(), value.to_string()));
         (self.text().to_string(), entries.collect())
     }
 }

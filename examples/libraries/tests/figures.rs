@@ -71,7 +71,9 @@ fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
         Some(seed) => seed - start + 1,
         None => u64::MAX,
     };
-    let mut runs: Vec<u64> = (0..SEARCHES).map(|it| runs_from(it * MAX_RUNS)).collect();
+    let mut runs: Vec<u64> = (0..SEARCHES)
+        .map(|search| runs_from(search * MAX_RUNS))
+        .collect();
     runs.sort_unstable();
     let [median, fewest, most] = [runs.len() / 2, 0, runs.len() - 1].map(|at| match runs[at] {
         u64::MAX => format!("over {MAX_RUNS}"),

@@ -109,7 +109,7 @@ impl Finding {
         let failed = tests.refused()?;
         let reason = failed.reasons().next().map(ToString::to_string);
         assert!(
-            reason.is_some_and(|it| it.contains(self.symptom)),
+            reason.is_some_and(|reason| reason.contains(self.symptom)),
             "seed {} has another failure: {failed}",
             failed.seed
         );

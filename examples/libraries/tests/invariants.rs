@@ -29,7 +29,9 @@ pub(crate) fn no_lost_entries(_: &mut (), turn: &Turn<'_, on_omnipaxos::Node>) {
 /// After the faults, no node is alone with the highest ballot.
 pub(crate) fn shared_ballot(nodes: &BTreeMap<&str, &on_omnipaxos::Node>) {
     for (name, node) in nodes {
-        let lower = nodes.values().filter(|it| it.promise() < node.promise());
+        let lower = nodes
+            .values()
+            .filter(|other| other.promise() < node.promise());
         assert!(
             lower.count() < nodes.len() - 1,
             "{name} is alone with the highest ballot"
@@ -44,7 +46,7 @@ pub(crate) fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, on
         assert_eq!(first, turn.node, "two leaders in term {term}");
         turn.sometimes(
             "the leader changed",
-            leaders.values().any(|it| it != turn.node),
+            leaders.values().any(|leader| leader != turn.node),
         );
     }
 }

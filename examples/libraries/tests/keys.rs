@@ -48,8 +48,10 @@ impl Workload for Keys {
 
     /// The invariant `same_keys` compares the nodes, which needs some keys.
     fn check(&self, history: &TypedHistory<Op, ()>) -> Verdict {
-        let mut done = history.iter().filter(|it| it.output().is_some());
-        if done.any(|it| matches!(it.op, Op::Set { .. })) {
+        let mut done = history
+            .iter()
+            .filter(|operation| operation.output().is_some());
+        if done.any(|operation| matches!(operation.op, Op::Set { .. })) {
             Verdict::new(true)
         } else {
             Verdict::inconclusive("no client set a key")

@@ -86,12 +86,12 @@ pub async fn acquire(
 ) -> Result<Option<u64>, Error> {
     let until = cx.now() + LEASE;
     let nodes = cx.node_ids().len() as u64;
-    let place = cx.node_ids().iter().position(|id| id == cx.node_id());
+    let index = cx.node_ids().iter().position(|id| id == cx.node_id());
     let token = server.with(|server| {
         let known = server.locks.entry(lock).or_default();
         // Nodes choose different tokens.
         let next = (known.token.max(known.elsewhere) / nodes + 1) * nodes;
-        next + place.unwrap_or_default() as u64
+        next + index.unwrap_or_default() as u64
     });
     // Promise the token here first, so that this node never chooses it again.
     if server.with(|server| promise(server, cx, lock, token)) != token {

@@ -52,7 +52,7 @@ fn no_write_is_accepted_after_a_write_of_a_later_holder() {
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_show_nothing() {
+fn slow_few_runs_are_inconclusive() {
     let test = Test::new(Locks).nodes(3).nemesis((faults::all(), Skew));
     let tests = test.time_limit(secs(10)).seeds(0..200).run::<Server>();
     println!("{}", tests.evidence());

@@ -18,9 +18,9 @@ fn stdout(output: &Output) -> &str {
 /// Runs nodes with this command line, and checks the stored history again. Returns both exit codes,
 /// and the results as JSON.
 fn run(store: &Path, node: &[&str]) -> (Option<i32>, Option<i32>, serde_json::Value) {
-    let place = store.to_str().unwrap();
+    let dir = store.to_str().unwrap();
     let options = "--node-count 3 --concurrency 2n --time-limit 2 --rate 200 --seed 1 --json -q";
-    let mut args = vec!["test", "-w", "locks", "--store", place, "--bin", node[0]];
+    let mut args = vec!["test", "-w", "locks", "--store", dir, "--bin", node[0]];
     args.extend(options.split(' '));
     args.push("--");
     args.extend(&node[1..]);
@@ -53,13 +53,13 @@ fn nodes_in_any_language_get_the_same_verdicts() {
 /// The printed commands must call this command, since `glomer` does not contain the workload.
 #[test]
 fn the_printed_command_repeats_the_failure() {
-    let place = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let given = "test -w locks --node-count 3 --concurrency 2n --nemesis skew --clock virtual \
                  --until-failure --seed 0 --time-limit 20 --rate 20 --bin";
     let failed = Command::new(COMMAND)
         .args(given.split_whitespace())
         .args([IN_RUST, "--", "trusting-its-clock"])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     let text = String::from_utf8_lossy(&failed.stderr) + String::from_utf8_lossy(&failed.stdout);
@@ -67,7 +67,7 @@ fn the_printed_command_repeats_the_failure() {
     let command = rest.lines().next().unwrap();
     let mut options: Vec<&str> = command
         .split(' ')
-        .filter(|it| it.starts_with("--"))
+        .filter(|word| word.starts_with("--"))
         .collect();
     let count = options.len();
     options.sort_unstable();
@@ -75,7 +75,7 @@ fn the_printed_command_repeats_the_failure() {
     assert_eq!(options.len(), count, "an option comes twice: {command}");
     let again = Command::new("sh")
         .args(["-c", command])
-        .current_dir(place.path())
+        .current_dir(dir.path())
         .output()
         .unwrap();
     assert_eq!(again.status.code(), Some(1), "{command}\n{again:?}");

@@ -33,7 +33,7 @@ impl Seen {
         if let Some((index, (wanted, _))) = committed.find(|(_, (_, by))| *by <= term)
             && *index >= raft.log.base.index
         {
-            let found = raft.log.position(*index).map(|it| it.term);
+            let found = raft.log.position(*index).map(|position| position.term);
             assert_eq!(
                 found,
                 Some(*wanted),

@@ -31,7 +31,7 @@ fn run<S: Default + 'static>(
             3 | 4 => revive(&mut cluster),
             _ => {}
         }
-        if NODES.iter().filter(|it| is_down(&cluster, it)).count() > 1 {
+        if NODES.iter().filter(|node| is_down(&cluster, node)).count() > 1 {
             revive(&mut cluster);
         }
         if !is_down(&cluster, node) {

@@ -89,7 +89,7 @@ fn loses_nothing(seed: u64) {
     assert!(
         cluster
             .nodes()
-            .any(|it| cluster.disk(it).value("machine").is_some())
+            .any(|node| cluster.disk(node).value("machine").is_some())
     );
 }
 

@@ -58,13 +58,16 @@ fn loses_nothing(seed: u64) {
                 return;
             }
             let mut log = cluster.log().skip(records);
-            assert!(log.any(|it| names_a_cause(&it.2.text)), "{id} has no cause");
+            assert!(
+                log.any(|(_, _, record)| names_a_cause(&record.text)),
+                "{id} has no cause"
+            );
         }
     });
     let items = agreed(&mut cluster, items);
     assert!(!acknowledged.is_empty());
     for item in &acknowledged {
-        let found: Vec<_> = items.iter().filter(|it| it.0 == item.0).collect();
+        let found: Vec<_> = items.iter().filter(|other| other.0 == item.0).collect();
         assert_eq!(found, [&Disk::reload(item).unwrap()]);
     }
 }

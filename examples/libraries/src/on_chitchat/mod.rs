@@ -43,7 +43,9 @@ impl Node {
         let library = library.try_lock().expect("all tasks wait between turns");
         let keys = |state: &NodeState| -> Keys {
             let pairs = state.key_values();
-            pairs.map(|it| (it.0.to_owned(), it.1.to_owned())).collect()
+            pairs
+                .map(|(key, value)| (key.to_owned(), value.to_owned()))
+                .collect()
         };
         let states = library.node_states().iter();
         states
@@ -70,10 +72,10 @@ impl Server {
     /// only an exchange begins that the node has just requested.
     fn flush(&mut self, cx: &Context, mut is_requested: bool) {
         self.tokio.run(cx, async {});
-        let has_ended: bool = self.socket.sender.is_closed();
+        let has_ended = self.socket.sender.is_closed();
         assert!(!has_ended, "the task of chitchat has ended");
         while let Ok((to, envelope)) = self.socket.receiver.try_recv() {
-            let begins: bool = matches!(envelope.message, ChitchatMessage::Syn { .. });
+            let begins = matches!(envelope.message, ChitchatMessage::Syn { .. });
             if begins && !mem::take(&mut is_requested) {
                 continue;
             }

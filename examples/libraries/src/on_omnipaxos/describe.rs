@@ -12,21 +12,23 @@ pub(super) fn describe(wire: &Wire<Command>) -> (&'static str, String) {
         Wire::SequencePaxos(paxos) => &paxos.msg,
         Wire::BLE(election) => {
             return match &election.msg {
-                HeartbeatMsg::Request(it) => ("HeartbeatRequest", format!("round {}", it.round)),
-                HeartbeatMsg::Reply(it) => ("HeartbeatReply", format!("round {}", it.round)),
+                HeartbeatMsg::Request(request) => {
+                    ("HeartbeatRequest", format!("round {}", request.round))
+                }
+                HeartbeatMsg::Reply(reply) => ("HeartbeatReply", format!("round {}", reply.round)),
             };
         }
     };
     match paxos {
-        PaxosMsg::PrepareReq(it) => ("PrepareReq", format!("ballot {}", it.n.n)),
-        PaxosMsg::Prepare(it) => ("Prepare", format!("ballot {}", it.n.n)),
-        PaxosMsg::NotAccepted(it) => ("NotAccepted", format!("ballot {}", it.n.n)),
-        PaxosMsg::Promise(it) => (
+        PaxosMsg::PrepareReq(request) => ("PrepareReq", format!("ballot {}", request.n.n)),
+        PaxosMsg::Prepare(prepare) => ("Prepare", format!("ballot {}", prepare.n.n)),
+        PaxosMsg::NotAccepted(refusal) => ("NotAccepted", format!("ballot {}", refusal.n.n)),
+        PaxosMsg::Promise(promise) => (
             "Promise",
-            format!("ballot {}, accepted {}", it.n.n, it.accepted_idx),
+            format!("ballot {}, accepted {}", promise.n.n, promise.accepted_idx),
         ),
-        PaxosMsg::AcceptSync(it) => {
-            let (index, entries) = (it.log_sync.sync_idx, it.log_sync.suffix.len());
+        PaxosMsg::AcceptSync(sync) => {
+            let (index, entries) = (sync.log_sync.sync_idx, sync.log_sync.suffix.len());
             let base = if has_snapshot(wire) {
                 "snapshot"
             } else {
@@ -34,12 +36,16 @@ pub(super) fn describe(wire: &Wire<Command>) -> (&'static str, String) {
             };
             ("AcceptSync", format!("{base} {index}, add {entries}"))
         }
-        PaxosMsg::AcceptDecide(it) => (
+        PaxosMsg::AcceptDecide(accept) => (
             "AcceptDecide",
-            format!("add {}, decided {}", it.entries.len(), it.decided_idx),
+            format!(
+                "add {}, decided {}",
+                accept.entries.len(),
+                accept.decided_idx
+            ),
         ),
-        PaxosMsg::Accepted(it) => ("Accepted", format!("up to {}", it.accepted_idx)),
-        PaxosMsg::Decide(it) => ("Decide", format!("up to {}", it.decided_idx)),
+        PaxosMsg::Accepted(accepted) => ("Accepted", format!("up to {}", accepted.accepted_idx)),
+        PaxosMsg::Decide(decide) => ("Decide", format!("up to {}", decide.decided_idx)),
         PaxosMsg::ProposalForward(entries) => ("ProposalForward", format!("add {}", entries.len())),
         PaxosMsg::Compaction(_) => ("Compaction", String::new()),
         PaxosMsg::AcceptStopSign(_) => ("AcceptStopSign", String::new()),
@@ -52,5 +58,5 @@ pub(super) fn has_snapshot(wire: &Wire<Command>) -> bool {
     let Wire::SequencePaxos(paxos) = wire else {
         return false;
     };
-    matches!(&paxos.msg, PaxosMsg::AcceptSync(it) if it.log_sync.decided_snapshot.is_some())
+    matches!(&paxos.msg, PaxosMsg::AcceptSync(sync) if sync.log_sync.decided_snapshot.is_some())
 }

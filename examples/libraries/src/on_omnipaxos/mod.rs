@@ -85,9 +85,12 @@ impl Node {
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node")
-            .field("promise", &self.promise().map(|it| (it.n, it.pid)))
+            .field(
+                "promise",
+                &self.promise().map(|ballot| (ballot.n, ballot.pid)),
+            )
             .field("decided", &self.applied)
-            .field("last", &self.front.log().last().map(|it| it.op))
+            .field("last", &self.front.log().last().map(|command| command.op))
             .finish()
     }
 }
@@ -98,7 +101,7 @@ fn init(node: &mut Node, cx: &Context) {
     USES_SNAPSHOTS.set(cx.choose("snapshots", [false, true]));
     let cluster = ClusterConfig {
         configuration_id: 1,
-        nodes: cx.node_ids().iter().map(|it| node_number(it)).collect(),
+        nodes: cx.node_ids().iter().map(|id| node_number(id)).collect(),
         flexible_quorum: None,
     };
     let server = ServerConfig {

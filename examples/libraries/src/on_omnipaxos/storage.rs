@@ -48,7 +48,9 @@ impl Storage<Command> for DiskStorage {
     }
 
     fn append_entries(&mut self, entries: Vec<Command>) -> StorageResult<()> {
-        entries.into_iter().try_for_each(|it| self.append_entry(it))
+        entries
+            .into_iter()
+            .try_for_each(|entry| self.append_entry(entry))
     }
 
     fn append_on_prefix(&mut self, from: usize, entries: Vec<Command>) -> StorageResult<()> {

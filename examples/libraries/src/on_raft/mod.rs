@@ -55,7 +55,7 @@ impl Node {
 
 impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let role = self.raw.as_ref().map(|it| (it.raft.state, it.raft.term));
+        let role = self.raw.as_ref().map(|raw| (raw.raft.state, raw.raft.term));
         f.debug_struct("Node")
             .field("role_and_term", &role)
             .field("applied", &self.applied)

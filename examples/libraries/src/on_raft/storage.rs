@@ -107,7 +107,7 @@ impl DiskStorage {
     }
 
     fn members(&self) -> ConfState {
-        let voters = self.cx.node_ids().iter().map(|it| node_number(it));
+        let voters = self.cx.node_ids().iter().map(|id| node_number(id));
         ConfState::from((voters, []))
     }
 }

@@ -11,7 +11,7 @@ type Sets = Map<char, Orswot<u64, u64>, u64>;
 fn removed_value() {
     let write = |map: &mut Registers, actor: u64, key: char, value: u64| {
         let context = map.read_ctx().derive_add_ctx(actor);
-        let op = map.update(key, context, |register, it| register.write(value, it));
+        let op = map.update(key, context, |register, ctx| register.write(value, ctx));
         map.apply(op.clone());
         op
     };
@@ -33,7 +33,7 @@ fn removed_value() {
 fn removed_member() {
     let context = |map: &Sets| map.read_ctx().derive_add_ctx(1);
     let mut writer = Sets::new();
-    writer.apply(writer.update('x', context(&writer), |set, it| set.add(10, it)));
+    writer.apply(writer.update('x', context(&writer), |set, ctx| set.add(10, ctx)));
     let mut reader = writer.clone();
     writer.apply(writer.rm('x', writer.get(&'x').derive_rm_ctx()));
     writer.apply(writer.update('x', context(&writer), |set, _| {

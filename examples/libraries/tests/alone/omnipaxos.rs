@@ -18,7 +18,7 @@ impl<const SNAPSHOTS: bool> Entry for Text<SNAPSHOTS> {
 
 impl<const SNAPSHOTS: bool> Snapshot<Self> for Text<SNAPSHOTS> {
     fn create(entries: &[Self]) -> Self {
-        Text(entries.iter().map(|it| it.0.as_str()).collect())
+        Text(entries.iter().map(|entry| entry.0.as_str()).collect())
     }
 
     fn merge(&mut self, delta: Self) {
@@ -145,26 +145,28 @@ fn lost_entries() {
 /// never. Returns the decided entries of the nodes 1 and 3.
 fn reconnect(arrives_late: bool) -> [String; 2] {
     let mut cluster = Cluster::<false>::new();
-    let is_sync = |it: &Message<_>| matches!(paxos(it), Some(PaxosMsg::AcceptSync(_)));
+    let is_sync = |message: &Message<_>| matches!(paxos(message), Some(PaxosMsg::AcceptSync(_)));
     cluster.node(1).reconnected(3);
-    let late = cluster.deliver(|it| !is_sync(it)).remove(0);
+    let late = cluster.deliver(|message| !is_sync(message)).remove(0);
     cluster.node(1).reconnected(3);
     cluster.deliver(|_| true);
 
     // Node 3 decides "a" with the vote of node 1, which does not learn of the decision.
     cluster.append(3, "a");
-    cluster.deliver(|it| avoids(2, it) && !matches!(paxos(it), Some(PaxosMsg::Decide(_))));
+    cluster.deliver(|message| {
+        avoids(2, message) && !matches!(paxos(message), Some(PaxosMsg::Decide(_)))
+    });
 
     cluster.node(1).reconnected(3);
-    cluster.deliver(|it| !is_sync(it));
+    cluster.deliver(|message| !is_sync(message));
     if arrives_late {
         cluster.node(1).handle_incoming(late);
     }
 
     // The nodes 1 and 2 go on without node 3.
-    cluster.run(|it| avoids(3, it));
+    cluster.run(|message| avoids(3, message));
     cluster.append(1, "b");
-    cluster.run(|it| avoids(3, it));
+    cluster.run(|message| avoids(3, message));
     [1, 3].map(|pid| cluster.decided(pid))
 }
 
@@ -182,10 +184,10 @@ fn restart_after_takeover(campaigns: bool) -> [String; 2] {
     // Node 2 notices first that the leader is gone.
     for _ in 0..10 {
         cluster.node(2).tick();
-        cluster.deliver(|it| avoids(3, it));
+        cluster.deliver(|message| avoids(3, message));
     }
     while cluster.node(1).get_promise().pid != 1 {
-        cluster.deliver(|it| avoids(3, it));
+        cluster.deliver(|message| avoids(3, message));
         cluster.node(1).tick();
     }
 

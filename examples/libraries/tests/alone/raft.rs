@@ -87,10 +87,10 @@ fn read_at_deposed_leader(is_copied: bool) -> (Option<u64>, u64) {
     cluster.node(2).read_index(b"old".to_vec());
     let request = cluster.deliver(|_| false).remove(0);
     cluster.node(1).step(request.clone()).unwrap();
-    let response = cluster.deliver(|it| it.from != 3).remove(0);
+    let response = cluster.deliver(|message| message.from != 3).remove(0);
     assert_eq!(response.msg_type, MessageType::MsgHeartbeatResponse);
 
-    let avoids_1 = |it: &Message| it.from != 1 && it.to != 1;
+    let avoids_1 = |message: &Message| message.from != 1 && message.to != 1;
     cluster.elect(2, avoids_1);
     cluster.node(2).propose(vec![], b"write".to_vec()).unwrap();
     cluster.deliver(avoids_1);
@@ -102,8 +102,8 @@ fn read_at_deposed_leader(is_copied: bool) -> (Option<u64>, u64) {
     }
     cluster.node(1).step(response).unwrap();
     cluster.deliver(avoids_1);
-    let read = cluster.reads.iter().find(|it| it.request_ctx == b"new");
-    (read.map(|it| it.index), committed)
+    let read = cluster.reads.iter().find(|read| read.request_ctx == b"new");
+    (read.map(|read| read.index), committed)
 }
 
 #[test]

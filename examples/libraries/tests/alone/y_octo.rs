@@ -34,7 +34,7 @@ fn in_yrs(updates: &[&[u8]]) -> String {
         txn.apply_update(yrs::Update::decode_v1(update).unwrap())
             .unwrap();
     }
-    let value = map.get(&txn, "key").map(|it| it.to_string(&txn));
+    let value = map.get(&txn, "key").map(|value| value.to_string(&txn));
     text.get_string(&txn) + &value.unwrap_or_default()
 }
 
@@ -47,7 +47,7 @@ fn concurrent_writes() {
     let (a, b) = (set(&one, "a"), set(&two, "b"));
     apply(&mut one, &[&b]);
     apply(&mut two, &[&a]);
-    let value = |doc: &Doc| map(doc).get("key").map(|it| it.to_string());
+    let value = |doc: &Doc| map(doc).get("key").map(|value| value.to_string());
     assert_ne!(value(&one), value(&two));
     assert_eq!([in_yrs(&[&a, &b]), in_yrs(&[&b, &a])], ["b", "b"]);
 }

@@ -94,7 +94,12 @@ impl RaftLogStorage<Types> for Log {
     async fn get_log_state(&mut self) -> Stored<LogState<Types>> {
         Ok(LogState {
             last_purged_log_id: None,
-            last_log_id: self.content().entries.values().last().map(|it| it.log_id),
+            last_log_id: self
+                .content()
+                .entries
+                .values()
+                .last()
+                .map(|entry| entry.log_id),
         })
     }
 

@@ -65,7 +65,10 @@ impl RaftStateMachine<Types> for Machine {
         entries: I,
     ) -> Stored<Vec<Option<Outcome>>> {
         let mut state = self.state();
-        Ok(entries.into_iter().map(|it| state.apply(it)).collect())
+        Ok(entries
+            .into_iter()
+            .map(|entry| state.apply(entry))
+            .collect())
     }
 
     async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {

@@ -85,13 +85,13 @@ impl Node {
             ..Config::default()
         };
         let folder = env::var_os("GLOMER_DISK").ok_or("set GLOMER_DISK to a folder")?;
-        let saves_committed = env::args().any(|it| it == "--save-committed");
+        let saves_committed = env::args().any(|arg| arg == "--save-committed");
         let log = Log::open(&PathBuf::from(folder), saves_committed)?;
         let (network, machine) = (Network::new(&init.node_id), Machine::default());
         let (id, config) = (node_number(&init.node_id), Arc::new(config.validate()?));
         let raft = Raft::new(id, config, network.clone(), log, machine.clone()).await?;
         if !raft.is_initialized().await? {
-            let members: BTreeSet<u64> = init.node_ids.iter().map(|it| node_number(it)).collect();
+            let members: BTreeSet<u64> = init.node_ids.iter().map(|id| node_number(id)).collect();
             raft.initialize(members).await?;
         }
         network.reply(&message.src, &message.body, json!({"type": "init_ok"}));
@@ -132,7 +132,10 @@ impl Node {
     /// Lets the leader execute a client's command.
     async fn route(&self, command: Command) -> Fallible<Value> {
         let metrics = self.raft.metrics().borrow().clone();
-        match metrics.current_leader.filter(|it| *it != metrics.id) {
+        match metrics
+            .current_leader
+            .filter(|leader| *leader != metrics.id)
+        {
             Some(leader) => Ok(self.network.call(leader, "forward", command).await?),
             None => self.execute(command).await,
         }
