@@ -56,7 +56,7 @@ jobs:
           done
           { echo '```'; glomer challenge; echo '```'; } | tee -a "$GITHUB_STEP_SUMMARY"
           exit $failed
-      # Also after a failed challenge, so that the next push need not build Glomer again.
+      # Even after a failed challenge, so that the next push need not build Glomer again.
       - uses: actions/cache/save@v5
         if: always() && steps.install.outcome == 'success' && steps.cache.outputs.cache-hit != 'true'
         with:

@@ -39,7 +39,7 @@ pub(crate) fn sparing_a_majority() -> Faults {
     and(sparing_disks(), WipeFirst)
 }
 
-/// Erases the disk of the first node. `Wipe` may strike a second node before the first has recovered,
+/// Erases the disk of the first node. `Wipe` may hit a second node before the first has recovered,
 /// and then a majority has no data.
 #[derive(Debug)]
 struct WipeFirst;
@@ -117,7 +117,7 @@ pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {
         .seeds(0..20)
 }
 
-/// Asserts that at most a tenth of 200 runs of 10 s show nothing, with every fault that spares a majority.
+/// Asserts that at most a tenth of 200 runs of 10 s are inconclusive, with every fault that spares a majority.
 #[track_caller]
 pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(workload: impl Workload) {
     let test = Test::new(workload).nodes(3).nemesis(sparing_a_majority());

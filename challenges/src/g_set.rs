@@ -2,7 +2,7 @@
 //!
 //! `challenges/README.md` has the commands that run it.
 //!
-//! `Spread` is such a set. A node accepts an element at once, also during a partition,
+//! `Spread` is such a set. A node accepts an element at once, even during a partition,
 //! and sends it to the others.
 
 use std::collections::BTreeSet;

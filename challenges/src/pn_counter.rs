@@ -5,7 +5,7 @@
 //! The counter is the sum of a grow-only set of additions. Each addition has a unique name:
 //! the node, its run, and a count. So two equal additions count twice, and a duplicated
 //! one counts once. `Spread` sends the set to all nodes. A node adds and reads at once,
-//! also during a partition.
+//! even during a partition.
 
 use glomer_runtime::prelude::*;
 use glomer_spread::Spread;

@@ -20,7 +20,7 @@ fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
         .start()
 }
 
-/// No term has two leaders, also where no client notices the second one.
+/// No term has two leaders, even if no client notices the second one.
 fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, State>) {
     let term = turn.state.raft.term();
     if turn.state.raft.leads(term) {
@@ -68,7 +68,7 @@ fn linearizable_when_nodes_are_paused_and_restarted() {
         .assert_valid();
 }
 
-/// Returns a test that kills any nodes, also all at once, while others are paused or disconnected.
+/// Returns a test that kills any nodes, even all at once, while others are paused or disconnected.
 fn killed() -> Test {
     storm(LinKv::default(), (Kill, Pause, Partition).into())
         .always(invariants)

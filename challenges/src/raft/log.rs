@@ -41,7 +41,7 @@ impl Entry {
         };
         format!(
             "Raft ends the node, because `apply` panicked at entry {index}, the change {change:.200}; \
-             if this change always panics, it ends each node that applies it, also after a restart: \
+             if this change always panics, it ends each node that applies it, even after a restart: \
              fix `apply`, and restart the nodes with their disks"
         )
     }

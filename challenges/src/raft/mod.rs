@@ -40,14 +40,14 @@
 //!
 //! | value | if it does not load | if it loads changed |
 //! | --- | --- | --- |
-//! | a change | error 14 abort | Every node, also the leader, applies the loaded change. |
+//! | a change | error 14 abort | Every node, including the leader, applies the loaded change. |
 //! | the state | no snapshot | no snapshot |
 //! | a query through a follower | error 14 abort | The leader answers the loaded query. |
 //! | an answer through a follower | an indefinite error; a change takes effect once | The caller gets the loaded answer. |
 //!
 //! A node loads each snapshot before it stores it. It compares what both states give to serde, and their
 //! `Debug` texts. Only the entries of maps and sets may have another order. Only `Debug` reveals a field with
-//! `#[serde(skip)]`, the name of an untagged variant, or the order of a list with a `Serialize` of your own.
+//! `#[serde(skip)]`, the name of an untagged variant, or the order of a list with a custom `Serialize`.
 //! So `Debug` must show these if they matter, and should leave out a cache.
 //!
 //! Without a snapshot, the node logs the cause, and tries again after
@@ -57,9 +57,9 @@
 //! # Panics
 //!
 //! A panic in [`apply`](StateMachine::apply) ends the node, which logs the entry and its change. After a
-//! restart, the node builds its state anew from its disk, so the state has each change once.
+//! restart, the node rebuilds its state from its disk, so the state has each change once.
 //!
-//! A change that always panics ends one leader after the other, also after restarts, until the cluster
+//! A change that always panics ends one leader after the other, even after restarts, until the cluster
 //! has no majority. Raft does not skip the change, because another node may have applied it. Fix `apply`,
 //! and restart the nodes with their disks.
 //!

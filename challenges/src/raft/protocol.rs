@@ -403,7 +403,7 @@ impl<M: StateMachine> Raft<M> {
     /// `false`.
     fn heed_leader(&mut self, cx: &Context, term: u64) -> bool {
         if term < self.term {
-            // The sender may lead again, in this node's term. Its rounds then began anew, so the round of
+            // The sender may lead again, in this node's term. Its rounds then restarted, so the round of
             // its old message must not confirm anything.
             self.answer(cx, 0, None, None);
             return false;

@@ -89,7 +89,7 @@ pub(super) struct OpenOrders {
     open: VecDeque<(u64, Weak<()>)>,
 }
 
-/// Keeps an order open until it is dropped, also with a future that never completes.
+/// Keeps an order open until it is dropped, even if its future never completes.
 pub(super) type Open = Arc<()>;
 
 impl OpenOrders {

@@ -1,4 +1,4 @@
-//! After a panic, a node must not go on with memory that the panic has left half changed.
+//! After a panic, a node must not continue with memory that the panic has left half changed.
 
 use std::cell::Cell;
 

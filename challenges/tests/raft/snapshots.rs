@@ -1,4 +1,4 @@
-//! Raft must not cut its log for a snapshot that it cannot load again.
+//! Raft must not truncate its log for a snapshot that it cannot load again.
 
 use std::collections::{BTreeMap, HashMap};
 

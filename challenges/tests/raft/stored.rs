@@ -1,5 +1,5 @@
 //! Opens the disks in `disks`, which commit `daa55856` wrote. They stand for the data of users: never
-//! edit them, and never write them anew.
+//! edit them, and never regenerate them.
 //!
 //! Each has a snapshot of 1,100 changes by 1, three later changes in the log, and a set of three tags.
 

@@ -40,7 +40,7 @@ fn panic_once(state: &mut State, cx: &Context) {
     let is_due = |length: &mut u64| cx.disk().range("log").end > *length;
     assert!(
         state.panics_at.take_if(is_due).is_none(),
-        "a mistake of the owner"
+        "a bug in the owner"
     );
 }
 

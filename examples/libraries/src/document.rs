@@ -25,7 +25,7 @@ impl Edit {
         }
     }
 
-    /// Draws an insertion. Most are at the end, because edits at the same place depend on each other.
+    /// Draws an insertion. Most are at the end, because edits at the same position depend on each other.
     pub fn insertion(rng: &Rng) -> Edit {
         let at = if rng.chance(0.2) {
             rng.below(8) as u32

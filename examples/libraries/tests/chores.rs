@@ -40,7 +40,7 @@ impl Workload for Chores {
         }
     }
 
-    /// Chores promise nothing. They must not disturb the registers.
+    /// Chores guarantee nothing. They must not disturb the registers.
     fn check(&self, _: &TypedHistory<Chore, ()>) -> Verdict {
         Verdict::new(true)
     }

@@ -82,7 +82,7 @@ fn print_row(name: &str, first_seed: impl Fn(Range<u64>) -> Option<u64>) {
     println!("{name:<24} median {median}, fewest {fewest}, most {most}");
 }
 
-/// Checks that all runs pass with progress, and that few of them show nothing.
+/// Checks that all runs pass with progress, and that few of them are inconclusive.
 fn assert_correct(search: Test, run: fn(Test) -> Tests) {
     // At the lowest rates that seeds draw, many runs have no `cas` that finds its expected value.
     let tests = run(search.rate(10.0).require_progress().seeds(CORRECT_SEEDS));
@@ -93,7 +93,7 @@ fn assert_correct(search: Test, run: fn(Test) -> Tests) {
 
 fn assert_at_most_a_tenth(unknown: usize) {
     let runs = CORRECT_SEEDS.count();
-    println!("{unknown} of {runs} runs show nothing");
+    println!("{unknown} of {runs} runs are inconclusive");
     assert!(unknown <= runs / 10);
 }
 

@@ -6,7 +6,7 @@ use glomer_runtime::sim::Turn;
 use libraries::front::Front;
 use libraries::{on_chitchat, on_omnipaxos, on_raft};
 
-/// All nodes apply the same commands in the same order, also after restarts.
+/// All nodes apply the same commands in the same order, even after restarts.
 pub(crate) fn one_log(longest: &mut Vec<u64>, front: &Front) {
     let ids = front.ids();
     if let Some(new) = ids.strip_prefix(longest.as_slice()) {

@@ -52,7 +52,7 @@ pub(crate) fn first_seed(seeds: Range<u64>) -> Option<u64> {
     first["seed"].as_u64()
 }
 
-/// Checks that the seeds pass with `save_committed`. Returns the number of runs that show nothing.
+/// Checks that the seeds pass with `save_committed`. Returns the number of inconclusive runs.
 pub(crate) fn assert_valid(seeds: Range<u64>, options: &str) -> usize {
     let output = search(seeds, &format!("{options} -- --save-committed"));
     let summary = String::from_utf8_lossy(&output.stderr);

@@ -1,4 +1,4 @@
-//! A lock service with leases: an example of your own protocol, from its messages to its tests.
+//! A lock service with leases: an example of a custom protocol, from its messages to its tests.
 //! `README.md` explains it.
 //!
 //! [`server`] contains the handlers of the nodes. [`workload`] contains the operations of clients

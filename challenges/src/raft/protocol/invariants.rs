@@ -1,4 +1,4 @@
-//! What must hold in a cluster of [`Raft`] nodes at all times, also where no client notices.
+//! The safety properties of a [`Raft`] cluster. They must hold at all times, even if no client notices.
 
 use std::collections::BTreeMap;
 

@@ -14,7 +14,7 @@ use super::support::{NODES, builder};
 /// The number of changes in a run.
 const CHANGES: u64 = 40;
 
-/// Calls `change` with each id, between faults. Returns the cluster after it has calmed down.
+/// Calls `change` with each id, between faults. Returns the cluster after it has healed.
 fn run<S: Default + 'static>(
     seed: u64,
     mut change: impl FnMut(&mut Cluster<S>, &str, u64, &Rng),
@@ -51,7 +51,7 @@ fn is_down<S: 'static>(cluster: &Cluster<S>, node: &str) -> bool {
 
 /// Restarts the nodes that were killed or have ended.
 fn revive<S: 'static>(cluster: &mut Cluster<S>) {
-    // A cluster takes a failed `init` for a mistake of the test.
+    // A cluster treats a failed `init` as a bug in the test.
     let fuse = FUSE.take();
     for node in NODES {
         if is_down(cluster, node) {
@@ -61,7 +61,7 @@ fn revive<S: 'static>(cluster: &mut Cluster<S>) {
     FUSE.set(fuse);
 }
 
-/// Returns the view that all nodes have, also after a restart of all.
+/// Returns the view that all nodes have, even after all of them restart.
 fn agreed<S: 'static, V: PartialEq + std::fmt::Debug>(
     cluster: &mut Cluster<S>,
     view: fn(&S) -> V,

@@ -1,4 +1,4 @@
-//! The transport of chitchat: channels to the node, and a place for messages in flight.
+//! The transport of chitchat: channels to the node, and a store for messages in flight.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -122,7 +122,7 @@ fn paxos<T: Entry>(message: &Message<T>) -> Option<&PaxosMsg<T>> {
     }
 }
 
-/// Cuts node 1 off for one of three entries. Returns the decided entries of the nodes 1 and 3.
+/// Isolates node 1 for one of three entries. Returns the decided entries of the nodes 1 and 3.
 fn catch_up<const SNAPSHOTS: bool>() -> [String; 2] {
     let mut cluster = Cluster::<SNAPSHOTS>::new();
     cluster.append(3, "a");
@@ -163,7 +163,7 @@ fn reconnect(arrives_late: bool) -> [String; 2] {
         cluster.node(1).handle_incoming(late);
     }
 
-    // The nodes 1 and 2 go on without node 3.
+    // Nodes 1 and 2 continue without node 3.
     cluster.run(|message| avoids(3, message));
     cluster.append(1, "b");
     cluster.run(|message| avoids(3, message));

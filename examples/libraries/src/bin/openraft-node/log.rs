@@ -68,7 +68,7 @@ impl Log {
     fn write(&self, change: Change) {
         let line = serde_json::to_string(&change).expect("changes are JSON") + "\n";
         let written = (&*self.file).write_all(line.as_bytes());
-        written.expect("the node cannot go on without its log");
+        written.expect("the node cannot continue without its log");
         self.content().apply(change);
     }
 
