@@ -43,7 +43,7 @@ fn expand(source: &str) -> String {
             }
         }
         Item::Impl(mut block) if !block.attrs.is_empty() => {
-            block.attrs.retain(|it| !it.path().is_ident("handlers"));
+            block.attrs.retain(|attr| !attr.path().is_ident("handlers"));
             expansion::handlers(TokenStream::new(), block.to_token_stream())
         }
         Item::Struct(owner) if owner.fields.iter().any(|field| !field.attrs.is_empty()) => {

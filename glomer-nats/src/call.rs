@@ -26,7 +26,7 @@ pub(crate) struct Args {
     timeout: u64,
 
     #[command(flatten)]
-    place: ClusterArgs,
+    target: ClusterArgs,
 }
 
 /// The fields of a body that show an error.
@@ -42,8 +42,8 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     serde_json::from_str::<Kind<'_>>(&body).map_err(|error| {
         format!("not a message body: {error}. Write a JSON object with a `type`, such as '{{\"type\": \"read\"}}'")
     })?;
-    let subject = args.place.cluster().node(node.as_str())?;
-    let nats = args.place.server.connect("glomer-nats call").await?;
+    let subject = args.target.cluster().node(node.as_str())?;
+    let nats = args.target.server.connect("glomer-nats call").await?;
     let timeout = Duration::from_millis(args.timeout);
     let request = Request::new().payload(body.into()).timeout(Some(timeout));
     let reply = nats.client.send_request(subject.clone(), request);
@@ -54,7 +54,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
             "the node {node} of the cluster {cluster} does not run: start it with \
              `glomer-nats node --cluster {cluster} --id {node} …`, or select another cluster with \
              --cluster",
-            cluster = args.place.cluster,
+            cluster = args.target.cluster,
         ),
         RequestErrorKind::TimedOut => format!(
             "{node} did not reply within {timeout:?}, so the outcome of the request is unknown. Use \

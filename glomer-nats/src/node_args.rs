@@ -13,7 +13,7 @@ use crate::{Name, Result};
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct NodeArgs {
     #[command(flatten)]
-    place: ClusterArgs,
+    target: ClusterArgs,
 
     /// Name of the node
     #[arg(long, value_name = "NAME", env = "GLOMER_ID")]
@@ -45,13 +45,13 @@ impl NodeArgs {
     /// Returns an error if the options contradict each other, if the connection fails, or if the
     /// address for metrics is not available.
     pub(crate) async fn connect(self) -> Result<(Connection, Carrier)> {
-        let identity = Identity::new(self.place.cluster(), self.id, self.nodes)?;
+        let identity = Identity::new(self.target.cluster(), self.id, self.nodes)?;
         let metrics = Metrics::default();
         if let Some(address) = self.metrics {
             metrics.serve(address, identity.id.as_str())?;
         }
         let name = format!("node {} of {}", identity.id, identity.cluster.name());
-        let nats = self.place.server.connect_unlimited(name).await?;
+        let nats = self.target.server.connect_unlimited(name).await?;
         connect_carrier(nats, identity, !self.no_faults, metrics).await
     }
 }

@@ -71,8 +71,8 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_fault_free() {
         let drawn = in_a_row.iter().flat_map(|(faults, _)| faults.clone());
         assert_eq!(drawn.collect::<BTreeSet<_>>(), names(&faults::all()));
     }
-    let calm = runs.iter().filter(|(_, first)| *first >= secs(3)).count();
-    assert!((70..90).contains(&calm), "{calm} of 90");
+    let fault_free = runs.iter().filter(|(_, first)| *first >= secs(3)).count();
+    assert!((70..90).contains(&fault_free), "{fault_free} of 90");
 }
 
 #[test]

@@ -22,7 +22,7 @@ const FORGETFUL: &str = env!("CARGO_BIN_EXE_forgetful");
 const OPTIONS: &str = "--node-count 1 --time-limit 20 --rate 10 --clock virtual --no-shrink";
 const STOPS: &str = "stops after 5 s";
 const BREAKS: &str = "breaks an invariant";
-const IDLE: &str = "sends nothing that a fault could strike";
+const IDLE: &str = "sends nothing that a fault could affect";
 
 /// The invariant of the row [`BREAKS`], for tests and for the command.
 fn lacks_three(_: &mut (), turn: &Turn<'_, Scenario>) {

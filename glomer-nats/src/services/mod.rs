@@ -122,7 +122,7 @@ pub(crate) struct Args {
     options: Options,
 
     #[command(flatten)]
-    place: ClusterArgs,
+    target: ClusterArgs,
 }
 
 /// The name of the connections in the list of a server.
@@ -130,8 +130,8 @@ const CONNECTION: &str = "glomer-nats services";
 
 /// Runs the services until a signal ends the process.
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
-    let cluster = args.place.cluster();
-    let nats = args.place.server.connect(CONNECTION).await?;
+    let cluster = args.target.cluster();
+    let nats = args.target.server.connect(CONNECTION).await?;
     let mut services = Services::start(&nats, &cluster, &args.options).await?;
     let mut signal = pin!(crate::signals::wait());
     tracing::info!(
@@ -166,9 +166,9 @@ async fn successor(nats: &Nats, args: &Args) -> Services {
         nats.lame_duck.notified().await;
         let start = async {
             // A server in lame duck mode accepts no connections.
-            let servers = args.place.server.with_discovered(nats).await?;
+            let servers = args.target.server.with_discovered(nats).await?;
             let other = servers.connect(CONNECTION).await?;
-            Services::start(&other, &args.place.cluster(), &args.options).await
+            Services::start(&other, &args.target.cluster(), &args.options).await
         };
         match start.await {
             Ok(services) => return services,

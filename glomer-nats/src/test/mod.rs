@@ -75,7 +75,7 @@ pub(crate) struct Args {
     fresh: bool,
 
     #[command(flatten)]
-    place: ClusterArgs,
+    target: ClusterArgs,
 }
 
 /// Returns the grammar of the command, without options that select a program, since the nodes
@@ -121,7 +121,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     let Args {
         mut options,
         fresh,
-        place,
+        target,
     } = args;
     let case = options.given.case.to_case()?;
     let here = [
@@ -145,8 +145,8 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         )
         .into());
     }
-    let cluster = place.cluster();
-    let nats = place.server.connect("glomer-nats test").await?;
+    let cluster = target.cluster();
+    let nats = target.server.connect("glomer-nats test").await?;
     let carriers = Carriers::new(nats.clone(), cluster.clone());
     let nodes = carriers.nodes().await?;
     let asked = case

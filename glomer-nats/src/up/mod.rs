@@ -42,7 +42,7 @@ pub(crate) struct Args {
     services: services::Options,
 
     #[command(flatten)]
-    place: ClusterArgs,
+    target: ClusterArgs,
 
     #[command(flatten)]
     program: Program,
@@ -54,7 +54,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let Args {
         nodes,
         services,
-        mut place,
+        mut target,
         program,
     } = args;
     if let Some(Disk { folder, .. }) = Disk::from_env() {
@@ -65,15 +65,15 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         );
     }
     let folder = Folder::create()?;
-    let mut server = if place.server.is_given() {
+    let mut server = if target.server.is_given() {
         None
     } else {
         let server = Server::start(folder.path()).await?;
-        place.server.use_server(server.url.parse()?);
+        target.server.use_server(server.url.parse()?);
         Some(server)
     };
     let done = run_on(
-        &place,
+        &target,
         &services,
         nodes,
         &program,
@@ -89,27 +89,30 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
 
 /// Runs the services and the nodes on a server. The disks of the nodes are in `folder`.
 async fn run_on(
-    place: &ClusterArgs,
+    target: &ClusterArgs,
     options: &services::Options,
     nodes: u16,
     program: &Program,
     folder: &Path,
     own_server: Option<&mut Server>,
 ) -> Result<()> {
-    let cluster = place.cluster();
-    let nats = place.server.connect("glomer-nats up").await?;
+    let cluster = target.cluster();
+    let nats = target.server.connect("glomer-nats up").await?;
     let mut services = Services::start(&nats, &cluster, options).await?;
     let names = (1..=nodes).map(|number| format!("n{number}").parse());
     let names = names.collect::<Result<Vec<Name>, _>>()?;
     // With `allow_responses`, the server refuses the reply of a connection that received the request twice.
-    let watching = place.server.connect("glomer-nats up").await?;
+    let watching = target.server.connect("glomer-nats up").await?;
     let services_are_new = first_client::watch(&watching, &cluster, names.clone()).await?;
 
     let (stop, stopped) = watch::channel(false);
     let mut running = FuturesUnordered::new();
     for id in &names {
         let identity = Identity::new(cluster.clone(), id.clone(), names.clone())?;
-        let nats = place.server.connect_unlimited(format!("node {id}")).await?;
+        let nats = target
+            .server
+            .connect_unlimited(format!("node {id}"))
+            .await?;
         let (connection, mut carrier) =
             node_args::connect_carrier(nats, identity, true, Metrics::default()).await?;
         carrier.services_are_new = services_are_new.clone();
@@ -128,7 +131,7 @@ async fn run_on(
     }
     let introduced = async {
         ready(&nats, &cluster, &names).await?;
-        print_usage(place, &names);
+        print_usage(target, &names);
         std::future::pending().await
     };
     let mut done = tokio::select! {
@@ -170,14 +173,14 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
 }
 
 /// Prints the commands to use the cluster.
-fn print_usage(place: &ClusterArgs, names: &[Name]) {
-    let (first, cluster) = (&names[0], &place.cluster);
-    let (count, url) = (names.len(), place.server.urls());
+fn print_usage(target: &ClusterArgs, names: &[Name]) {
+    let (first, cluster) = (&names[0], &target.cluster);
+    let (count, url) = (names.len(), target.server.urls());
     // Use the name by which the user called the command.
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
     let me = shlex::try_quote(me).unwrap_or(me.into());
-    let access = if place.server.has_access_options() {
+    let access = if target.server.has_access_options() {
         " Each command also needs your options for login, inboxes and TLS."
     } else {
         ""

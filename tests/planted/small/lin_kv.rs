@@ -291,23 +291,26 @@ fn each_mistake_is_found() {
 
 #[test]
 fn correct_registers_are_never_blamed() {
-    let calm = challenge().rate(30.0);
+    let fault_free = challenge().rate(30.0);
     let [constant, exponential] = [Latency::constant(ms(50)), Latency::exponential(ms(30))];
     let tests = [
         challenge().seeds(0..20),
-        calm.clone().seeds(0..60),
-        calm.clone().nodes(1).seeds(0..20),
-        calm.clone()
+        fault_free.clone().seeds(0..60),
+        fault_free.clone().nodes(1).seeds(0..20),
+        fault_free
+            .clone()
             .nodes(2)
             .concurrency(8)
             .latency(constant)
             .seeds(0..40),
-        calm.clone()
+        fault_free
+            .clone()
             .nodes(5)
             .latency(exponential)
             .nemesis(OneWayPartition)
             .seeds(0..20),
-        calm.nemesis((Partition, Pause))
+        fault_free
+            .nemesis((Partition, Pause))
             .nemesis_interval(secs(2))
             .seeds(0..40),
     ];

@@ -387,23 +387,26 @@ fn registers_that_begin_with_0_cause_a_warning() {
 
 #[test]
 fn correct_lists_are_never_blamed() {
-    let calm = lists().rate(20.0);
+    let fault_free = lists().rate(20.0);
     let [constant, exponential] = [Latency::constant(ms(50)), Latency::exponential(ms(30))];
     let tests = [
         lists().seeds(0..20),
-        calm.clone().seeds(0..60),
-        calm.clone().nodes(1).seeds(0..20),
-        calm.clone()
+        fault_free.clone().seeds(0..60),
+        fault_free.clone().nodes(1).seeds(0..20),
+        fault_free
+            .clone()
             .nodes(2)
             .concurrency(8)
             .latency(constant)
             .seeds(0..40),
-        calm.clone()
+        fault_free
+            .clone()
             .nodes(5)
             .latency(exponential)
             .nemesis(OneWayPartition)
             .seeds(0..20),
-        calm.nemesis((Partition, Pause))
+        fault_free
+            .nemesis((Partition, Pause))
             .nemesis_interval(secs(2))
             .seeds(0..40),
     ];
@@ -412,24 +415,27 @@ fn correct_lists_are_never_blamed() {
 
 #[test]
 fn correct_registers_are_never_blamed() {
-    let calm = registers().rate(20.0);
+    let fault_free = registers().rate(20.0);
     let [constant, exponential] = [Latency::constant(ms(50)), Latency::exponential(ms(30))];
     let committed: ConsistencyModel = "read-committed".parse().unwrap();
     let tests = [
         registers().seeds(0..20),
-        calm.clone().seeds(0..60),
-        calm.clone().nodes(1).seeds(0..20),
-        calm.clone()
+        fault_free.clone().seeds(0..60),
+        fault_free.clone().nodes(1).seeds(0..20),
+        fault_free
+            .clone()
             .nodes(3)
             .latency(constant)
             .consistency_models([committed])
             .seeds(0..40),
-        calm.clone()
+        fault_free
+            .clone()
             .nodes(5)
             .latency(exponential)
             .nemesis(OneWayPartition)
             .seeds(0..20),
-        calm.nemesis((Partition, Loss))
+        fault_free
+            .nemesis((Partition, Loss))
             .nemesis_interval(secs(2))
             .seeds(0..40),
     ];

@@ -188,7 +188,7 @@ fn ordered_links_neither_reorder_nor_copy() {
 
 #[test]
 fn a_delayed_message_keeps_its_place_on_an_ordered_link() {
-    let calm = counting().seeds([0]).shrink(secs(0));
+    let fault_free = counting().seeds([0]).shrink(secs(0));
     let schedule = Schedule {
         workload: "echo".to_owned(),
         nodes: ["n0", "n1", "n2"].map(str::to_owned).into(),
@@ -196,7 +196,7 @@ fn a_delayed_message_keeps_its_place_on_an_ordered_link() {
         time_limit: secs(5),
         ..Schedule::default()
     };
-    let test = calm
+    let test = fault_free
         .schedule(schedule.with_message(&"delay:n0:n1:3:1.5".parse().unwrap()))
         .eventually(|states: &BTreeMap<&str, &Counting>| {
             assert_received(states, &[1]);
