@@ -50,7 +50,7 @@ impl Finding {
                 Reason::new(self.name()).because(format!("{}.", why.trim_end_matches('.')), [])
             }
             Finding::NoOperation => {
-                Reason::new("clients performed no operation, so the run shows nothing")
+                Reason::new("clients performed no operation, so the run is inconclusive")
             }
             Finding::Late(value) => late(value),
             Finding::TimedOut(requests) => {
@@ -136,7 +136,7 @@ fn failed_check(check: &FailedCheck) -> Reason {
 
 fn late(late: &Late) -> Reason {
     let text = format!(
-        "The final read lacked it, which Maelstrom may reject, and a read on a calm network had it at {:.3} s.",
+        "The final read lacked it, which Maelstrom may reject, and a read on a healed network had it at {:.3} s.",
         late.time as f64 / 1e9
     );
     let remedy =
@@ -199,7 +199,7 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
     };
     let seconds = (last.time - earliest.first_try) as f64 / 1e9;
     let tried = format!(
-        "On a calm network, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
+        "On a healed network, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
         cited(last)
     );
     let mut reason = Reason::new(format!("{who} stuck{}", on(&earliest.scope)))

@@ -14,6 +14,8 @@ use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::{RunSummary, parse_file};
 use hdrhistogram::Histogram;
 
+use super::upgrade::reworded;
+
 pub(super) fn read(dir: &Path) -> io::Result<Edn> {
     let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
     let results = parse_file(dir, results::FILE, parse)?;
@@ -22,7 +24,7 @@ pub(super) fn read(dir: &Path) -> io::Result<Edn> {
 
 pub(super) fn warnings(recorded: &Edn) -> Vec<String> {
     let warnings = items(recorded, WARNINGS).filter_map(Edn::name);
-    warnings.map(str::to_owned).collect()
+    warnings.map(reworded).collect()
 }
 
 pub(super) fn timing(recorded: &Edn, summary: &RunSummary) -> Timing {

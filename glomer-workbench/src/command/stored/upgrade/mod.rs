@@ -8,6 +8,7 @@ mod foreign;
 mod messages;
 pub mod page;
 mod requests;
+mod wording;
 
 use std::io;
 
@@ -23,6 +24,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use super::load::{Folder, Record};
 
 pub(super) use self::findings::findings;
+pub(super) use self::wording::reworded;
 
 /// Reads a folder without a `run.json`: one of the first versions, or of another tool. `workload` is for a run
 /// that does not name its own.
