@@ -71,3 +71,11 @@ pub fn unknown(f: &str, known: &[&str]) -> String {
         known.join(", ")
     )
 }
+
+/// Keeps the first `max` characters of a string, and appends `…` if it had more.
+pub fn shortened(text: &str, max: usize) -> String {
+    match text.char_indices().nth(max) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

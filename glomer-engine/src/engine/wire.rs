@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use glomer_checkers_core::internal::shortened;
 use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -84,16 +85,9 @@ fn name<'a>(field: &str, value: &'a RawValue) -> Result<Cow<'a, str>, LineError>
 fn wrong_type(field: &str, expected: &str, value: &RawValue) -> LineError {
     let value = match value.get() {
         null @ "null" => null.to_owned(),
-        text => truncate(text, 40),
+        text => shortened(text, 40),
     };
     LineError::Malformed(format!("its {field} should be {expected} and is {value}"))
-}
-
-fn truncate(text: &str, max_chars: usize) -> String {
-    match text.char_indices().nth(max_chars) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
 }
 
 /// Reads a line that a node wrote, without its line break.
@@ -139,7 +133,7 @@ fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
     // Serde accepts a list for a struct.
     if !line.trim_start().starts_with('{') {
         let value: &RawValue = serde_json::from_str(line).map_err(not_json)?;
-        let value = truncate(value.get(), 40);
+        let value = shortened(value.get(), 40);
         return Err(LineError::Malformed(format!(
             "a message is a map, and this is {value}"
         )));
@@ -150,7 +144,7 @@ fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
         }
         let text = error.to_string();
         let reason = text.split(" at line ").next().unwrap_or(&text);
-        LineError::Malformed(truncate(reason, 200))
+        LineError::Malformed(shortened(reason, 200))
     })?;
     let (src, dest) = (name("src", message.src)?, name("dest", message.dest)?);
     if let Some(id) = message.id

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::internal::{ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::{Incident, Run};
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
@@ -16,7 +16,6 @@ use super::crashes::with_crash;
 use super::journal_body::JournalBody;
 use super::seconds;
 use super::states::with_states;
-use super::wrap::shortened;
 
 /// The code of Maelstrom's error `crash`.
 const CRASH: i64 = 13;

@@ -28,7 +28,7 @@ use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Process;
-use glomer_checkers_core::internal::{Cast, ReasonExt, Subject};
+use glomer_checkers_core::internal::{Cast, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Faults, MessageChange};
@@ -42,7 +42,6 @@ use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use self::traffic::Traffic;
-use self::wrap::shortened;
 use crate::judge::finding::{Finding, Kind};
 
 /// Maximum number of lines in a terminal.

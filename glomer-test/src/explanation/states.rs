@@ -2,10 +2,8 @@
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 
-use glomer_checkers_core::internal::{ReasonExt, counted};
+use glomer_checkers_core::internal::{ReasonExt, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
-
-use super::wrap::shortened;
 
 /// Maximum number of characters of a state that is shown whole.
 const WHOLE: usize = 160;

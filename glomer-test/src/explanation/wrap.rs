@@ -15,14 +15,6 @@ pub(crate) fn rows(text: &str, width: usize) -> usize {
     text.lines().map(rows).sum()
 }
 
-/// Keeps the first `max` characters of a string, and appends `…` if it had more.
-pub(crate) fn shortened(text: &str, max: usize) -> String {
-    match text.char_indices().nth(max) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
-}
-
 /// Breaks text into lines of at most `width` columns, only after one of the characters in `behind`.
 /// A word without such a character stays whole, even if it is wider.
 pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {

@@ -1,5 +1,6 @@
 //! The explanation of a failure: its list of calls, the values, and what other orders of delivery show.
 
+use glomer_checkers_core::internal::shortened;
 use serde::de::DeserializeOwned;
 
 use super::calls::{self, Call, Method};
@@ -8,7 +9,6 @@ use super::replicas::Replicas;
 use super::variants::{once_in_order, shortest};
 use super::{Order, Replica};
 use crate::explanation::states::compared;
-use crate::explanation::wrap::shortened;
 
 /// Maximum number of calls that fit a screen, together with the rest of the explanation.
 const SCREEN: usize = 22;

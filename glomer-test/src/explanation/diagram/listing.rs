@@ -4,13 +4,12 @@ use std::fmt::Write;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
-use glomer_checkers_core::internal::counted;
+use glomer_checkers_core::internal::{counted, shortened};
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::period::FaultPeriod;
 
 use super::{Diagram, seconds, words};
-use crate::explanation::wrap::shortened;
 
 /// Maximum number of characters of a value, unless the whole run is shown.
 const VALUE: usize = 70;

@@ -526,10 +526,14 @@ impl ChallengeResult {
     /// Says how many runs passed, if there were several.
     fn passed(&self) -> Option<String> {
         let runs = self.runs;
-        (runs > 1).then(|| match self.done {
-            true => format!("all {runs} runs passed, each with another seed"),
-            false if self.verdict == BROKEN => format!("{} runs passed before it", runs - 1),
-            false => format!("{} of {runs} runs passed; the last one failed", runs - 1),
+        (runs > 1).then(|| {
+            if self.done {
+                format!("all {runs} runs passed, each with another seed")
+            } else if self.verdict == BROKEN {
+                format!("{} runs passed before it", runs - 1)
+            } else {
+                format!("{} of {runs} runs passed; the last one failed", runs - 1)
+            }
         })
     }
 
