@@ -77,7 +77,7 @@ impl Command {
 ///
 /// ```no_run
 /// use glomer_nats::Cli;
-/// # use glomer_workbench::workloads::Echo as Locks;
+/// # use glomer_engine::workloads::Echo as Locks;
 ///
 /// fn main() -> std::process::ExitCode {
 ///     Cli::new().workload(Locks).run()

@@ -60,7 +60,7 @@ enum Command {
 ///
 /// ```no_run
 /// use glomer_workbench::Cli;
-/// # use glomer_workbench::workloads::Echo as Locks;
+/// # use glomer_engine::workloads::Echo as Locks;
 ///
 /// fn main() -> std::process::ExitCode {
 ///     Cli::new().workload(Locks).run()

@@ -94,7 +94,7 @@ class Bars {
     const letters = (op) => (this.#conflict.includes(op) ? Bars.CONFLICT_LETTERS : Bars.LETTERS);
     const label = (op) => Math.min(this.#operations.label(op).length, letters(op)) * LETTER + 14;
     const together = this.#together.filter((op) => operations.includes(op));
-    const fits = ({ places }) => together.every((one) => together.every((other) => boxes.get(one).right - boxes.get(other).left < room));
+    const fits = ({ boxes }) => together.every((one) => together.every((other) => boxes.get(one).right - boxes.get(other).left < room));
     const [first, last] = [Math.min, Math.max].map((pick) => pick(...together.map(({ index }) => index)));
     const isWithin = (op) => !this.#conflict.includes(op) && op.completion > first && op.index < last;
     const layouts = [() => false, (op) => isWithin(op) && op.outcome === "fail", isWithin]
@@ -109,7 +109,7 @@ class Bars {
     const names = this.#view.querySelector(".processes");
     names.replaceChildren(...lanes.map((lane) => element("div", lane)));
     const room = this.#view.clientWidth - names.offsetWidth;
-    const { entries, places, end } = this.#fitted(operations, room - 30);
+    const { entries, boxes, end } = this.#fitted(operations, room - 30);
     const [width, height] = [Math.max(end + 8, room), AXIS + lanes.length * LANE];
     boxes.forEach((box, { client }) => (box.top = AXIS + lanes.indexOf(client) * LANE + (LANE - HEIGHT) / 2));
     this.#drawn = operations;

@@ -50,7 +50,7 @@ fn read(node: &Node) -> BTreeSet<u64> {
 
 fn main() -> ExitCode {
     let fault = std::env::args().nth(1).unwrap_or_default();
-    glomer_runtime::run_with(move |_| Node {
+    glomer_runtime::Stdio::new().run_with(move |_| Node {
         fault: fault.clone(),
         heard: 0,
         messages: BTreeSet::new(),
