@@ -22,7 +22,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # A history from a custom test
+//! # A history from your test harness
 //!
 //! Collect a [typed history](history::typed::TypedHistory) of what clients did, and give it to a
 //! [checker]: [`linearizable`](checker::linearizable) with a [`Model`](checker::Model) of your

@@ -153,7 +153,7 @@ fn a_history_of_another_workload_is_an_error_with_a_solution() {
         (
             "lin-kv",
             "",
-            "the history has no operations of clients, so it is inconclusive",
+            "the history has no client operations, so it is inconclusive",
         ),
     ] {
         let verdict = check(object, lines);

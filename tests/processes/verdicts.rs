@@ -445,7 +445,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
         );
         let arguments: Vec<&str> = options.split_whitespace().chain(["--bin", node]).collect();
         let (_, text) = Sandbox::new().glomer(&arguments);
-        let (_, line) = text.split_once("Faults that took effect: ").expect(&text);
+        let (_, line) = text.split_once("Fault effects: ").expect(&text);
         let (count, rest) = line.split_once(' ').unwrap();
         assert!(count.parse::<u64>().unwrap() > 1, "{text}");
         assert!(rest.starts_with(&format!("{struck}\n")), "{text}");
@@ -456,7 +456,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
 fn late_replies_do_not_count_as_faults() {
     let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
     let (_, text) = glomer(&Sandbox::new(), options, "replies late");
-    assert_has(&text, &["Faults that took effect: nothing"]);
+    assert_has(&text, &["Fault effects: nothing"]);
 }
 
 /// Serves `kafka` and `g-counter` on n0. Other nodes reply only to `init`.

@@ -20,7 +20,7 @@ fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
         .start()
 }
 
-/// No term has two leaders, even if no client notices the second one.
+/// A term has at most one leader. Clients may never notice a second.
 fn one_leader(leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, State>) {
     let term = turn.state.raft.term();
     if turn.state.raft.leads(term) {

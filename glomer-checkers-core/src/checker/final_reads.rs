@@ -1,4 +1,4 @@
-//! Runs whose final phase showed nothing.
+//! Runs whose final phase was inconclusive.
 
 use std::collections::BTreeSet;
 

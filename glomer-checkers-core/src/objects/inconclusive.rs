@@ -11,7 +11,7 @@ use crate::verdict::{Validity, Verdict};
 
 /// Returns the verdict on a history without operations.
 pub fn nothing() -> Verdict {
-    Verdict::inconclusive("the history has no operations of clients, so it is inconclusive")
+    Verdict::inconclusive("the history has no client operations, so it is inconclusive")
 }
 
 /// Makes the verdict on a history without reads inconclusive, unless the writes contradict each other.

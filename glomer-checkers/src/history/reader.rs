@@ -14,7 +14,7 @@ use super::entry::{OpType, is_transaction, plain_name};
 use super::origins::Location;
 use super::recording::Recording;
 use super::source::Source;
-use super::{etcd, log};
+use super::{etcd, jepsen_log};
 
 /// The maximum number of lines before the first operation of a log of Jepsen.
 const LOG_HEAD: usize = 10_000;
@@ -209,14 +209,14 @@ fn history_of(source: &Source<'_>) -> Result<History, HistoryError> {
 }
 
 fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
-    !source.is_json() && text.lines().take(LOG_HEAD).any(log::is_operation)
+    !source.is_json() && text.lines().take(LOG_HEAD).any(jepsen_log::is_operation)
 }
 
 /// Reads the operations in a log of Jepsen.
 fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
     let mut entries = Collector::new();
     for (line, number) in text.lines().zip(1..) {
-        if let Some(op) = log::operation(line) {
+        if let Some(op) = jepsen_log::operation(line) {
             entries.push(Location::Line(number), op)?;
         }
     }

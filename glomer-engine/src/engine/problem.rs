@@ -165,7 +165,7 @@ pub enum FirstTurnFailure {
         /// The line, shortened if it is long.
         line: String,
     },
-    /// The process ended, even when it received `init`.
+    /// The process exited on its first turn or on `init`.
     Ended {
         /// Exit code or signal.
         status: String,

@@ -81,7 +81,7 @@ pub enum NemesisTargets {
 pub enum NemesisTiming {
     /// As under Maelstrom, each fault begins at once, and is active half of the time.
     Separate,
-    /// The run begins fault-free, and the faults divide that half among them.
+    /// The run begins fault-free, and the faults together are active half of the time.
     Shared,
 }
 

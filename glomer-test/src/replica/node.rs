@@ -20,7 +20,7 @@ use super::{Order, Replica, Rng};
 const STEPS: &str = "steps";
 
 /// The node that applies updates only once a second, like a device that is often offline. So the updates of
-/// several senders mix, also without faults.
+/// several senders mix, even without faults.
 const COLLECTOR: usize = 0;
 
 /// The cases that a search must reach, so that its checks examine something.

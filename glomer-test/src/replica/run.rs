@@ -39,7 +39,7 @@ impl Test {
     ///
     /// # Panics
     /// If the test has another workload, a single node, a fault that loses data on disks, or a schedule with
-    /// edits of another type. Also if JSON would change an edit.
+    /// edits of another type, or if JSON would change an edit.
     #[track_caller]
     pub fn run_replicas_with<
         R: Replica<E>,

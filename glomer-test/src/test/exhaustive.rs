@@ -2,7 +2,7 @@
 //! faults.
 //!
 //! A deviation is a lost message, a late message or a crash. The search is breadth-first: it starts
-//! with the fault-free run, and each run's journal shows where one more deviation could happen. So
+//! with the run without deviations, and each run's journal shows where one more deviation could happen. So
 //! the first counterexample has the fewest deviations. CHESS bounds thread preemptions in the same
 //! way (Musuvathi and Qadeer, "Iterative Context Bounding for Systematic Testing of Multithreaded
 //! Programs", 2007).

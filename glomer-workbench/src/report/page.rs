@@ -123,9 +123,9 @@ pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if !shown.operations.is_empty() { (by_function(shown.operations)) }
         @match run.unrepeatable {
             _ if run.replay.is_empty() => {}
-            None => { h2 { "Repeat this run" } }
+            None => { h2 { "Reproduce this run" } }
             Some(why) => {
-                h2 { "This run cannot be repeated" }
+                h2 { "This run cannot be reproduced" }
                 p { (printable(why)) }
                 p { "This command gives its clients and faults the same seed:" }
             }

@@ -203,14 +203,14 @@ fn a_valid_run_has_no_problems_and_an_aborted_run_has_one() {
 
 #[test]
 fn a_run_that_cannot_be_repeated_has_no_command() {
-    let has_command = |page: &Html| texts(page, "h2").contains(&"Repeat this run".to_owned());
+    let has_command = |page: &Html| texts(page, "h2").contains(&"Reproduce this run".to_owned());
     assert!(has_command(&page(&Report::new())));
     let other = page(&Report::with(|parts| {
         parts.unrepeatable = Some("n1 differs");
     }));
     assert!(!has_command(&other));
     let headings = texts(&other, "h2");
-    assert!(headings.contains(&"This run cannot be repeated".to_owned()));
+    assert!(headings.contains(&"This run cannot be reproduced".to_owned()));
     assert!(texts(&other, "p").contains(&"n1 differs".to_owned()));
 }
 

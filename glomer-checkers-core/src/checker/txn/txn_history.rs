@@ -62,7 +62,7 @@ impl<'a> TxnHistory<'a> {
         entries.filter(|entry| entry.kind == OpType::Ok)
     }
 
-    /// Returns the writes in all completions, also in those of failed transactions.
+    /// Returns the writes in all completions, including those of failed transactions.
     fn completed_writes(&self) -> FxHashSet<WrittenValue<'a>> {
         let completions = self
             .transactions

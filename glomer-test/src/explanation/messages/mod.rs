@@ -185,7 +185,7 @@ impl<'a> Messages<'a> {
         found
     }
 
-    /// Returns when a node last sent a value between two times, including to a client.
+    /// Returns when a node last sent a value between two times, to a node or a client.
     fn last_sent_by(&self, node: &str, wanted: &Edn, from: i64, until: i64) -> Option<i64> {
         let later = self.journal.since(from);
         let during = later.take_while(|event| event.time <= until);

@@ -212,7 +212,7 @@ fn totals(summary: &Summary, began: Instant) -> Vec<String> {
     let rate = summary.total() as f64 / seconds;
     let mut lines = vec![
         format!("{summary} ({seconds:.1} s, {rate:.1} per s)"),
-        format!("Faults that took effect: {}", summary.hits),
+        format!("Fault effects: {}", summary.hits),
     ];
     // The first failure may have ended the search before a fault could take effect.
     if summary.failures.is_empty() {

@@ -23,7 +23,7 @@ pub(in crate::report) const BETWEEN: char = '\u{1}';
 
 /// The common parts of a body and an earlier one. The first number is the index of the earlier
 /// message. Two more numbers are the lengths of equal parts at the start and at the end, around one
-/// text. Further numbers are the offsets and lengths of several parts, with a text between each.
+/// text. Further numbers are the offsets and lengths of several parts, with a string between each.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Resembling(Vec<usize>);
 

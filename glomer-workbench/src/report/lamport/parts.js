@@ -200,8 +200,8 @@ class Parts {
   }
 }
 
-// A body that has parts in common with an earlier one: its beginning and end around a text, or
-// several, given by offset and length, with a text between each.
+// A body that has parts in common with an earlier one: its beginning and end around a string, or
+// several, given by offset and length, with a string between each.
 function resembling(bodies, [index, ...common], text) {
   const other = bodies[index];
   if (common.length === 2) return other.slice(0, common[0]) + text + other.slice(other.length - common[1]);
