@@ -31,13 +31,19 @@ const NO_ORDER: &str = "sequentially_consistent";
 const LONGEST: Duration = Duration::from_secs(60);
 
 /// The checkers, and the consistency model for transactions.
-const CHECKERS: [(&str, Option<&str>); 15] = [
+const CHECKERS: [(&str, Option<&str>); 21] = [
     ("lin-kv", None),
     ("txn-list-append", None),
     ("txn-list-append", Some("serializable")),
     ("txn-list-append", Some("causal")),
     ("txn-list-append", Some("linearizable")),
     ("txn-rw-register", None),
+    ("txn-rw-register", Some("serializable")),
+    ("txn-rw-register", Some("snapshot-isolation")),
+    ("txn-rw-register", Some("prefix")),
+    ("txn-rw-register", Some("causal-cerone")),
+    ("txn-rw-register", Some("read-atomic")),
+    ("txn-rw-register", Some("read-committed")),
     ("txn-rw-register", Some("causal")),
     ("g-set", None),
     ("counter", None),
@@ -176,6 +182,9 @@ fn one(object: &str, model: &str, size: usize) {
         let verdict = Object::named(object).unwrap().check(&history, &expected);
         let reasons = verdict.reasons();
         assert_eq!(verdict.validity(), Validity::True, "{reasons:?}");
+        if object.starts_with("txn") {
+            assert!(verdict.warnings().is_empty(), "{:?}", verdict.warnings());
+        }
     });
 }
 
@@ -261,7 +270,7 @@ fn history(object: &str, size: usize) -> History {
                     let key = (key - rng.below(4) as i64).max(0);
                     let list = &mut lists[key as usize];
                     let mop = |f, value| Edn::vector([Edn::kw(f), key.into(), value]);
-                    if rng.chance(0.4) && list.len() < 20 {
+                    if rng.chance(0.4) && (!appends || list.len() < 20) {
                         let value = Edn::Int(4 * number + i64::from(asked.len() as u32));
                         list.push(value.clone());
                         let write = mop(if appends { "append" } else { "w" }, value);

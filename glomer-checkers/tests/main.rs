@@ -6,6 +6,7 @@ mod edn;
 mod history;
 mod independent;
 mod input;
+mod isolation;
 mod log_forms;
 mod log_meanings;
 mod log_support;

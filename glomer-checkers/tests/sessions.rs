@@ -10,6 +10,8 @@ use glomer_runtime::Rng;
 
 type Lists = Vec<ListOp<u64, u64>>;
 type Registers = Vec<RegisterOp<u64, u64>>;
+/// The start, end and outcome of a transaction.
+type Span = (u64, u64, Outcome<()>);
 
 const MODELS: [&str; 8] = [
     "read-your-writes",
@@ -124,8 +126,23 @@ fn exists_order(
     false
 }
 
-/// Returns whether the accesses satisfy a model, by trying all orders.
-fn holds(model: &str, accesses: &[Access], times: &[(u64, u64)], register: bool) -> bool {
+/// Returns whether the accesses satisfy a model, with any of the transactions that timed out.
+fn holds(model: &str, accesses: &[Access], times: &[Span], register: bool) -> bool {
+    let unknown: Vec<usize> = (0..times.len())
+        .filter(|&txn| times[txn].2 == Outcome::Info)
+        .collect();
+    (0..1 << unknown.len()).any(|committed: u32| {
+        let mut accesses = accesses.to_vec();
+        accesses.retain(|access| match unknown.binary_search(&access.transaction) {
+            Ok(index) => access.writes() && committed >> index & 1 == 1,
+            Err(_) => times[access.transaction].2 != Outcome::Fail,
+        });
+        has_orders(model, &accesses, times, register)
+    })
+}
+
+/// Returns whether accesses that took effect satisfy a model, by trying all orders.
+fn has_orders(model: &str, accesses: &[Access], times: &[Span], register: bool) -> bool {
     let global = ["sequential", "linearizable"].contains(&model);
     let mut processes: Vec<u64> = accesses.iter().map(|step| step.process).collect();
     processes.sort_unstable();
@@ -146,7 +163,9 @@ fn holds(model: &str, accesses: &[Access], times: &[(u64, u64)], register: bool)
         if model == "linearizable" {
             for (one, a) in accesses.iter().enumerate() {
                 for (other, b) in accesses.iter().enumerate() {
-                    before[one][other] |= times[a.transaction].1 < times[b.transaction].0;
+                    let (_, end, outcome) = &times[a.transaction];
+                    before[one][other] |=
+                        *outcome != Outcome::Info && *end < times[b.transaction].0;
                 }
             }
         }
@@ -165,19 +184,29 @@ fn holds(model: &str, accesses: &[Access], times: &[(u64, u64)], register: bool)
 
 /// Returns some random transactions of a few processes. Some reads return the result of another
 /// order.
-fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<(u64, u64)>) {
+fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<Span>) {
     let mut appended: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     let mut next = 0;
     let count = 2 + rng.below(4) as usize;
     let mut accesses = Vec::new();
     let mut times = Vec::new();
+    let mut processes = [0, 1, 2];
     let mut free = [0_u64; 3];
     for transaction in 0..count {
-        let process = rng.below(3);
-        let begin = free[process as usize] + 1 + rng.below(3);
+        let thread = rng.below(3) as usize;
+        let process = processes[thread];
+        let outcome = match rng.below(12) {
+            0 => Outcome::Fail,
+            1 | 2 => {
+                processes[thread] += 3;
+                Outcome::Info
+            }
+            _ => Outcome::Ok(()),
+        };
+        let begin = free[thread] + 1 + rng.below(3);
         let end = begin + 1 + rng.below(8);
-        free[process as usize] = end;
-        times.push((2 * begin, 2 * end + 1));
+        free[thread] = end;
+        times.push((2 * begin, 2 * end + 1, outcome));
         for _ in 0..1 + rng.below(2) {
             let key = rng.below(2);
             let list = appended.entry(key).or_default();
@@ -211,21 +240,29 @@ fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<(u64, u64)>) {
 
 fn history<Mop: Clone>(
     accesses: &[Access],
-    times: &[(u64, u64)],
+    times: &[Span],
     mop: impl Fn(&Access, bool) -> Mop,
 ) -> TypedHistory<Vec<Mop>, Vec<Mop>> {
     let ms = Duration::from_millis;
-    let transactions = times.iter().enumerate().map(|(number, (begin, end))| {
-        let own = || accesses.iter().filter(|step| step.transaction == number);
-        let input = own().map(|step| mop(step, false)).collect();
-        let with_output: Vec<Mop> = own().map(|step| mop(step, true)).collect();
-        let process = own().next().unwrap().process;
-        Operation::new(process, input, ms(*begin)).ended(ms(*end), Outcome::Ok(with_output))
-    });
+    let transactions = times
+        .iter()
+        .enumerate()
+        .map(|(number, (begin, end, outcome))| {
+            let own = || accesses.iter().filter(|step| step.transaction == number);
+            let input = own().map(|step| mop(step, false)).collect();
+            let with_output: Vec<Mop> = own().map(|step| mop(step, true)).collect();
+            let process = own().next().unwrap().process;
+            let outcome = match outcome {
+                Outcome::Ok(()) => Outcome::Ok(with_output),
+                Outcome::Fail => Outcome::Fail,
+                Outcome::Info => Outcome::Info,
+            };
+            Operation::new(process, input, ms(*begin)).ended(ms(*end), outcome)
+        });
     transactions.collect()
 }
 
-fn lists(accesses: &[Access], times: &[(u64, u64)], model: &str) -> Verdict {
+fn lists(accesses: &[Access], times: &[Span], model: &str) -> Verdict {
     let history: TypedHistory<Lists, Lists> =
         history(accesses, times, |step, with_output| match &step.what {
             Ok(value) => ListOp::Append(step.key, *value),
@@ -234,7 +271,7 @@ fn lists(accesses: &[Access], times: &[(u64, u64)], model: &str) -> Verdict {
     list_append(&history, &[model.parse().unwrap()])
 }
 
-fn registers(accesses: &[Access], times: &[(u64, u64)], model: &str) -> Verdict {
+fn registers(accesses: &[Access], times: &[Span], model: &str) -> Verdict {
     let history: TypedHistory<Registers, Registers> =
         history(accesses, times, |step, with_output| match &step.what {
             Ok(value) => RegisterOp::Write(step.key, *value),
@@ -246,7 +283,8 @@ fn registers(accesses: &[Access], times: &[(u64, u64)], model: &str) -> Verdict 
 #[test]
 fn the_checker_of_lists_agrees_with_an_exhaustive_search() {
     let (mut right, mut wrong) = (BTreeMap::new(), BTreeMap::new());
-    for seed in 0..1_000 {
+    let count = std::env::var("ORACLE_HISTORIES").map_or(1_000, |count| count.parse().unwrap());
+    for seed in 0..count {
         let (accesses, times) = random(&Rng::seeded(seed), false);
         if accesses.iter().all(Access::writes) {
             continue;
@@ -254,6 +292,10 @@ fn the_checker_of_lists_agrees_with_an_exhaustive_search() {
         for model in MODELS {
             let expected = holds(model, &accesses, &times, false);
             let verdict = lists(&accesses, &times, model);
+            let has_all_results = times.iter().all(|span| span.2 == Outcome::Ok(()));
+            if expected && verdict.is_inconclusive() && !has_all_results {
+                continue;
+            }
             let found = verdict.validity();
             let expected_validity = Validity::from(expected);
             assert_eq!(
@@ -289,6 +331,11 @@ fn the_checker_of_registers_reports_no_false_violations() {
                 );
                 found += 1;
             }
+            let is_proved = verdict.validity() == Validity::True && verdict.warnings().is_empty();
+            assert!(
+                holds || !is_proved,
+                "seed {seed}, {model}: a violation passes without a warning"
+            );
             there += usize::from(!holds);
         }
     }

@@ -59,7 +59,16 @@ impl<'a> From<&'a Mop> for MopRef<'a> {
     }
 }
 
-/// An append to a list.
+/// Returns whether a result repeats its request, apart from the values of reads.
+pub(super) fn repeats(request: &[MopRef<'_>], result: &[MopRef<'_>]) -> bool {
+    request.len() == result.len()
+        && request.iter().zip(result).all(|(request, result)| {
+            request.is_write == result.is_write
+                && request.key == result.key
+                && (!request.is_write || request.value == result.value)
+        })
+}
+
 struct Append {
     element: Edn,
     transaction: u32,
@@ -120,14 +129,7 @@ impl Lists {
             Some((end, OpType::Ok)) if end != start => {
                 self.nodes
                     .push((first, Some(u32::try_from(end).ok()?), process));
-                let is_same = |(request, result): (&MopRef<'_>, &MopRef<'_>)| {
-                    request.is_write == result.is_write
-                        && request.key == result.key
-                        && (!request.is_write || request.value == result.value)
-                };
-                let are_same =
-                    request.len() == result.len() && request.iter().zip(result).all(is_same);
-                are_same.then_some(())?;
+                repeats(request, result).then_some(())?;
                 self.add_done(node, result)
             }
             Some((_, OpType::Fail)) => self.add_appends(FAILED, request),

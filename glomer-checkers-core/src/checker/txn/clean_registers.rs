@@ -16,7 +16,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::clean::{FAILED, MopRef, NONE, Order, add_between, add_processes, add_times};
+use super::clean::{FAILED, MopRef, NONE, Order, add_between, add_processes, add_times, repeats};
 use super::graph::Edges;
 use crate::edn::Edn;
 use crate::history::OpType;
@@ -79,14 +79,7 @@ impl Registers {
             Some((end, OpType::Ok)) if end != start => {
                 self.nodes
                     .push((first, Some(u32::try_from(end).ok()?), process));
-                let is_same = |(request, result): (&MopRef<'_>, &MopRef<'_>)| {
-                    request.is_write == result.is_write
-                        && request.key == result.key
-                        && (!request.is_write || request.value == result.value)
-                };
-                let are_same =
-                    request.len() == result.len() && request.iter().zip(result).all(is_same);
-                are_same.then_some(())?;
+                repeats(request, result).then_some(())?;
                 done = result;
             }
             Some((_, OpType::Fail)) => node = FAILED,

@@ -8,6 +8,7 @@ use super::sessions::{self, Guarantee};
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
 use super::why::{self, Case, Dependency, Evidence};
+use super::witness::{self, CompactHistory, Refutation};
 use super::{crossed, internal, recency};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
@@ -55,10 +56,12 @@ pub(super) struct Findings {
     cases: Vec<Case>,
     /// The models that could not be checked.
     unchecked: Vec<&'static str>,
+    /// A warning for each model that has neither a witness nor a refutation.
+    unproved: Vec<String>,
     /// Whether any anomaly violates an isolation level.
     found_by_isolation: bool,
     /// The anomalies that Elle accepts.
-    pub(super) accepted_by_elle: Vec<&'static str>,
+    pub(super) accepted_by_elle: Vec<String>,
 }
 
 impl Default for Findings {
@@ -70,6 +73,7 @@ impl Default for Findings {
             also_not: BTreeSet::new(),
             cases: Vec::new(),
             unchecked: Vec::new(),
+            unproved: Vec::new(),
             found_by_isolation: false,
             accepted_by_elle: Vec::new(),
         }
@@ -262,7 +266,7 @@ impl Findings {
         let (wrote, value_key) = match txns.write {
             "append" => ("appended", "element"),
             _ => {
-                self.accepted_by_elle.push("unwritten-read");
+                self.accepted_by_elle.push("unwritten-read".to_owned());
                 ("wrote", "value")
             }
         };
@@ -289,7 +293,7 @@ impl Findings {
             let first = Evidence::Text(first.text.clone(), first.ends.clone());
             let cases = stale.iter().map(|read| read.case.clone());
             self.rule_out(model, kind, cases, first);
-            self.accepted_by_elle.push(kind);
+            self.accepted_by_elle.push(kind.to_owned());
         }
     }
 
@@ -311,7 +315,7 @@ impl Findings {
             if let Some(first) = cases.clone().next() {
                 let first = Evidence::Text(first.text.clone(), vec![first.end]);
                 self.forbid(kind, cases.map(|read| read.case.clone()), first);
-                self.accepted_by_elle.push(kind);
+                self.accepted_by_elle.push(kind.to_owned());
             }
         }
     }
@@ -330,7 +334,7 @@ impl Findings {
                 let ends = steps.iter().chain(steps.first()).map(|step| step.from);
                 let shown = shown_cycle(kind, &ends.collect::<Vec<usize>>(), &steps);
                 self.rule_out(model, kind, std::iter::once(shown), Evidence::Cycle(steps));
-                self.accepted_by_elle.push(kind);
+                self.accepted_by_elle.push(kind.to_owned());
             }
         }
     }
@@ -351,7 +355,20 @@ impl Findings {
         });
         self.forbid(kind, cases, Evidence::Text(text, vec![end]));
         if is_accepted {
-            self.accepted_by_elle.push(kind);
+            self.accepted_by_elle.push(kind.to_owned());
+        }
+    }
+
+    /// Searches for an execution that explains the history, and adds the proof if none exists.
+    pub(super) fn add_witness(&mut self, history: &CompactHistory, models: &[ConsistencyModel]) {
+        match witness::prove(history, models) {
+            Ok(unproved) => self.unproved = unproved,
+            Err(Refutation { model, evidence }) => {
+                let kind = format!("{model}-violation");
+                let shown = shown_proof(&kind, &evidence);
+                self.rule_out(model, &kind, std::iter::once(shown), evidence);
+                self.accepted_by_elle.push(kind);
+            }
         }
     }
 
@@ -396,7 +413,7 @@ impl Findings {
         let shown = future_read.iter().chain(found.filter(is_reliable));
         // Maelstrom accepts the history only if Elle finds none of its anomalies.
         let mut kinds = self.anomalies.keys();
-        let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(&kind.as_str()));
+        let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(kind));
         let reasons = shown.map(|case| {
             let reason = why::reason(case, txns, who);
             if is_accepted {
@@ -426,12 +443,14 @@ impl Findings {
 
     /// Returns warnings for models that were not checked.
     pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
-        self.unchecked.iter().map(|model| {
+        let unchecked = self.unchecked.iter().map(|model| {
             format!(
                 "the checker could not decide whether the history is {model}, so the verdict is \
                  unknown at best"
             )
-        })
+        });
+        let unproved = self.unproved.iter().filter(|_| self.anomalies.is_empty());
+        unchecked.chain(unproved.cloned())
     }
 
     pub(super) fn verdict(&self, valid: Validity) -> Verdict {
@@ -463,6 +482,26 @@ fn shown_cycle(kind: &str, ends: &[usize], steps: &[Dependency]) -> Edn {
         ("steps", Edn::list(steps)),
         ("type", Edn::kw(kind)),
     ])
+}
+
+fn shown_proof(kind: &str, evidence: &Evidence) -> Edn {
+    match evidence {
+        Evidence::Proof(orders, steps) => {
+            let ends: Vec<usize> = steps
+                .iter()
+                .chain(steps.first())
+                .map(|step| step.from)
+                .collect();
+            let mut shown = shown_cycle(kind, &ends, steps);
+            shown.insert(
+                "write-orders",
+                Edn::list(orders.iter().map(|order| order.text.as_str())),
+            );
+            shown
+        }
+        Evidence::Text(text, _) => Edn::map([("explanation", Edn::from(text.as_str()))]),
+        Evidence::Cycle(_) | Evidence::Reads(..) => Edn::Nil,
+    }
 }
 
 /// Returns the first read of a transaction's own later write, unless `known` has it. Elle reports

@@ -76,7 +76,7 @@ pub fn meaning(name: &str) -> Option<&'static str> {
     })
 }
 
-/// Returns the meaning of a violated model of sessions or of single operations.
+/// Returns the meaning of a violated model, for which Elle has no anomaly.
 fn violation(model: &str) -> Option<&'static str> {
     Some(match model {
         "read-your-writes" => "a client did not see its own writes",
@@ -89,6 +89,25 @@ fn violation(model: &str) -> Option<&'static str> {
         "causal" => "a client saw an effect without its cause",
         "sequential" => "no order of all operations keeps the order of each client",
         "linearizable" => "no order of all operations keeps real time",
+        "read-committed" | "strong-session-read-committed" | "strong-read-committed" => {
+            "no order of commits explains the reads"
+        }
+        "monotonic-atomic-view" => {
+            "a transaction saw one write of another, and then missed a second"
+        }
+        "read-atomic" => "a transaction saw only some writes of another (fractured read)",
+        "parallel-snapshot-isolation" => {
+            "a transaction missed a write that its own reads or writes depend on"
+        }
+        "causal-cerone" => "a transaction saw a write, but not all that came with it or caused it",
+        "prefix"
+        | "snapshot-isolation"
+        | "strong-session-snapshot-isolation"
+        | "strong-snapshot-isolation" => "no order of snapshots and commits explains the reads",
+        "repeatable-read"
+        | "serializable"
+        | "strong-session-serializable"
+        | "strict-serializable" => "no serial order of the transactions explains the reads",
         _ => return None,
     })
 }

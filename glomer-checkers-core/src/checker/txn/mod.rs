@@ -17,6 +17,10 @@
 //!   of a transaction on each key.
 //! - `:stale-read`, only under models with real-time order: an old value of a register.
 //!
+//! A history without any of these anomalies may still be wrong, so [`witness`] then searches for an
+//! execution that explains it. Lists that [`clean`] accepts need no search: any topological order of
+//! their dependencies is such an execution.
+//!
 //! If no write succeeded, the history is inconclusive.
 //!
 //! One thing differs from Elle's results: the steps of a cycle contain their type and reason
@@ -35,6 +39,7 @@ mod sessions;
 mod transactions;
 mod txn_history;
 mod why;
+mod witness;
 
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
@@ -48,6 +53,7 @@ use findings::{EMPTY, Findings, any_forbids, isolation_of, local_evidence};
 use sessions::Guarantee;
 use transactions::{Mop, Transaction, transactions};
 use txn_history::TxnHistory;
+use witness::CompactHistory;
 
 pub use meaning::meaning;
 pub use transactions::{ListOp, RegisterOp};
@@ -58,7 +64,8 @@ pub use transactions::{ListOp, RegisterOp};
 /// The request and the result have the same form: a result repeats the transaction, with the
 /// values of its reads. The lists that clients read show the order of the appends, and so the
 /// dependencies between transactions. Errors are, for example, a cycle of dependencies, or a read
-/// of an element that a failed transaction appended.
+/// of an element that a failed transaction appended. A valid verdict has a warning unless the checker
+/// found an execution that explains the history.
 ///
 /// | figure | content |
 /// | --- | --- |
@@ -171,6 +178,9 @@ where
     // Elle stops with an exception here, so the verdict is unknown.
     let unknown = txns.confused_lists().map(Verdict::unknown);
     let unknown = unknown.or_else(|| txns.without_writes().map(Verdict::inconclusive));
+    if unknown.is_none() && findings.valid != Validity::False {
+        findings.add_witness(&compact::<Txn, ListOp<Key, Element>>(history, true), models);
+    }
     let verdict = match unknown {
         Some(unknown) if findings.valid != Validity::False => unknown,
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
@@ -183,8 +193,9 @@ where
 
 /// Checks that transactions over registers satisfy all of these models, like Elle's `rw-register`.
 ///
-/// It works like [`list_append`], but finds less, because a read shows only the latest value of a
-/// register. It follows Maelstrom in three points:
+/// It works like [`list_append`]. A read shows only the latest value of a register, so the checker also
+/// searches for an order of the writes that explains all reads. If it can neither find nor rule out
+/// such an order, the verdict is valid with a warning. It follows Maelstrom in three points:
 ///
 /// - The writes of a transaction follow its reads of the same key.
 /// - A search for a cycle that reaches its time limit does not count.
@@ -228,11 +239,10 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let verdict = if are_clean_registers(history, models) {
-        Findings::default().verdict(Validity::True)
-    } else {
-        describe_registers(history, models)
-    };
+    let verdict = are_clean_registers(history, models)
+        .then(|| compact::<Txn, RegisterOp<Key, Value>>(history, false))
+        .and_then(|compact| unless_refuted(&compact, models))
+        .unwrap_or_else(|| describe_registers(history, models));
     let is_read = |op: &RegisterOp<Key, Value>| matches!(op, RegisterOp::Read(..));
     with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
 }
@@ -258,7 +268,7 @@ where
     if let Some(first) = after_null.first() {
         let first = local_evidence(&txns, first);
         findings.rule_out("read-atomic", "internal", after_null.into_iter(), first);
-        findings.accepted_by_elle.push("internal");
+        findings.accepted_by_elle.push("internal".to_owned());
     }
     let is_accepted = findings.register_validity() != Validity::False;
     if is_accepted {
@@ -270,7 +280,14 @@ where
         findings.add_crossed_reads(&txns, models);
     }
     findings.add_unrequested_results(&txns, is_accepted);
-    let verdict = match (txns.confused_registers(), txns.without_writes()) {
+    let confusion = txns.confused_registers();
+    if confusion.is_none() && findings.register_validity() != Validity::False {
+        findings.add_witness(
+            &compact::<Txn, RegisterOp<Key, Value>>(history, false),
+            models,
+        );
+    }
+    let verdict = match (confusion, txns.without_writes()) {
         (Some(confusion), _) if findings.valid != Validity::False => Verdict::unknown(confusion),
         (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
             Verdict::inconclusive(reason)
@@ -306,7 +323,7 @@ where
     added.is_some() && lists.are_clean(order)
 }
 
-/// Returns whether a history of registers certainly has no anomaly that these models forbid.
+/// Returns whether a history of registers certainly has none of Elle's anomalies that these models forbid.
 pub fn are_clean_registers<Txn, Key, Value>(
     history: &TypedHistory<Txn, Txn>,
     models: &[ConsistencyModel],
@@ -388,8 +405,38 @@ pub(crate) fn clean_registers(record: &History, models: &[ConsistencyModel]) -> 
     each_recorded(record, "w", &mut |process, start, end, request, result| {
         registers.add(process, start, end, request, result)
     })?;
-    let is_clean = registers.are_clean(order);
-    is_clean.then(|| Findings::default().verdict(Validity::True))
+    registers.are_clean(order).then_some(())?;
+    let mut compact = CompactHistory::new(false);
+    each_recorded(record, "w", &mut |process, start, end, request, result| {
+        compact.add(process, start, end, request, result);
+        Some(())
+    })?;
+    unless_refuted(&compact, models)
+}
+
+/// Returns the verdict on registers in which Elle finds no anomaly, unless the search refutes a model.
+fn unless_refuted(history: &CompactHistory, models: &[ConsistencyModel]) -> Option<Verdict> {
+    let unproved = witness::prove(history, models).ok()?;
+    let verdict = Findings::default().verdict(Validity::True);
+    Some(unproved.into_iter().fold(verdict, Verdict::warn))
+}
+
+fn compact<Txn, Op>(history: &TypedHistory<Txn, Txn>, has_lists: bool) -> CompactHistory
+where
+    Txn: AsRef<[Op]>,
+    Mop: for<'a> From<&'a Op>,
+{
+    let mut compact = CompactHistory::new(has_lists);
+    let mops = |txn: &Txn| txn.as_ref().iter().map(Mop::from).collect();
+    each_transaction(
+        history,
+        mops,
+        &mut |process, start, end, request, result| {
+            compact.add(process, start, end, request, result);
+            Some(())
+        },
+    );
+    compact
 }
 
 /// Calls `add` for each transaction of a recorded history, until it returns `None`.

@@ -105,6 +105,10 @@ pub(super) struct Transaction {
 }
 
 impl Transaction {
+    pub(super) fn last_entry(&self) -> &Entry {
+        self.completion.as_ref().unwrap_or(&self.invocation)
+    }
+
     /// Returns whether the history says when the transaction began. If it has only the end, this
     /// stands for both.
     pub(super) fn has_start(&self) -> bool {

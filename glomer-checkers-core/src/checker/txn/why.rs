@@ -1,6 +1,6 @@
 //! Describes anomalies: the transactions, and the reasons for their order.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
@@ -10,7 +10,7 @@ use crate::words::capital;
 
 use super::meaning::meaning;
 use super::transactions::{Entry, Mop, Transaction};
-use super::txn_history::TxnHistory;
+use super::txn_history::{Sentence, TxnHistory};
 use crate::verdict::internal::{ReasonExt, Subject};
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
@@ -54,6 +54,8 @@ pub(super) enum Evidence {
     Text(String, Vec<usize>),
     /// A cycle of dependencies.
     Cycle(Vec<Dependency>),
+    /// Forced orders of writes, and the cycle that follows from them.
+    Proof(Vec<Sentence>, Vec<Dependency>),
     /// Two reads of a key that contradict each other.
     Reads(Edn, Vec<Edn>),
 }
@@ -86,29 +88,8 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
             let reason = reason.because(format!("{}.", capital(&names.rename(text, ends))), []);
             reason.about(names.subjects(ends))
         }
-        Evidence::Cycle(steps) => {
-            let ends: Vec<usize> = steps.iter().map(|step| step.from).collect();
-            let reason = names.introduce(reason, &ends);
-            steps
-                .iter()
-                .enumerate()
-                .fold(reason, |reason, (number, step)| {
-                    let but = if number + 1 == steps.len() {
-                        "But "
-                    } else {
-                        ""
-                    };
-                    let (from, to) = (names.name(step.from, &ends), names.name(step.to, &ends));
-                    let why = match step.relation.as_str() {
-                        "realtime" => names.ended_before(step, &ends),
-                        _ => names.rename(&step.why, &ends).into(),
-                    };
-                    let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
-                    reason
-                        .says(line)
-                        .about(names.subjects(&[step.from, step.to]))
-                })
-        }
+        Evidence::Cycle(steps) => names.cycle(reason, &[], steps),
+        Evidence::Proof(orders, steps) => names.cycle(reason, orders, steps),
         Evidence::Reads(key, values) => names.reads(reason, key, values),
     };
     reason.and_others(case.count - 1, "case")
@@ -124,9 +105,7 @@ struct Names<'a> {
 impl<'a> Names<'a> {
     fn new(txns: &'a TxnHistory<'a>, who: &'a dyn Fn(u64) -> Phrase) -> Self {
         let ends = txns.transactions().iter();
-        let by_end = ends.filter_map(|transaction| {
-            Some((transaction.completion.as_ref()?.at.index, transaction))
-        });
+        let by_end = ends.map(|transaction| (transaction.last_entry().at.index, transaction));
         Names {
             txns,
             by_end: by_end.collect(),
@@ -172,23 +151,53 @@ impl<'a> Names<'a> {
         renamed
     }
 
+    /// Describes a cycle, after the orders of writes that it depends on.
+    fn cycle(&self, reason: Reason, orders: &[Sentence], steps: &[Dependency]) -> Reason {
+        let cited = orders.iter().flat_map(|order| order.ends.iter().copied());
+        let mut ends: Vec<usize> = cited.chain(steps.iter().map(|step| step.from)).collect();
+        let mut named = FxHashSet::default();
+        ends.retain(|end| named.insert(*end));
+        let mut reason = self.introduce(reason, &ends);
+        for order in orders {
+            let line = format!("{}.", self.rename(&order.text, &ends));
+            reason = reason.because(line, []).about(self.subjects(&order.ends));
+        }
+        for (index, step) in steps.iter().enumerate() {
+            let but = if index + 1 == steps.len() { "But " } else { "" };
+            let (from, to) = (self.name(step.from, &ends), self.name(step.to, &ends));
+            let why = match step.relation.as_str() {
+                "realtime" => self.ended_before(step, &ends),
+                _ => self.rename(&step.why, &ends).into(),
+            };
+            let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
+            reason = reason
+                .says(line)
+                .about(self.subjects(&[step.from, step.to]));
+        }
+        reason
+    }
+
     /// Introduces the transactions, and lists their operations if they are few.
     fn introduce(&self, reason: Reason, ends: &[usize]) -> Reason {
         let described = |end: usize| {
             let transaction = self.by_end.get(&end)?;
-            let done = transaction.completion.as_ref()?;
+            let done = transaction.last_entry();
             let (from, index) = (transaction.invocation.at, transaction.invocation.at.index);
             let failed = match done.kind {
                 OpType::Fail => ", failed",
-                OpType::Info => ", indeterminate",
-                OpType::Ok | OpType::Invoke => "",
+                OpType::Info | OpType::Invoke => ", indeterminate",
+                OpType::Ok => "",
+            };
+            let until = match &transaction.completion {
+                Some(end) => phrase!("to {}", end.at),
+                None => "on".to_owned().into(),
             };
             let text = phrase!(
-                "{} is the transaction of {} from {} to {} ({}{})",
+                "{} is the transaction of {} from {} {} ({}{})",
                 self.name(end, ends),
                 (self.who)(done.process),
                 from,
-                done.at,
+                until,
                 aside(index),
                 failed
             );

@@ -1,0 +1,159 @@
+//! Proves a consistency model by finding a witness: an execution that explains the history.
+//!
+//! [`versions`] matches reads with writes, [`search`] orders the writes, and [`replay`] checks the
+//! result against the definition. If no order exists, [`proof`] says why.
+//!
+//! A model that [`rules`] lacks lies between exact ones: a witness for a stronger model proves it, and
+//! the refutation of a weaker one refutes it. Otherwise, it remains unproved.
+
+mod history;
+mod known_edges;
+mod proof;
+mod replay;
+mod rules;
+mod schedule;
+mod search;
+mod versions;
+mod visibility;
+
+pub(super) use self::history::CompactHistory;
+use self::known_edges::known_edges;
+use self::proof::Proof;
+use self::rules::{EXACT, Isolation, NECESSARY};
+use self::search::{Outcome, cites_real_time, search};
+use self::versions::{Mismatch, Versions};
+use super::clean::Order;
+use super::isolation_of;
+use super::sessions::Guarantee;
+use super::why::Evidence;
+use crate::checker::ConsistencyModel;
+
+/// The proof that a history violates a model.
+pub(super) struct Refutation {
+    pub(super) model: &'static str,
+    pub(super) evidence: Evidence,
+}
+
+enum Decision {
+    Proved,
+    Refuted(Refutation),
+    /// Neither, for this reason.
+    Open(String),
+}
+
+/// Searches for a witness of each model. Returns a warning for each model that remains unproved.
+pub(super) fn prove(
+    history: &CompactHistory,
+    models: &[ConsistencyModel],
+) -> Result<Vec<String>, Refutation> {
+    // For lists, `sessions` is exact.
+    let is_open =
+        |model: &&ConsistencyModel| !history.has_lists || Guarantee::named(model.name()).is_none();
+    let prover = Prover {
+        history,
+        versions: Versions::new(history),
+    };
+    let mut warnings = Vec::new();
+    for model in models.iter().filter(is_open) {
+        match prover.decide(isolation_of(model.name())) {
+            Decision::Proved => {}
+            Decision::Refuted(refutation) => return Err(refutation),
+            Decision::Open(why) => warnings.push(format!(
+                "the checker found no anomaly, but did not prove that the history is {model}: {why}"
+            )),
+        }
+    }
+    Ok(warnings)
+}
+
+fn implies(stronger: &str, weaker: &str) -> bool {
+    // Elle's hierarchy lacks this link between transactions and single operations.
+    let stronger: &[&str] = match stronger {
+        "strong-session-serializable" => &[stronger, "sequential"],
+        _ => &[stronger],
+    };
+    adya::model::implied_models(stronger).contains(weaker)
+}
+
+struct Prover<'a> {
+    history: &'a CompactHistory,
+    versions: Result<Versions, Mismatch>,
+}
+
+impl Prover<'_> {
+    fn decide(&self, model: &str) -> Decision {
+        if let Some(exact) = EXACT.into_iter().find(|(name, ..)| *name == model) {
+            return self.decide_by_rule(exact);
+        }
+        let stronger = EXACT.into_iter().find(|(name, ..)| implies(name, model));
+        if let Some(Decision::Proved) = stronger.map(|rule| self.decide_by_rule(rule)) {
+            return Decision::Proved;
+        }
+        let weaker = EXACT
+            .into_iter()
+            .chain(NECESSARY)
+            .rfind(|(name, ..)| implies(model, name));
+        match weaker.map(|rule| self.decide_by_rule(rule)) {
+            Some(refuted @ Decision::Refuted(_)) => refuted,
+            _ => Decision::Open("the check of this model is not exact".to_owned()),
+        }
+    }
+
+    fn decide_by_rule(
+        &self,
+        (model, isolation, order): (&'static str, Isolation, Order),
+    ) -> Decision {
+        let history = self.history;
+        let refuted = |evidence| Decision::Refuted(Refutation { model, evidence });
+        let versions = match &self.versions {
+            Ok(versions) => versions,
+            Err(Mismatch::Ambiguous(why)) => return Decision::Open(why.clone()),
+            Err(Mismatch::Impossible(text, ends)) => {
+                return refuted(Evidence::Text(text.clone(), ends.clone()));
+            }
+        };
+        let initial = versions.all[..history.keys.len()].iter();
+        let initial: Vec<usize> = initial.map(|version| version.value).collect();
+        // Even a store without real-time guarantees lags only so far. Assuming a bound keeps wrong
+        // guesses local: for a stale replica, it cuts the conflicts from over 20,000 to a few.
+        let mut lag = (order == Order::RealTime || isolation.reads_snapshots()).then_some(0);
+        loop {
+            let outcome = match known_edges(history, versions, isolation, order, lag) {
+                Ok(schedule) => search(history, versions, isolation, schedule),
+                Err(cycle) => Outcome::Refuted(cycle, Vec::new()),
+            };
+            let assumed = lag.filter(|_| order != Order::RealTime);
+            match (outcome, assumed) {
+                (Outcome::Refuted(cycle, choices), Some(assumed))
+                    if cites_real_time(&cycle, &choices) =>
+                {
+                    lag = Some((4 * assumed).max(16));
+                }
+                (Outcome::Refuted(cycle, choices), _) => {
+                    return refuted(
+                        Proof {
+                            history,
+                            versions,
+                            choices: &choices,
+                        }
+                        .evidence(cycle),
+                    );
+                }
+                (Outcome::Found(events), _)
+                    if replay::explains(&events, history, &initial, isolation, order) =>
+                {
+                    return Decision::Proved;
+                }
+                (Outcome::Found(_), _) => {
+                    return Decision::Open(
+                        "the execution that it found failed its replay".to_owned(),
+                    );
+                }
+                (Outcome::OutOfSteps, _) => return Decision::Open(
+                    "the search reached its step limit. Try a shorter history, or fewer clients"
+                        .to_owned(),
+                ),
+            }
+        }
+    }
+}

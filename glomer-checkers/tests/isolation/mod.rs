@@ -1,0 +1,156 @@
+//! Compares the checks of isolation levels with their definitions. `ORACLE_HISTORIES` sets the number
+//! of random histories for each model.
+
+mod examples;
+mod oracle;
+mod store;
+
+use glomer_checkers::verdict::Validity;
+use glomer_runtime::Rng;
+
+use self::store::{Store, Txn, check};
+
+const EXACT: [&str; 14] = [
+    "strong-serializable",
+    "strong-session-serializable",
+    "serializable",
+    "repeatable-read",
+    "strong-snapshot-isolation",
+    "strong-session-snapshot-isolation",
+    "snapshot-isolation",
+    "prefix",
+    "causal-cerone",
+    "read-atomic",
+    "monotonic-atomic-view",
+    "strong-read-committed",
+    "strong-session-read-committed",
+    "read-committed",
+];
+
+fn compare(has_lists: bool, model: &str) {
+    let count = std::env::var("ORACLE_HISTORIES").map_or(300, |count| count.parse().unwrap());
+    let (mut proved, mut refuted) = (0, 0);
+    for seed in 0..count {
+        let txns = store::small(&Rng::seeded(seed));
+        let holds = oracle::holds(&txns, has_lists, model);
+        let verdict = check(&txns, has_lists, model);
+        let agrees = match verdict.validity() {
+            Validity::False => {
+                refuted += 1;
+                !holds && !verdict.reasons().is_empty()
+            }
+            Validity::True if verdict.warnings().is_empty() => {
+                proved += 1;
+                holds
+            }
+            _ => !EXACT.contains(&model) || holds && verdict.is_inconclusive(),
+        };
+        assert!(
+            agrees,
+            "seed {seed}: {model} is {holds} by definition\n{txns:?}\n{verdict:?}"
+        );
+    }
+    println!("{model}: {proved} proved and {refuted} refuted of {count}");
+    assert!(
+        proved > count / 4 && refuted > count / 10,
+        "the generator is one-sided"
+    );
+}
+
+#[test]
+fn registers_agree_with_the_oracle() {
+    EXACT.iter().for_each(|model| compare(false, model));
+}
+
+#[test]
+fn lists_agree_with_the_oracle() {
+    EXACT.iter().for_each(|model| compare(true, model));
+}
+
+#[test]
+fn inexact_models_agree_with_the_oracle_or_warn() {
+    for model in ["parallel-snapshot-isolation", "update-atomic"] {
+        compare(false, model);
+        compare(true, model);
+    }
+}
+
+const STORES: [(Store, &str); 7] = [
+    (Store::StrictSerializable, "strict-serializable"),
+    (Store::StrictSerializable, "strong-session-serializable"),
+    (Store::Snapshot, "strong-snapshot-isolation"),
+    (Store::StaleReplica, "serializable"),
+    (Store::StaleSnapshot, "snapshot-isolation"),
+    (Store::Prefix, "prefix"),
+    (Store::Prefix, "causal-cerone"),
+];
+
+fn assert_proved(txns: &[Txn], model: &str, seed: u64) {
+    let verdict = check(txns, false, model);
+    let is_proved = verdict.validity() == Validity::True && verdict.warnings().is_empty();
+    assert!(is_proved, "seed {seed}, {model}: {verdict:?}");
+}
+
+#[test]
+fn long_histories_of_correct_stores_are_proved() {
+    for (store, model) in STORES {
+        for (seed, keys) in [(1, 3), (2, 100)] {
+            assert_proved(
+                &store::long(&Rng::seeded(seed), store, 3_000, 10, keys),
+                model,
+                seed,
+            );
+        }
+    }
+}
+
+/// Makes all transactions concurrent, so that their times mislead the search.
+fn without_times(rng: &Rng, mut txns: Vec<Txn>) -> Vec<Txn> {
+    for (process, txn) in (0..).zip(&mut txns) {
+        (txn.process, txn.start) = (process, rng.below(1_000));
+        txn.end = Some(1_000 + rng.below(1_000));
+    }
+    txns
+}
+
+#[test]
+fn the_search_recovers_from_wrong_guesses() {
+    for seed in 0..50 {
+        for (store, model) in STORES {
+            let rng = Rng::seeded(seed);
+            assert_proved(
+                &without_times(&rng, store::long(&rng, store, 60, 4, 6)),
+                model,
+                seed,
+            );
+        }
+    }
+}
+
+#[test]
+fn a_search_at_its_limit_says_what_it_did_not_prove() {
+    let rng = Rng::seeded(1);
+    let txns = without_times(
+        &rng,
+        store::long(&rng, Store::StrictSerializable, 10_000, 10, 300),
+    );
+    let verdict = check(&txns, false, "serializable");
+    assert_eq!(verdict.validity(), Validity::True);
+    let [warning] = verdict.warnings() else {
+        panic!("{verdict:?}")
+    };
+    assert!(
+        warning.contains("did not prove that the history is serializable"),
+        "{warning}"
+    );
+    assert!(warning.contains("step limit"), "{warning}");
+}
+
+#[test]
+fn a_store_with_snapshot_isolation_is_not_strictly_serializable() {
+    for seed in 0..10 {
+        let txns = store::long(&Rng::seeded(seed), Store::Snapshot, 1_000, 10, 8);
+        let verdict = check(&txns, false, "strict-serializable");
+        assert_eq!(verdict.validity(), Validity::False, "seed {seed}");
+    }
+}
