@@ -300,3 +300,22 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
         "Why: n1 is stuck on a write",
     );
 }
+
+#[test]
+fn a_stored_warning_in_former_words_appears_once() {
+    let (sandbox, _) = check(SETS, &[UNSTEADY, "gossips-late"], 0, " was late at n");
+    let explain = || sandbox.glomer(&["explain", "store/latest"]).1;
+    let mentions = explain().matches("The final read lacked it").count();
+    let results = sandbox.kept("results.json");
+    assert!(
+        mentions > 0 && results.contains("healed network"),
+        "{results}"
+    );
+
+    let former = results.replace("healed network", "calm network");
+    fs::write(sandbox.0.path().join("store/latest/results.json"), former).unwrap();
+    assert_eq!(
+        explain().matches("The final read lacked it").count(),
+        mentions
+    );
+}
