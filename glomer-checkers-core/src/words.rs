@@ -29,6 +29,11 @@ pub fn listed(names: &[&str]) -> String {
     }
 }
 
+/// Returns the warning of a check that is not exact, or that reached its limit.
+pub(crate) fn not_proved(claim: &str, reason: &str) -> String {
+    format!("the checker found no anomaly, but did not prove that {claim}: {reason}")
+}
+
 /// Replaces each number in a string with `#`.
 pub fn without_numbers(text: &str) -> String {
     let mut plain = String::new();

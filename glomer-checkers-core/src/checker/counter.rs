@@ -1,27 +1,29 @@
-//! Checks counters: the final value must be the sum of all additions.
+//! Checks counters: a read must return a sum that the additions can give.
+
+mod sums;
 
 use std::collections::BTreeMap;
 
+use self::sums::{Add, MAX_RANGES, Read, contains};
 use super::final_reads;
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::words::{counted, entry, listed};
+use crate::words::{counted, entry, listed, not_proved};
 
-/// The maximum number of ranges of acceptable sums. Clients usually add small numbers, so that the
-/// ranges merge. Otherwise, each indeterminate addition can double their number, and the checker
-/// stops at this limit.
-const MAX_RANGES: usize = 1_000_000;
+pub use self::sums::possible_sums;
 
 /// The maximum number of nodes for which the checker finds the nodes whose additions are missing.
 const MAX_NODES: usize = 12;
 /// The maximum number of wrong reads in results.
 const ERRORS_SHOWN: usize = 32;
-/// The maximum number of additions that a reason names.
+/// The maximum number of additions or ranges that a reason names.
 const MAX_NAMED: usize = 3;
 /// The maximum number of sums in the search for other additions that explain a wrong read.
 const MAX_SUMS: usize = 1_000;
+
+const IMPOSSIBLE: &str = "a read returned an impossible sum";
 
 /// The meaning of an operation for a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,9 +143,12 @@ pub fn counter<Op, Output>(
         .fold(verdict, Verdict::because)
 }
 
-/// Checks that each read returned a sum that was possible at its time, as Jepsen's `counter` does.
-/// The sum must include all additions that were acknowledged before the read began. It may include
-/// all additions that began before the read ended.
+/// Checks that each read returned a sum that was possible at some moment between its start and its end:
+/// that of all additions acknowledged by then, and of any others that had begun. Jepsen's `counter`
+/// checks only the bounds of these sums.
+///
+/// Each read is checked by itself. If the additions give too many sums to try, only the bounds are
+/// checked, and the verdict has a warning.
 ///
 /// `what` returns the meaning of each operation for the counter. Unlike [`counter`], it may return
 /// reads at any time. Do not use this checker for counters whose reads may lag behind.
@@ -177,30 +182,20 @@ pub fn counter<Op, Output>(
 /// assert_eq!(validity(5), Validity::True);
 /// assert_eq!(validity(8), Validity::True);
 /// assert_eq!(validity(4), Validity::False);
+/// assert_eq!(validity(6), Validity::False);
 /// assert_eq!(validity(9), Validity::False);
 /// ```
 pub fn counter_at_any_time<Op, Output>(
     history: &TypedHistory<Op, Output>,
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> Verdict {
+    let (adds, reads) = adds_and_reads(history, what);
     // The times at which the least and the greatest possible sum change, and by how much.
-    let mut changes: Vec<(Moment, i128, i128)> = Vec::new();
-    let mut reads: Vec<(&Operation<Op, Output>, Moment, i128)> = Vec::new();
-    for operation in history {
-        match what(operation) {
-            Some(CounterOp::Add(delta)) if !matches!(operation.outcome, Outcome::Fail) => {
-                let delta = i128::from(delta);
-                let (less, more) = (delta.min(0), delta.max(0));
-                changes.push((operation.invoked, less, more));
-                if let Some(end) = operation.output().and(operation.completed) {
-                    changes.push((end, more, less));
-                }
-            }
-            Some(CounterOp::Read(sum)) => {
-                reads.extend(operation.completed.map(|end| (operation, end, sum)));
-            }
-            _ => {}
-        }
+    let mut changes = Vec::new();
+    for add in &adds {
+        let (less, more) = (add.delta.min(0), add.delta.max(0));
+        changes.push((add.start, less, more));
+        changes.extend(add.required.map(|end| (end, more, less)));
     }
     changes.sort();
     let (mut min, mut max) = (0, 0);
@@ -212,12 +207,13 @@ pub fn counter_at_any_time<Op, Output>(
             (at, min, max)
         })
         .collect();
-    reads.sort_by_key(|(_, end, _)| *end);
+    let possible = sums::are_possible(&adds, &reads);
     let wrong: Vec<_> = reads
         .iter()
-        .filter_map(|(operation, end, sum)| {
-            let from = bounds.partition_point(|(at, ..)| *at < operation.invoked);
-            let to = bounds.partition_point(|(at, ..)| at < end);
+        .enumerate()
+        .filter_map(|(index, read)| {
+            let from = bounds.partition_point(|(at, ..)| *at < read.start);
+            let to = bounds.partition_point(|(at, ..)| *at < read.end);
             let during = &bounds[from.saturating_sub(1)..to];
             // The sum before the first addition is 0.
             let nothing = (from == 0).then_some((0, 0));
@@ -226,8 +222,8 @@ pub fn counter_at_any_time<Op, Output>(
                 .into_iter()
                 .chain(during)
                 .reduce(|one, other| (one.0.min(other.0), one.1.max(other.1)))?;
-            let is_wrong = *sum < min || max < *sum;
-            is_wrong.then_some((*operation, *end, *sum, min, max))
+            let is_right = possible[index].unwrap_or((min..=max).contains(&read.sum));
+            (!is_right).then_some((read, read.sum, min, max))
         })
         .collect();
     let errors = wrong.iter().take(ERRORS_SHOWN);
@@ -247,16 +243,20 @@ pub fn counter_at_any_time<Op, Output>(
             "no read succeeded, so the history is inconclusive",
         ));
     }
-    let Some((operation, end, sum, min, max)) = wrong.first() else {
-        return verdict;
+    let Some((read, sum, min, max)) = wrong.first() else {
+        return warn_of_limit(verdict, &possible);
     };
-    let (who, index) = (history.who(operation.process), operation.invoked.index);
+    if (min..=max).contains(&sum) {
+        let reason = between_sums(history, &adds, read);
+        return verdict.because(reason.and_others(wrong.len() - 1, "read"));
+    }
+    let (who, index, end) = (history.who(read.process), read.start.index, read.end);
     let reason = Reason::new(if sum < min {
         format!("a read returned {sum}, but the sum was at least {min}")
     } else {
         format!("a read returned {sum}, but at most {max} was possible")
     })
-    .of_kind("a read returned an impossible sum")
+    .of_kind(IMPOSSIBLE)
     .because(
         format!("{who} returned {sum} at {end} (operation {index})."),
         [index],
@@ -275,9 +275,129 @@ pub fn counter_at_any_time<Op, Output>(
     verdict.because(reason.and_others(wrong.len() - 1, "read"))
 }
 
+/// Adds the check of reads that may lag behind to a verdict. Each must return the sum of some additions
+/// that began before its end.
+pub(crate) fn with_lagging_reads<Op, Output>(
+    verdict: Verdict,
+    history: &TypedHistory<Op, Output>,
+    what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
+) -> Verdict {
+    if verdict.validity() == Validity::False {
+        return verdict;
+    }
+    let reason = match out_of_bounds(history, &what) {
+        Some(reason) => reason,
+        None => {
+            let (mut adds, reads) = adds_and_reads(history, what);
+            for add in &mut adds {
+                add.required = None;
+            }
+            let mut possible = sums::are_possible(&adds, &reads);
+            let Some(wrong) = possible.iter().position(|answer| *answer == Some(false)) else {
+                // The verdict already has the proof for final reads.
+                let mut reads = reads.iter();
+                possible.retain(|_| reads.next().is_some_and(|read| !read.is_final));
+                return warn_of_limit(verdict, &possible);
+            };
+            between_sums(history, &adds, &reads[wrong])
+        }
+    };
+    verdict.refuted(if history.is_foreign() {
+        reason
+    } else {
+        reason.accepted_by_maelstrom()
+    })
+}
+
+/// Returns the additions that did not fail, and the reads in the order in which they ended.
+fn adds_and_reads<Op, Output>(
+    history: &TypedHistory<Op, Output>,
+    what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
+) -> (Vec<Add>, Vec<Read>) {
+    let (mut adds, mut reads) = (Vec::new(), Vec::new());
+    for operation in history {
+        let start = operation.invoked;
+        match (what(operation), operation.completed) {
+            (Some(CounterOp::Add(delta)), end) if !matches!(operation.outcome, Outcome::Fail) => {
+                adds.push(Add {
+                    delta: delta.into(),
+                    start,
+                    required: operation.output().and(end).map(|end| end.max(start)),
+                });
+            }
+            (Some(CounterOp::Read(sum)), Some(end)) => {
+                reads.push(Read {
+                    sum,
+                    start,
+                    end: end.max(start),
+                    process: operation.process,
+                    is_final: operation.is_final,
+                });
+            }
+            _ => {}
+        }
+    }
+    reads.sort_by_key(|read| read.end);
+    (adds, reads)
+}
+
+fn warn_of_limit(verdict: Verdict, possible: &[Option<bool>]) -> Verdict {
+    match possible.iter().filter(|answer| answer.is_none()).count() {
+        0 => verdict,
+        unproved => verdict.warn(not_proved(
+            "each read is a sum of additions",
+            &format!(
+                "the search reached its step limit, so it checked only the bounds of {}",
+                counted(unproved, "read")
+            ),
+        )),
+    }
+}
+
+/// Returns the reason for a read that lies within its bounds, but that no additions sum to.
+fn between_sums<Op, Output>(
+    history: &TypedHistory<Op, Output>,
+    adds: &[Add],
+    read: &Read,
+) -> Reason {
+    let Read { sum, end, .. } = *read;
+    let who = history.node(read.process).unwrap_or("A read");
+    let allowed = match sums::possible_during(adds, read) {
+        Some(sums) => format!(
+            "At that time, the additions allowed {}.",
+            alternatives(&sums, sum)
+        ),
+        None => "No choice among the additions of that time gives this sum.".to_owned(),
+    };
+    Reason::new(IMPOSSIBLE)
+        .of_kind(IMPOSSIBLE)
+        .because(
+            format!("{who} returned {sum} at {end}."),
+            [read.start.index],
+        )
+        .because(allowed, [])
+}
+
+/// Lists ranges of sums, such as `20 or 120 to 125`. Of many, lists those next to `read`.
+fn alternatives(ranges: &[(i128, i128)], read: i128) -> String {
+    if ranges.len() > MAX_NAMED {
+        let above = ranges.partition_point(|(_, upper)| *upper < read);
+        let nearest = &ranges[above.saturating_sub(1)..ranges.len().min(above + 1)];
+        return format!("{}, or a sum further away", alternatives(nearest, read));
+    }
+    let named = ranges.iter().map(|(lower, upper)| {
+        if lower == upper {
+            lower.to_string()
+        } else {
+            format!("{lower} to {upper}")
+        }
+    });
+    named.collect::<Vec<_>>().join(" or ")
+}
+
 /// Returns the reason for a read that returned a sum outside of the range that the additions before
-/// its end allow. Unlike the reads of [`counter_at_any_time`], these reads may lag behind.
-pub(crate) fn impossible_sum<Op, Output>(
+/// its end allow.
+fn out_of_bounds<Op, Output>(
     history: &TypedHistory<Op, Output>,
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> Option<Reason> {
@@ -309,7 +429,7 @@ pub(crate) fn impossible_sum<Op, Output>(
                     "{who} returned {sum} at {at} (operation {index}). By then, the additions \
                      allowed {min} to {max}."
                 );
-                let reason = Reason::new("a read returned an impossible sum");
+                let reason = Reason::new(IMPOSSIBLE).of_kind(IMPOSSIBLE);
                 let mut reason = reason.because(text, [index]);
                 let explains = |delta: i64| (min..=max).contains(&(sum - i128::from(delta)));
                 if let Some((addition, delta)) = refused
@@ -323,11 +443,7 @@ pub(crate) fn impossible_sum<Op, Output>(
                     );
                     reason = reason.because(text, [addition.invoked.index]);
                 }
-                return Some(if history.is_foreign() {
-                    reason
-                } else {
-                    reason.accepted_by_maelstrom()
-                });
+                return Some(reason);
             }
             CounterOp::Read(_) => {}
         }
@@ -346,7 +462,7 @@ fn why<Op, Output>(
     let reader = history
         .iter()
         .find(|operation| operation.completed == Some(at))?;
-    let (who, index) = (history.who(reader.process), reader.invoked.index);
+    let (node, index) = (history.node(reader.process), reader.invoked.index);
     let ends = acceptable
         .iter()
         .flat_map(|(lower, upper)| [*lower, *upper]);
@@ -359,12 +475,13 @@ fn why<Op, Output>(
     };
     let sum: i128 = added.iter().map(|(_, delta)| delta).sum();
     let mut right = acknowledged(added.len(), sum);
-    if let ([(lowest, _), ..], [.., (_, highest)]) = (acceptable, acceptable)
-        && lowest < highest
-    {
-        right += &format!(" Others may have taken effect, so {lowest} to {highest} are correct.");
+    if acceptable != [(sum, sum)] {
+        let sums = alternatives(acceptable, read);
+        right += &format!(" Others may have taken effect, so the sum must be {sums}.");
     }
-    let reason = Reason::new(format!("the sum of {who} is {by} too {way}"))
+    let whose = node.unwrap_or("a final read");
+    let who = node.unwrap_or("The read");
+    let reason = Reason::new(format!("the sum of {whose} is {by} too {way}"))
         .of_kind(kind)
         .because(
             format!("{who} returned {read} at {at} (operation {index})."),
@@ -490,11 +607,9 @@ fn come_to<Op, Output>(
     let same: Vec<_> = added().filter(|(_, delta)| fits(*delta)).collect();
     if (1..=MAX_NAMED).contains(&same.len()) {
         let named = same.iter().map(|(operation, delta)| {
-            let (who, index) = (history.who(operation.process), operation.invoked.index);
-            format!(
-                "{delta} by {who} at {} (operation {index})",
-                operation.invoked
-            )
+            let (node, index) = (history.node(operation.process), operation.invoked.index);
+            let by = node.map(|node| format!(" by {node}")).unwrap_or_default();
+            format!("{delta}{by} at {} (operation {index})", operation.invoked)
         });
         let named: Vec<String> = named.collect();
         let named: Vec<&str> = named.iter().map(String::as_str).collect();
@@ -532,38 +647,6 @@ fn acknowledged(additions: usize, sum: i128) -> String {
 
 fn number(value: i128) -> Edn {
     i64::try_from(value).map_or_else(|_| Edn::BigInt(value.to_string()), Edn::Int)
-}
-
-/// Returns whether one of these ranges, which are sorted and separate, contains a sum.
-fn contains(ranges: &[(i128, i128)], sum: i128) -> bool {
-    let at = ranges.partition_point(|(_, upper)| *upper < sum);
-    ranges.get(at).is_some_and(|(lower, _)| *lower <= sum)
-}
-
-/// Returns the sorted ranges of a sum with or without each indeterminate addition, unless they are too many.
-pub fn possible_sums(sum: i128, indeterminate: &[i128]) -> Option<Vec<(i128, i128)>> {
-    let mut deltas = indeterminate.iter();
-    deltas.try_fold(vec![(sum, sum)], |ranges, delta| {
-        Some(with_or_without(&ranges, *delta)).filter(|ranges| ranges.len() <= MAX_RANGES)
-    })
-}
-
-/// Returns the union of `ranges` and of the same ranges shifted by `delta`. `ranges` are sorted and
-/// separate.
-fn with_or_without(ranges: &[(i128, i128)], delta: i128) -> Vec<(i128, i128)> {
-    let shifted = ranges
-        .iter()
-        .map(|(lower, upper)| (lower + delta, upper + delta));
-    let mut all: Vec<(i128, i128)> = ranges.iter().copied().chain(shifted).collect();
-    all.sort();
-    let mut merged: Vec<(i128, i128)> = Vec::with_capacity(all.len());
-    for (lower, upper) in all {
-        match merged.last_mut() {
-            Some(last) if lower <= last.1 + 1 => last.1 = last.1.max(upper),
-            _ => merged.push((lower, upper)),
-        }
-    }
-    merged
 }
 
 /// Returns the meaning of a figure.

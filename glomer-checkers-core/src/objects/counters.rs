@@ -10,8 +10,7 @@ use crate::verdict::{Lack, Reason, Validity, Verdict};
 ///
 /// If any reads are marked as final, these must be exact, while earlier reads may lag behind. This is
 /// the rule for runs of the workbench and for Maelstrom. In a history of
-/// another tool without final reads, checks that each read was possible at its time, as Jepsen's
-/// `counter` does.
+/// another tool without final reads, checks that each read was possible at its time.
 pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     let has_final_reads =
         !history.is_foreign() || history.iter().any(|operation| operation.is_final);
@@ -25,15 +24,12 @@ pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     if has_final_reads || !reads {
         let verdict = checker::counter(history, |operation| what(operation).ok()?);
         let any_read = |operation: &_| self::what(history, operation, false).ok()?;
-        let impossible = checker::counter::impossible_sum(history, any_read);
-        return match impossible.filter(|_| verdict.validity() != Validity::False) {
-            Some(reason) => verdict.refuted(reason),
-            None if verdict.validity() == Validity::True && adds_nothing(history) => {
-                let reason = Reason::new("nothing was added, so the history is inconclusive");
-                verdict.lacking(Lack::Results).because(reason)
-            }
-            None => verdict,
-        };
+        let verdict = checker::counter::with_lagging_reads(verdict, history, any_read);
+        if verdict.validity() == Validity::True && adds_nothing(history) {
+            let reason = Reason::new("nothing was added, so the history is inconclusive");
+            return verdict.lacking(Lack::Results).because(reason);
+        }
+        return verdict;
     }
     checker::counter_at_any_time(history, |operation| what(operation).ok()?)
 }
