@@ -1,5 +1,7 @@
 //! Checks queues: every element that is enqueued must be dequeued, once.
 
+pub(crate) mod fifo;
+
 use std::hash::Hash;
 
 use rustc_hash::FxHashMap;
@@ -38,18 +40,35 @@ pub enum Delivery {
 /// An element and its operations.
 struct Element {
     value: Edn,
-    /// The number of attempts to enqueue it.
-    attempts: usize,
-    /// The number of acknowledged attempts.
-    acknowledged: usize,
-    /// The time of the first attempt that did not fail.
-    first: Option<Moment>,
+    /// The starts of the attempts to enqueue it that did not fail.
+    attempts: Vec<Moment>,
+    /// The starts of the acknowledged attempts.
+    acknowledged: Vec<Moment>,
     /// The invocation of the first acknowledged attempt, and the time of its end.
     known: Option<(usize, Moment)>,
     /// The end, the invocation and the process of each operation that dequeued it.
     out: Vec<(Moment, usize, u64)>,
     /// The invocation of a failed attempt.
     failed: Option<usize>,
+}
+
+impl Element {
+    /// Counts the `enqueues` that can each have a dequeue of their own, which ended after they began.
+    fn delivered(&self, enqueues: &[Moment]) -> usize {
+        let mut ends = self.dequeue_ends();
+        enqueues
+            .iter()
+            .take_while(|start| ends.any(|end| **start <= end))
+            .count()
+    }
+
+    /// A dequeue before the first enqueue is already unexpected. It counts as one at that enqueue, so
+    /// that the element is not also lost and duplicated.
+    fn dequeue_ends(&self) -> impl Iterator<Item = Moment> {
+        self.out
+            .iter()
+            .filter_map(|(end, ..)| Some(*end.max(self.attempts.first()?)))
+    }
 }
 
 /// Checks that a queue loses no element, invents none, and delivers each element as often as
@@ -122,9 +141,8 @@ where
             let value = element.clone();
             see(elements.entry(element).or_insert_with(|| Element {
                 value: value.into(),
-                attempts: 0,
-                acknowledged: 0,
-                first: None,
+                attempts: Vec::new(),
+                acknowledged: Vec::new(),
                 known: None,
                 out: Vec::new(),
                 failed: None,
@@ -143,11 +161,10 @@ where
                     element.failed = Some(index);
                     return;
                 }
-                element.attempts += 1;
-                element.first.get_or_insert(operation.invoked);
+                element.attempts.push(operation.invoked);
                 last_in = last_in.max(Some(operation.completed.unwrap_or(operation.invoked)));
                 if let Some(at) = ok {
-                    element.acknowledged += 1;
+                    element.acknowledged.push(operation.invoked);
                     element.known.get_or_insert((index, at));
                 }
             }),
@@ -185,22 +202,17 @@ where
         let counted = elements.iter().map(|element| (element, of(element)));
         counted.filter(|(_, count)| *count > 0).collect()
     };
-    let unexpected = pick(|element| match element.first {
+    let unexpected = pick(|element| match element.attempts.first() {
         None => element.out.len(),
         // Dequeues before the first enqueue.
-        Some(first) => element.out.iter().filter(|(at, ..)| *at < first).count(),
+        Some(first) => element.out.iter().filter(|(at, ..)| at < first).count(),
     });
-    let duplicated = pick(|element| match element.attempts {
-        0 => 0,
-        attempts => element.out.len().saturating_sub(attempts),
-    });
-    let lost = pick(|element| element.acknowledged.saturating_sub(element.out.len()));
+    let duplicated =
+        pick(|element| element.dequeue_ends().count() - element.delivered(&element.attempts));
+    let lost =
+        pick(|element| element.acknowledged.len() - element.delivered(&element.acknowledged));
     let recovered = pick(|element| {
-        element
-            .out
-            .len()
-            .min(element.attempts)
-            .saturating_sub(element.acknowledged)
+        element.delivered(&element.attempts) - element.delivered(&element.acknowledged)
     });
     let total = |found: &[(&Element, usize)]| found.iter().map(|(_, count)| count).sum::<usize>();
     let all = |of: fn(&Element) -> usize| elements.iter().map(of).sum::<usize>();
@@ -216,11 +228,14 @@ where
         Validity::Unknown
     };
     let mut verdict = Verdict::new(validity)
-        .figure("attempt-count", all(|element| element.attempts))
-        .figure("acknowledged-count", all(|element| element.acknowledged))
+        .figure("attempt-count", all(|element| element.attempts.len()))
+        .figure(
+            "acknowledged-count",
+            all(|element| element.acknowledged.len()),
+        )
         .figure(
             "ok-count",
-            all(|element| element.out.len().min(element.attempts)),
+            all(|element| element.delivered(&element.attempts)),
         );
     for (name, found) in [
         ("unexpected", &unexpected),
@@ -281,7 +296,7 @@ fn says_empty(error: &Edn) -> bool {
 
 fn made_up<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) -> Reason {
     let shown = Excerpt(&element.value);
-    let mut reason = match element.first {
+    let mut reason = match element.attempts.first() {
         None => Reason::new(format!("element {shown} was dequeued, but never enqueued")),
         Some(_) => Reason::new(format!(
             "element {shown} was dequeued before it was enqueued"
@@ -296,7 +311,7 @@ fn made_up<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) ->
             aside(*index)
         ));
     }
-    if let (None, Some(failed)) = (element.first, element.failed) {
+    if let (None, Some(failed)) = (element.attempts.first(), element.failed) {
         reason = reason.says(phrase!(
             "{} tried to enqueue it, but is recorded as failed. If it may have taken effect, record it \
              as :info.",
@@ -307,16 +322,20 @@ fn made_up<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) ->
 }
 
 fn too_often<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) -> Reason {
-    let times = match element.attempts {
+    let mut pairs = element.attempts.iter().zip(element.dequeue_ends());
+    let (enqueues, dequeues, when) = match pairs.position(|(start, end)| end < *start) {
+        Some(begun) => (begun, begun + 1, " by then"),
+        None => (element.attempts.len(), element.out.len(), ""),
+    };
+    let times = match enqueues {
         1 => "once".to_owned(),
-        attempts => format!("{attempts} times"),
+        _ => format!("{enqueues} times"),
     };
     let headline = format!(
-        "element {} was dequeued {} times, but enqueued {times}",
-        Excerpt(&element.value),
-        element.out.len()
+        "element {} was dequeued {dequeues} times, but enqueued {times}{when}",
+        Excerpt(&element.value)
     );
-    let out = element.out.iter().take(element.attempts + 1);
+    let out = element.out.iter().take(enqueues + 1);
     out.fold(Reason::new(headline), |reason, (at, index, process)| {
         let who = history.node_phrase(*process);
         reason.says(phrase!(
@@ -329,8 +348,13 @@ fn too_often<Op, Output>(history: &TypedHistory<Op, Output>, element: &Element) 
 }
 
 fn missing(element: &Element, is_empty: bool, taken: usize, unknown_drain: bool) -> Reason {
+    let copy = if element.out.is_empty() {
+        ""
+    } else {
+        "a copy of "
+    };
     let mut reason = Reason::new(format!(
-        "element {} was never dequeued",
+        "{copy}element {} was never dequeued",
         Excerpt(&element.value)
     ));
     if let Some((index, at)) = element.known {

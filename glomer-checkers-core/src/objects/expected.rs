@@ -8,7 +8,8 @@ use crate::edn::Edn;
 #[non_exhaustive]
 pub struct Expected {
     /// The consistency models for transactions and registers. All of them must hold. Default: strict
-    /// serializability, which for registers is linearizability.
+    /// serializability, which for registers is linearizability. A `queue` must keep its order only if the
+    /// models include `linearizable`.
     pub consistency_models: Vec<ConsistencyModel>,
     /// The checker for banks. Default: the total of most reads, and no negative balances.
     pub bank: Bank,
@@ -36,6 +37,14 @@ impl Expected {
         let mut names = self.consistency_models.iter().map(|model| model.name());
         self.consistency_models.is_empty()
             || names.any(|name| ["linearizable", "strict-serializable"].contains(&name))
+    }
+
+    /// Returns whether a queue must keep its order. The default model does not ask for that, because
+    /// many correct queues reorder elements.
+    pub(super) fn needs_queue_order(&self) -> bool {
+        self.consistency_models
+            .iter()
+            .any(|model| model.name() == "linearizable")
     }
 
     /// Returns the models of the object `long-fork`. Long forks are possible under weaker ones.

@@ -229,10 +229,14 @@ const OBJECTS: [Object; 16] = [
     Object {
         name: "queue",
         others: &[],
-        about: "A queue; each element comes out once",
-        check: |record, _| {
+        about: "A queue; each element comes out once, in any order",
+        check: |record, expected| {
             each_key(record, |record| {
-                typed(record, |history| queues(history, Delivery::ExactlyOnce))
+                if expected.needs_queue_order() {
+                    typed(record, queues::linearizable_queue)
+                } else {
+                    typed(record, |history| queues(history, Delivery::ExactlyOnce))
+                }
             })
         },
         meaning: checker::queue::meaning,
@@ -240,7 +244,7 @@ const OBJECTS: [Object; 16] = [
     Object {
         name: "total-queue",
         others: &[],
-        about: "A queue; each element comes out at least once",
+        about: "A queue; each element comes out at least once, in any order",
         check: |record, _| {
             each_key(record, |record| {
                 typed(record, |history| queues(history, Delivery::AtLeastOnce))
@@ -319,7 +323,14 @@ impl Object {
 
     /// Returns whether the check depends on [`Expected::consistency_models`].
     pub fn has_models(&self) -> bool {
-        ["lin-kv", "txn-list-append", "txn-rw-register", "long-fork"].contains(&self.name)
+        [
+            "lin-kv",
+            "txn-list-append",
+            "txn-rw-register",
+            "long-fork",
+            "queue",
+        ]
+        .contains(&self.name)
     }
 
     /// Returns whether the check depends on [`Expected::initial_value`].
@@ -366,7 +377,10 @@ impl Object {
         let mut model = match self.name {
             "lin-kv" if expected.needs_linearizability() => "linearizable".to_owned(),
             "long-fork" => names(&expected.long_fork_models()),
-            _ if self.has_models() => names(&expected.consistency_models),
+            "queue" if expected.needs_queue_order() => {
+                "a linearizable queue; each element comes out once, first in, first out".to_owned()
+            }
+            name if self.has_models() && name != "queue" => names(&expected.consistency_models),
             _ => self.about[..1].to_lowercase() + &self.about[1..],
         };
         if self.has_keys(history) {

@@ -1,10 +1,12 @@
 //! Queues.
 
+use crate::checker::queue::fifo;
 use crate::checker::{Delivery, QueueOp, queue};
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp};
-use crate::history::typed::TypedHistory;
+use crate::history::typed::{Operation, TypedHistory};
 use crate::verdict::Verdict;
+use crate::verdict::internal::VerdictExt;
 
 /// An operation of a client of a queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,17 +52,28 @@ pub fn queues(history: &TypedHistory<EnqueueOrDequeue, Edn>, delivery: Delivery)
             "a drain returned {wrong}, which is not a collection"
         ));
     }
-    queue(history, delivery, |operation| {
-        let output = operation.output();
-        Some(match &operation.op {
-            EnqueueOrDequeue::Enqueue(element) => QueueOp::Enqueue(element.clone()),
-            EnqueueOrDequeue::Dequeue => {
-                QueueOp::Dequeue(output.filter(|element| !element.is_nil()).cloned())
-            }
-            EnqueueOrDequeue::Drain => {
-                let drained = output.and_then(Edn::as_seq).unwrap_or_default();
-                QueueOp::Drain(drained.to_vec())
-            }
-        })
-    })
+    queue(history, delivery, |operation| Some(what(operation)))
+}
+
+/// Checks that a queue delivers each enqueued element once, first in, first out.
+pub(super) fn linearizable_queue(history: &TypedHistory<EnqueueOrDequeue, Edn>) -> Verdict {
+    let verdict = queues(history, Delivery::ExactlyOnce);
+    if verdict.error().is_some() {
+        return verdict;
+    }
+    fifo::with_order(verdict, history, what)
+}
+
+fn what(operation: &Operation<EnqueueOrDequeue, Edn>) -> QueueOp<Edn> {
+    let output = operation.output();
+    match &operation.op {
+        EnqueueOrDequeue::Enqueue(element) => QueueOp::Enqueue(element.clone()),
+        EnqueueOrDequeue::Dequeue => {
+            QueueOp::Dequeue(output.filter(|element| !element.is_nil()).cloned())
+        }
+        EnqueueOrDequeue::Drain => {
+            let drained = output.and_then(Edn::as_seq).unwrap_or_default();
+            QueueOp::Drain(drained.to_vec())
+        }
+    }
 }
