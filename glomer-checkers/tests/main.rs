@@ -13,6 +13,7 @@ mod log_support;
 mod logs;
 mod notation;
 mod objects;
+mod oracles;
 mod order;
 mod queue;
 mod searches_agree;

@@ -52,6 +52,8 @@ pub enum SetOp<'h, Element> {
 /// - The history is invalid if a read returns an element that nobody had added by then.
 /// - The history is invalid if a read returns an element whose additions all failed.
 ///
+/// Jepsen also forgets an element's past when a client adds it again. Here it stays known.
+///
 /// `what` returns the meaning of each operation for the set. Return `None` for reads without a
 /// result, and for operations that do not concern the set.
 ///

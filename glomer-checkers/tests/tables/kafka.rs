@@ -135,8 +135,7 @@ fn polling_a_message_of_a_failed_send_is_g1a() {
         1 ok poll [[:poll {"k" [[0 1]]}]]
         "#,
     );
-    // Jepsen counts messages that only the last poll returns as unseen.
-    assert_errors(&results, false, "(:G1a :unseen)");
+    assert_errors(&results, false, "(:G1a)");
     assert_has(
         &error(&results, "G1a"),
         r#"{:key "k", :value 1,

@@ -474,9 +474,9 @@ fn the_verdict_matches_maelstroms() {
             ),
             ("twice in one read", CHECK, "true", &after(ok, "[1 1]")),
             (
-                "twice: a second addition of the same element replaces the first",
-                CHECK,
-                ":unknown",
+                "twice: a second attempt does not excuse the loss of the first",
+                STRICTER,
+                "false",
                 &format!("{ok}{}0 invoke add 1\n0 info add 1", read("[]")),
             ),
             (

@@ -10,7 +10,7 @@ use crate::edn::Edn;
 
 use super::facts::Facts;
 use super::log::Log;
-use super::transaction::{Event, Id, Message, Names, ok_transactions, transactions};
+use super::transaction::{Event, Id, Names, ok_transactions, transactions};
 
 /// The maximum number of unseen messages of each key in results.
 const UNSEEN_SHOWN: usize = 32;
@@ -153,10 +153,6 @@ pub(super) fn lost(
 }
 
 /// Returns the acknowledged messages that no poll had returned by the end, or `None` without any.
-///
-/// Like Jepsen, includes the messages that only the last successful transaction polled, if no other
-/// transaction uses their key. The cause is that Jepsen's `merge` keeps such a key whole until the
-/// next transaction.
 pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
     let mut sent: Vec<(&Edn, &Edn)> = Vec::new();
     let mut polled: FxHashSet<(Id, Id)> = FxHashSet::default();
@@ -166,24 +162,14 @@ pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
         }
     }
     let mut time = Duration::ZERO;
-    let mut touched: FxHashSet<Id> = FxHashSet::default();
-    let mut first_polled: Vec<&(Id, Vec<Message>)> = Vec::new();
     for (event, transaction) in ok_transactions(events) {
         time = event.at().time;
-        touched.extend(transaction.sends.iter().map(|(key, _)| *key));
-        first_polled = transaction.polls.iter().collect();
-        first_polled.retain(|(key, _)| touched.insert(*key));
         for (key, messages) in &transaction.sends {
             for message in messages {
                 if !polled.contains(&(*key, message.value)) {
                     sent.push((names.value(*key), names.value(message.value)));
                 }
             }
-        }
-    }
-    for (key, messages) in first_polled {
-        for message in messages {
-            sent.push((names.value(*key), names.value(message.value)));
         }
     }
     if sent.is_empty() {

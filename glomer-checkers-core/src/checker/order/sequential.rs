@@ -93,7 +93,8 @@ pub fn sequentially_consistent<M: Model>(
     let mut objects: BTreeMap<M::Key, usize> = BTreeMap::new();
     let mut processes: FxHashMap<u64, usize> = FxHashMap::default();
     for operation in history {
-        if operation.outcome == Outcome::Fail {
+        let shown = model.shown(operation);
+        if operation.outcome == Outcome::Fail && shown.is_none() {
             continue;
         }
         let key = model.key(&operation.op);
@@ -108,9 +109,9 @@ pub fn sequentially_consistent<M: Model>(
         let step = ProcessOp {
             operation,
             object,
-            reads: model.effect(&operation.op, operation.output()) == Effect::Reads,
+            reads: model.effect(&operation.op, shown) == Effect::Reads,
         };
-        if operation.output().is_some() {
+        if shown.is_some() {
             search.processes[process].push(step);
         } else if !step.reads {
             let before = search.processes[process].len();
@@ -119,7 +120,7 @@ pub fn sequentially_consistent<M: Model>(
     }
     let words = |operation: &Operation<M::Op, M::Output>| {
         let (words, index) = (
-            model.words(&operation.op, operation.output()),
+            model.words(&operation.op, model.shown(operation)),
             operation.invoked.index,
         );
         phrase!("{} ({})", words, aside(index))
@@ -372,7 +373,8 @@ impl<'a, M: Model> Search<'a, M> {
     /// possible.
     fn after(&self, position: &Position<M>, step: &ProcessOp<'a, M>) -> Option<M::State> {
         let (state, operation) = (&position.states[step.object].0, step.operation);
-        self.model.step(state, &operation.op, operation.output())
+        self.model
+            .step(state, &operation.op, self.model.shown(operation))
     }
 
     /// Does all possible reads, since they do not change the state.

@@ -15,7 +15,7 @@ pub(super) struct Element<'h, E> {
     /// The start of the first final read that lacks it, although it was known before all final
     /// reads.
     pub(super) not_final: Option<Moment>,
-    /// The start of the last attempt to add it, if all attempts failed.
+    /// The start of the first attempt to add it, if all attempts failed.
     pub(super) refused: Option<Moment>,
 }
 

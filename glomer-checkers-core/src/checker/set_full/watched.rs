@@ -42,10 +42,12 @@ pub(super) struct Watched<K> {
 
 #[derive(Clone, Debug)]
 struct Seen {
-    /// The start of the last attempt to add it.
+    /// The start of the first attempt to add it.
     added: Moment,
     /// The number of attempts to add it that did not fail.
     attempts: usize,
+    /// The start of the first read that returned it while all attempts had failed.
+    premature: Option<Moment>,
     known: Option<Known>,
     /// The last read that returned it, as an index into the reads.
     present: Option<usize>,
@@ -81,22 +83,28 @@ impl<K> Default for Watched<K> {
 }
 
 impl<K: Clone + Eq + Hash> Watched<K> {
-    /// Handles the start of an addition. Earlier events say nothing about the new attempt.
+    /// Handles the start of an addition. A further attempt does not excuse the loss of an earlier one.
     pub(super) fn add(&mut self, element: K, at: Moment) {
-        let index = *self.indices.entry(element).or_insert(self.elements.len());
-        let seen = Seen {
+        if let Some(index) = self.indices.get(&element) {
+            let seen = &mut self.elements[*index];
+            seen.attempts += 1;
+            if let Some(read) = seen.premature {
+                let number = self.strays.len();
+                self.strays.entry(element).or_insert((number, read));
+            }
+            return;
+        }
+        self.indices.insert(element, self.elements.len());
+        self.elements.push(Seen {
             added: at,
-            attempts: self.elements.get(index).map_or(0, |seen| seen.attempts) + 1,
+            attempts: 1,
+            premature: None,
             known: None,
             present: None,
             absent: None,
             not_final: None,
             times: 0,
-        };
-        match self.elements.get_mut(index) {
-            Some(known) => *known = seen,
-            None => self.elements.push(seen),
-        }
+        });
     }
 
     /// Handles the acknowledgement of an addition.
@@ -147,6 +155,9 @@ impl<K: Clone + Eq + Hash> Watched<K> {
                     continue;
                 };
                 let seen = &mut self.elements[*index];
+                if seen.attempts == 0 {
+                    seen.premature.get_or_insert(invoked);
+                }
                 seen.times += 1;
                 if seen.times == 1 {
                     returned.push(*index);

@@ -1,0 +1,150 @@
+//! `lin-kv` and `multi-register`: one order of the operations explains all results.
+
+use glomer_runtime::Rng;
+
+use super::compare;
+use super::histories::{Call, Noted, or_nil, small};
+use super::orders::has_order;
+
+type Registers = [Option<u64>; 2];
+
+#[derive(Clone, Copy)]
+enum Op {
+    Read(usize, Option<u64>),
+    Write(usize, u64),
+    Cas {
+        key: usize,
+        from: u64,
+        to: u64,
+        matched: bool,
+    },
+}
+
+impl Noted for Op {
+    fn note(&self) -> (&'static str, String, String) {
+        let echoed = |f, value: String| (f, value.clone(), value);
+        match *self {
+            Op::Read(key, value) => (
+                "read",
+                format!("[{key} nil]"),
+                format!("[{key} {}]", or_nil(value)),
+            ),
+            Op::Write(key, value) => echoed("write", format!("[{key} {value}]")),
+            Op::Cas { key, from, to, .. } => echoed("cas", format!("[{key} [{from} {to}]]")),
+        }
+    }
+
+    fn refusal(&self) -> Option<&'static str> {
+        matches!(self, Op::Cas { matched: false, .. }).then_some("precondition-failed")
+    }
+}
+
+impl Noted for Vec<Op> {
+    fn note(&self) -> (&'static str, String, String) {
+        let (mut requests, mut replies) = (String::new(), String::new());
+        for (f, request, reply) in self.iter().map(Op::note) {
+            requests += &format!("[:{f} {}", &request[1..]);
+            replies += &format!("[:{f} {}", &reply[1..]);
+        }
+        ("txn", format!("[{requests}]"), format!("[{replies}]"))
+    }
+}
+
+/// Applies an operation, and returns whether its result fits.
+fn apply(registers: &mut Registers, op: Op) -> bool {
+    match op {
+        Op::Read(key, value) => registers[key] == value,
+        Op::Write(key, value) => {
+            registers[key] = Some(value);
+            true
+        }
+        Op::Cas {
+            key,
+            from,
+            to,
+            matched,
+        } => {
+            let matches = registers[key] == Some(from);
+            if matches {
+                registers[key] = Some(to);
+            }
+            matches == matched
+        }
+    }
+}
+
+fn perform(rng: &Rng, registers: &mut Registers, is_buggy: bool, has_cas: bool) -> Op {
+    let (key, from, to) = (
+        usize::from(rng.chance(0.3)),
+        rng.range(1..3),
+        rng.range(1..4),
+    );
+    let seen = if is_buggy {
+        rng.chance(0.7).then_some(to)
+    } else {
+        registers[key]
+    };
+    let op = if has_cas && rng.chance(0.3) {
+        Op::Cas {
+            key,
+            from,
+            to,
+            matched: seen == Some(from),
+        }
+    } else if rng.chance(0.5) {
+        Op::Read(key, seen)
+    } else {
+        Op::Write(key, to)
+    };
+    apply(registers, op);
+    op
+}
+
+fn history(rng: &Rng) -> Vec<Call<Op>> {
+    small(rng, [None; 2], |registers, turn| {
+        perform(rng, registers, turn.is_buggy, true)
+    })
+    .0
+}
+
+fn step(registers: &mut Registers, call: &Call<Op>) -> bool {
+    apply(registers, call.op) || !call.is_ok()
+}
+
+#[test]
+fn linearizable() {
+    compare("lin-kv", history, |calls| {
+        has_order(calls, Call::precedes, step).into()
+    });
+}
+
+#[test]
+fn sequential() {
+    let precedes =
+        |one: &Call<Op>, other: &Call<Op>| one.process == other.process && one.precedes(other);
+    compare("lin-kv sequential", history, |calls| {
+        has_order(calls, precedes, step).into()
+    });
+}
+
+#[test]
+fn multi_register() {
+    let history = |rng: &Rng| {
+        let (calls, _) = small(rng, [None; 2], |registers, turn| {
+            let steps = 0..rng.range(1..4);
+            steps
+                .map(|_| perform(rng, registers, turn.is_buggy, false))
+                .collect()
+        });
+        calls
+    };
+    // In Jepsen's notation, a read of nil has an unknown result.
+    let step = |registers: &mut Registers, call: &Call<Vec<Op>>| {
+        call.op
+            .iter()
+            .all(|op| apply(registers, *op) || !call.is_ok() || matches!(op, Op::Read(_, None)))
+    };
+    compare("multi-register", history, |calls| {
+        has_order(calls, Call::precedes, step).into()
+    });
+}
