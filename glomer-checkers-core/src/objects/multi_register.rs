@@ -1,13 +1,13 @@
 //! Registers that transactions read and write together, like Knossos' `multi-register`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::transactions::Txn;
 use crate::checker::{Effect, Model, RegisterOp, linearizable};
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
-use crate::verdict::Verdict;
+use crate::verdict::{Validity, Verdict};
 
 type Registers = Txn<RegisterOp<Edn, Edn>>;
 
@@ -23,11 +23,43 @@ pub(super) fn with_nulls(
     initial: &Edn,
     are_literal: bool,
 ) -> Verdict {
-    let model = MultiRegister {
-        initial: initial.clone(),
-        has_literal_nulls: are_literal,
+    let check = |initial: &Edn| {
+        let model = MultiRegister {
+            initial: initial.clone(),
+            has_literal_nulls: are_literal,
+        };
+        linearizable(history, &model)
     };
-    linearizable(history, &model)
+    let verdict = check(initial);
+    if verdict.validity() == Validity::False
+        && let Some(value) = read_before_written(history)
+        && check(value).validity() == Validity::True
+    {
+        return verdict.warn(format!(
+            "if registers begin with {value}, add `--initial-value '{value}'`"
+        ));
+    }
+    verdict
+}
+
+/// Returns the first value that a transaction read before any transaction began to write it.
+fn read_before_written(history: &TypedHistory<Registers, Registers>) -> Option<&Edn> {
+    let mut written = BTreeSet::new();
+    let mut later = history.iter().peekable();
+    history.iter().find_map(|reader| {
+        let (txn, end) = (reader.output()?, reader.completed?);
+        while let Some(writer) = later.next_if(|writer| writer.invoked < end) {
+            for op in &writer.op.0 {
+                if let RegisterOp::Write(key, value) = op {
+                    written.insert((key, value));
+                }
+            }
+        }
+        txn.0.iter().find_map(|op| match op {
+            RegisterOp::Read(key, Some(value)) if !written.contains(&(key, value)) => Some(value),
+            _ => None,
+        })
+    })
 }
 
 /// Registers that all start with the same value.

@@ -42,14 +42,14 @@ const LARGE: usize = 500;
 
 /// Checks that each key is linearizable.
 pub fn registers(history: &TypedHistory<Op, KeyedOutput>) -> Verdict {
-    registers_from(history, &Edn::Nil, "")
+    registers_from(history, &Edn::Nil, None)
 }
 
-/// Checks that each key is linearizable. `hint` follows the sentence that no operation wrote a value.
+/// Checks that each key is linearizable. The reasons suggest `better_initial`, with which the history is valid.
 pub(super) fn registers_from(
     history: &TypedHistory<Op, KeyedOutput>,
     initial: &Edn,
-    hint: &str,
+    better_initial: Option<&Edn>,
 ) -> Verdict {
     let (exact, knossos) = (
         Registers::exact(history, initial),
@@ -96,9 +96,17 @@ pub(super) fn registers_from(
         && (found.iter()).all(|register| is_valid(register) || register.model().is_exact());
     let reasons = found.iter().filter_map(|register| {
         let reason = register.reason(history)?;
-        let reason = match never_written(history, register) {
-            Some(text) => reason.because(text + hint, []),
-            None => reason,
+        let reason = match (never_written(history, register), better_initial) {
+            (Some(text), Some(value)) => reason.because(
+                format!("{text} If registers begin with it, add `--initial-value '{value}'`."),
+                [],
+            ),
+            (None, Some(value)) => reason.because(
+                format!("If registers begin with {value}, add `--initial-value '{value}'`."),
+                [],
+            ),
+            (Some(text), None) => reason.because(text, []),
+            (None, None) => reason,
         };
         Some(if is_accepted && register.validity() == Validity::False {
             reason.accepted_by_maelstrom()

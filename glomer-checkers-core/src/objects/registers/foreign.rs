@@ -1,6 +1,6 @@
 //! Checks the registers in a history of another tool, whose store may differ from Maelstrom's.
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::check::registers_from;
 use super::model::{Registers, unknown};
@@ -11,7 +11,7 @@ use super::versions::with_versions;
 use crate::checker::{self, ConsistencyModel, sequentially_consistent};
 use crate::edn::Edn;
 use crate::history::History;
-use crate::history::typed::TypedHistory;
+use crate::history::typed::{Outcome, TypedHistory};
 use crate::objects::expected::Expected;
 use crate::verdict::{Validity, Verdict};
 
@@ -94,7 +94,8 @@ pub(in crate::objects) fn keys_with_unwritten_reads(
 ///
 /// If the history is invalid, this function looks for two causes that are not bugs in the system:
 /// reads may return numbers as texts, and registers may begin with another value. Then the reason names
-/// the option for that value. The verdict is unknown if registers often begin so, such as with 0.
+/// the option for that value. The verdict is unknown if registers often begin so, such as with 0, and no
+/// operation writes that value.
 fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Verdict {
     let as_written = || {
         let (converted, warning) = with_texts_as_written(history, initial)?;
@@ -106,7 +107,7 @@ fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn
     {
         return verdict;
     }
-    let verdict = registers_from(history, initial, "");
+    let verdict = registers_from(history, initial, None);
     if verdict.validity() != Validity::False {
         return verdict;
     }
@@ -114,16 +115,15 @@ fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn
         return verdict;
     }
     // A single read shows only that the value was there before all writes.
-    let explains = |value: &Edn| registers_from(history, value, "").validity() == Validity::True;
-    match unwritten(history)
-        .next()
-        .map(|(_, value)| value)
+    let explains = |value: &Edn| registers_from(history, value, None).validity() == Validity::True;
+    let never_written = unwritten(history).next().map(|(_, value)| value);
+    match never_written
+        .or_else(|| seen_before_written(history))
         .filter(|value| *initial != unknown() && explains(value))
     {
         Some(value) => {
-            let hint = format!(" If registers begin with it, add `--initial-value '{value}'`.");
-            let verdict = registers_from(history, initial, &hint);
-            if is_blank(value) {
+            let verdict = registers_from(history, initial, Some(value));
+            if never_written.is_some_and(is_blank) {
                 verdict.undecided()
             } else {
                 verdict
@@ -131,6 +131,32 @@ fn linearizable_registers(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn
         }
         None => verdict,
     }
+}
+
+/// Returns the first value that a read or a `cas` found before any operation began to write it.
+fn seen_before_written(history: &TypedHistory<Op, KeyedOutput>) -> Option<&Edn> {
+    let mut first_writes = FxHashMap::default();
+    for operation in history {
+        let value = match &operation.op.f {
+            // A failed write counts, because the reason already names it as the likely cause.
+            Function::Write(value) => value,
+            Function::Cas(from, to) if from != to && operation.outcome != Outcome::Fail => to,
+            _ => continue,
+        };
+        first_writes
+            .entry((&operation.op.key, value))
+            .or_insert(operation.invoked);
+    }
+    history.iter().find_map(|operation| {
+        let (output, end) = (operation.output()?, operation.completed?);
+        let seen = match &operation.op.f {
+            Function::Read | Function::Get => &output.value,
+            Function::Cas(from, _) => from,
+            _ => return None,
+        };
+        let written = first_writes.get(&(&operation.op.key, seen));
+        (!seen.is_nil() && written.is_none_or(|start| end < *start)).then_some(seen)
+    })
 }
 
 /// Returns whether a value is one that registers often begin with.
