@@ -8,10 +8,10 @@ use crate::check_command::check;
 use crate::check_command::text;
 use crate::cli_terminal::TERMINAL;
 
-const VALID: i32 = 0;
-const INVALID: i32 = 1;
+pub(crate) const VALID: i32 = 0;
+pub(crate) const INVALID: i32 = 1;
 const UNKNOWN: i32 = 2;
-const REFUSED: i32 = 255;
+pub(crate) const REFUSED: i32 = 255;
 
 /// Returns a log of operations such as `put "value": 1`, one after the other, by two clients.
 fn log(operations: &[&str]) -> String {
@@ -25,7 +25,7 @@ fn log(operations: &[&str]) -> String {
 
 /// Asserts the exit code, and a part of standard error.
 #[track_caller]
-fn expect(log: &str, options: &str, code: i32, part: &str) {
+pub(crate) fn expect(log: &str, options: &str, code: i32, part: &str) {
     let args: Vec<&str> = options.split_whitespace().chain(["-"]).collect();
     let output = check(&args, log);
     let said = text(&output.stderr);

@@ -3,6 +3,7 @@
 
 mod check_command;
 mod check_logs;
+mod check_objects;
 mod checkers_recorded;
 mod cli;
 mod cli_terminal;

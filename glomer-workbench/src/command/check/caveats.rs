@@ -1,4 +1,4 @@
-//! Finds the caveats of a custom log, so that a check that examined nothing is inconclusive.
+//! Finds the caveats of a history outside of a run, so that a check that examined nothing is inconclusive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 
-/// Returns the verdict on a custom log's operation counts. Unlike a workload, such a log does not
+/// Returns the verdict on a log's operation counts, in any notation. Unlike a run, a log does not
 /// guarantee that each function succeeds: its only `cas` may rightly fail.
 pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
     let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);

@@ -128,9 +128,19 @@ impl<'a> Checker<'a> {
         ];
         let ignored = ignored.into_iter();
         let ignored = ignored.filter(|(_, is_given, is_used)| *is_given && !is_used);
-        Ok(ignored
+        let mut warnings: Vec<String> = ignored
             .map(|(option, ..)| format!("{option} has no effect on {name}"))
-            .collect())
+            .collect();
+        let mut models = given.expected.consistency_models.iter();
+        if name == "queue"
+            && given.has_models
+            && !models.any(|model| model.name() == "linearizable")
+        {
+            warnings.push(
+                "`--consistency-models` has no effect on queue, except that `linearizable` checks the order".to_owned(),
+            );
+        }
+        Ok(warnings)
     }
 
     pub(super) fn ignored_options(&self) -> &[String] {
@@ -201,7 +211,7 @@ impl<'a> Checker<'a> {
         if self.object().is_some() && !is_custom_workload && !self.requirements.is_run {
             checked.workload = requiring_reads(history, checked.workload);
         }
-        if self.is_custom_log {
+        if !self.requirements.is_run {
             checked.stats = stats_of_log(&checked.stats, history);
         }
         checked

@@ -31,6 +31,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use self::checker::Checker;
 use self::page::Page;
 use crate::command::stored::settings::{self, CheckOptions};
+use crate::command::stored::upgrade::maelstrom_crash;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{print, print_error};
 use crate::drivers::terminal;
@@ -89,6 +90,18 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
     }
 
     let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+    let run_dir = file.parent().filter(|_| is_run || args.history.is_dir());
+    let mut crash = run_dir.map(maelstrom_crash).transpose()?.flatten();
+    if let Some(crash) = crash.take_if(|_| !args.history.is_dir()) {
+        warnings.push(format!(
+            "this verdict is only about the history. Its run was not completed, because {}",
+            crash.headline()
+        ));
+    }
+    if let Some(crash) = &crash {
+        stored::add_crash(&mut verdicts, crash);
+    }
+    let ending = Ending::of(crash.as_ref(), verdicts.validity());
     if let Err(error) = &confirmation {
         // The error already quotes the warning about its guess.
         warnings.retain(|warning| !error.contains(warning));
@@ -98,7 +111,14 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
 
     // A run's page numbers its operations, so its reasons cite these numbers instead of the file.
     let cites_file = !is_run;
-    print_answer(args, &recording, &verdicts, hint.as_slice(), cites_file)?;
+    print_answer(
+        args,
+        &recording,
+        &verdicts,
+        ending,
+        hint.as_slice(),
+        cites_file,
+    )?;
     if let Some(dir) = &args.report {
         warnings.extend(hint);
         let page = Page {
@@ -113,7 +133,7 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
     if is_run && let Some(dir) = file.parent() {
         warn_if_stored_verdict_differs(dir, &verdicts);
     }
-    Ok(Ending::of(None, verdicts.validity()).exit_code())
+    Ok(ending.exit_code())
 }
 
 /// A parsed history file, and what the options and the files beside it say about it.
@@ -192,6 +212,7 @@ fn print_answer(
     args: &Args,
     recording: &Recording,
     checked: &Verdicts,
+    ending: Ending,
     hints: &[String],
     cites_file: bool,
 ) -> io::Result<()> {
@@ -209,7 +230,6 @@ fn print_answer(
     } else {
         why.brief()
     };
-    let ending = Ending::of(None, checked.validity());
     let is_for_person = io::stdout().is_terminal() && !args.json;
     let is_explained =
         ending == Ending::Valid || !why.is_empty() || checked.workload.error().is_some();

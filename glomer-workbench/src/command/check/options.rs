@@ -30,7 +30,8 @@ pub struct Args {
     #[arg(long, value_name = "EXPECTED")]
     pub availability: Option<Availability>,
 
-    /// Consistency models that transactions or registers must satisfy, separated by commas
+    /// Consistency models that transactions or registers must satisfy, separated by commas. For a
+    /// queue, linearizable checks the order
     #[arg(
         long,
         value_name = "MODELS",

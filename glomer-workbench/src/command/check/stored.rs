@@ -6,8 +6,9 @@ use std::process::ExitCode;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::verdict::{Validity, Verdict};
+use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::Workloads;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::checks::verdicts::Verdicts;
 use glomer_test::internal::judge::ending::{Ending, Reader};
@@ -138,4 +139,17 @@ pub(super) fn excuse(checked: &mut Verdicts) {
             verdict.figure(name, value)
         });
     }
+}
+
+/// Adds the crash of a node to the verdicts on a history, so that neither results nor page look valid.
+pub(super) fn add_crash(checked: &mut Verdicts, crash: &Problem) {
+    let reason = Reason::new(crash.headline()).because(
+        "Maelstrom did not complete this run. To check only its history, name that file.",
+        [],
+    );
+    let unknown = Verdict::new(Validity::Unknown).because(reason);
+    let figures = checked.exceptions.figures().iter().cloned();
+    checked.exceptions = figures.fold(unknown, |verdict, (name, value)| {
+        verdict.figure(name, value)
+    });
 }

@@ -95,6 +95,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     }
     let mut run = Run {
         node_errors: logs::link(dir, folder.logs, &nodes)?,
+        problem: super::maelstrom_crash(dir)?,
         ..Run::recorded(history, journal)
     };
     let summary = RunSummary {

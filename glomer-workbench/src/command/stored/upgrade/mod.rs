@@ -2,6 +2,7 @@
 //!
 //! These folders did not record all facts, so this module reads words, names and pages instead.
 
+mod crash;
 mod faults;
 mod findings;
 mod foreign;
@@ -23,6 +24,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 
 use super::load::{Folder, Record};
 
+pub(in crate::command) use self::crash::maelstrom_crash;
 pub(super) use self::findings::findings;
 pub(super) use self::wording::reworded;
 
