@@ -1,5 +1,6 @@
 //! The log of a node, which the runtime writes to standard error.
 
+pub(crate) mod self_waking;
 mod unhandled;
 
 use std::fmt;

@@ -92,3 +92,53 @@ fn periodic_functions_can_return_them() {
         assert!(log.contains(part), "{log}");
     }
 }
+
+#[handler("missing")]
+fn missing(_: &Shop) -> anyhow::Result<()> {
+    None.context(Error::key_does_not_exist("no such key").with_fields(json!({"key": 7})))
+}
+
+#[handler("half_anyhow")]
+fn half_anyhow(_: &Shop) -> anyhow::Result<()> {
+    anyhow::Context::context(check(1), Error::crash("paid"))
+}
+
+#[handler("half_eyre")]
+fn half_eyre(_: &Shop) -> eyre::Result<()> {
+    check(1).wrap_err(Error::crash("paid"))
+}
+
+#[handler("reboxed")]
+fn reboxed(_: &Shop) -> Result<(), Box<dyn std::error::Error>> {
+    Ok(check(1).map_err(anyhow::Error::from)?)
+}
+
+#[derive(Debug)]
+struct Quote(Error);
+
+impl std::fmt::Display for Quote {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "paid, but {}", self.0)
+    }
+}
+
+#[handler("quoted")]
+fn quoted(_: &Shop) -> anyhow::Result<()> {
+    None.context(Quote(Error::abort("no")))
+}
+
+#[test]
+fn the_outermost_error_gives_the_code_even_as_a_context() {
+    let node = &mut start::<Shop>();
+    for (kind, code, text) in [
+        ("missing", 20, "no such key"),
+        ("half_anyhow", 13, "paid: sold out"),
+        ("half_eyre", 13, "paid: sold out"),
+        ("reboxed", 1001, "sold out"),
+        ("quoted", 13, "paid, but abort (14): no"),
+    ] {
+        let reply = ask(node, "c1", json!({"type": kind}));
+        assert!(reply["code"] == code && reply["text"] == text, "{reply}");
+    }
+    assert_eq!(ask(node, "c1", json!({"type": "missing"}))["key"], 7);
+}

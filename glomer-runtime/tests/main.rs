@@ -1,6 +1,7 @@
 //! Tests of the runtime, through its public API. They are a package of their own: Cargo optimises the
 //! runtime's package, and would take several times as long to build the tests in it.
 
+mod advice;
 mod r#async;
 mod custom_errors;
 mod disk;
@@ -12,6 +13,7 @@ mod json;
 mod json_agreement;
 mod life;
 mod lines;
+mod load_prefix;
 mod mock;
 mod part_names;
 mod part_panics;
@@ -20,6 +22,7 @@ mod part_seals;
 mod part_twins;
 mod parts;
 mod periodic;
+mod refusals;
 mod replies;
 mod sim_changes;
 mod sim_check;

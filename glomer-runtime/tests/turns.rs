@@ -243,3 +243,19 @@ fn a_sleeping_driver_is_woken_once() {
     node.tick(NOW);
     assert_eq!(sent(&mut node).len(), 10);
 }
+
+#[test]
+fn a_function_that_keeps_waking_itself_gets_one_warning_and_continues() {
+    for (kind, warnings) in [("eager", 1), ("drowsy", 0)] {
+        let mut node = start();
+        ask(&mut node, json!({ "type": kind }));
+        ask(&mut node, json!({ "type": kind }));
+        for _ in 0..3_000 {
+            node.tick(NOW);
+        }
+        let log = super::support::log(&mut node);
+        let warning = format!("keeps waking itself: handler `{kind}`");
+        assert_eq!(log.matches(&warning).count(), warnings, "{log}");
+        assert!(turns_so_far(&mut node) > 6_000);
+    }
+}

@@ -224,7 +224,8 @@ fn functions_for_another_state_are_named_at_start_and_in_errors() {
         };
         assert!(line.starts_with("glomer warn: "), "{line}");
         assert!(line.contains("forgetful.rs:"), "{line}");
-        let remedy = "it has no state parameter; add the parameter `_: &State`";
+        let remedy = "it has no state parameter; add the parameter `_: &State` before all \
+                      others, or `_: &Shared<State>` in an `async fn`";
         assert!(line.ends_with(remedy), "{line}");
     }
     assert!(lines_about(&stderr, "write").is_empty(), "{stderr}");

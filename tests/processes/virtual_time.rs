@@ -98,7 +98,7 @@ fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
-fn slow_endless_messages_without_delay_are_reported_with_their_nodes() {
+fn slow_endless_turns_without_delay_are_reported_with_their_nodes() {
     let sandbox = Sandbox::new();
     let node = sandbox.node(&[(
         r#""next": next_gossip"#,
@@ -108,7 +108,7 @@ fn slow_endless_messages_without_delay_are_reported_with_their_nodes() {
     assert_eq!(output.status.code(), Some(255));
     let printed = stderr(&output);
     assert!(
-        printed.contains("n1, n2 send messages without end"),
+        printed.contains("a task or a timer of n1, n2 runs without end"),
         "{printed}"
     );
     assert_eq!(sandbox.results()["problem"]["type"], "time-stands-still");

@@ -81,6 +81,7 @@ pub fn run_with(
     for errors in nodes.errors {
         node_errors.causes.extend(errors.causes);
         node_errors.others.extend(errors.others);
+        node_errors.self_waking.extend(errors.self_waking);
     }
     let timing = Timing::Virtual {
         turn_latency,

@@ -13,12 +13,14 @@
 //! may differ each time. In a line without a location, the cause is the whole text with its numbers
 //! replaced. Of all other lines, the last ones are kept.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::internal::self_waking_warning;
 use glomer_runtime::log::CaughtPanic;
 use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
 
@@ -51,6 +53,9 @@ pub struct NodeErrors {
     /// The nodes in this process that ended after a panic, as `end_on_panic` or a write of a part demands. A
     /// process that ends so ends its run.
     pub ended: Vec<String>,
+    /// The warnings about tasks that keep waking themselves. They change no verdict.
+    #[doc(hidden)]
+    pub self_waking: BTreeSet<String>,
 }
 
 /// The errors of a node that have the same cause.
@@ -146,6 +151,11 @@ impl NodeErrors {
             && !self.unused_functions.iter().any(|known| known == warning)
         {
             self.unused_functions.push(warning.to_owned());
+        }
+        if let Some(warning) = self_waking_warning(line)
+            && self.self_waking.len() < MAX_CAUSES
+        {
+            self.self_waking.insert(warning.to_owned());
         }
         let known = self.others.iter().position(|lines| lines.node == node);
         let index = known.unwrap_or_else(|| {

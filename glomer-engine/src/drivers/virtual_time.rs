@@ -93,6 +93,7 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
         rounds: 0,
         turns: 0,
         busy: BTreeSet::new(),
+        are_sending: false,
     };
     run.perform(false);
     while !run.engine.is_over() {
@@ -121,6 +122,8 @@ struct VirtualRun<'a, N> {
     turns: u64,
     /// Nodes that still have turns when a moment does not end.
     busy: BTreeSet<usize>,
+    /// Whether the busy nodes still send messages.
+    are_sending: bool,
 }
 
 impl<N: VirtualNodes> World for VirtualRun<'_, N> {
@@ -142,6 +145,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         if now > self.now {
             (self.now, self.rounds) = (now, 0);
             self.busy.clear();
+            self.are_sending = false;
         }
     }
 
@@ -154,13 +158,18 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         for action in engine.actions() {
             perform(engine, *nodes, now, action);
         }
-        let done = nodes.round(now, &mut |node, line| engine.line(now, node, line));
+        let mut has_sent = false;
+        let done = nodes.round(now, &mut |node, line| {
+            has_sent = true;
+            engine.line(now, node, line);
+        });
         self.rounds += 1;
         match done {
             Ok(nodes) => {
                 self.turns += nodes.len() as u64;
                 if self.rounds > ROUNDS_AT_ONCE / 2 {
                     self.busy.extend(nodes);
+                    self.are_sending |= has_sent;
                 }
             }
             Err(problem) => engine.stop(*problem),
@@ -169,11 +178,15 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
             engine.disk_failed(now, node);
         }
         if self.rounds > ROUNDS_AT_ONCE {
-            let names = self
+            let names: Vec<_> = self
                 .busy
                 .iter()
-                .map(|node| engine.node_name(*node).to_owned());
-            engine.stop(Problem::stands_still(names.collect()));
+                .map(|node| engine.node_name(*node).to_owned())
+                .collect();
+            engine.stop(Problem {
+                node: names.first().filter(|_| !self.are_sending).cloned(),
+                ..Problem::stands_still(names)
+            });
         }
         if !engine.is_over() {
             nodes.between_rounds(now, engine);

@@ -279,9 +279,7 @@ impl Engine {
                 }
             }
             Owner::Setup(node) => {
-                let set_up =
-                    self.workload
-                        .continue_set_up(node, number, reply.clone().into_result());
+                let set_up = self.workload.continue_set_up(node, number, reply.clone());
                 self.handle_set_up(now, client, node, set_up, Some(&reply.body));
             }
             Owner::Thread(thread) => self.continue_operation(now, thread, number, reply),

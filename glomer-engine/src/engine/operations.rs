@@ -57,8 +57,7 @@ impl Engine {
         number: u64,
         reply: ReceivedReply,
     ) {
-        let result = reply.into_result();
-        let action = self.workload.continue_operation(thread, number, result);
+        let action = self.workload.continue_operation(thread, number, reply);
         self.perform_action(now, thread, action);
     }
 

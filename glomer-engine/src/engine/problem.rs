@@ -100,7 +100,8 @@ pub enum ProblemKind {
         /// The rule that it broke.
         error: String,
     },
-    /// Nodes send messages without end at the same moment of virtual time.
+    /// Nodes send messages without end at the same moment of virtual time. If the problem has a
+    /// [`node`](Problem::node), they send nothing, and only ask for turns without end.
     StandsStill {
         /// The nodes that do so.
         nodes: Vec<String>,
@@ -441,6 +442,10 @@ impl Problem {
                 )
             }
             ProblemKind::Workload { error } => error.clone(),
+            ProblemKind::StandsStill { nodes } if self.node.is_some() => format!(
+                "virtual time stands still: a task or a timer of {} runs without end at the same moment",
+                nodes.join(", ")
+            ),
             ProblemKind::StandsStill { nodes } => format!(
                 "virtual time stands still: {} send messages without end at the same moment",
                 nodes.join(", ")
@@ -512,6 +517,9 @@ impl Problem {
                 "The operations until then are checked. Lower the rate or the time limit for a complete \
                  run.",
             ),
+            ProblemKind::StandsStill { .. } if self.node.is_some() => {
+                Some("Look for a task that keeps waking itself, or a loop that waits for no time.")
+            }
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),

@@ -8,13 +8,14 @@ use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::internal::with_fields_of_body;
 use glomer_runtime::{Error, Message, client};
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::received::{MalformedReply, ReceivedReply};
+use super::received::{MalformedReply, ReceivedReply, is_error};
 use super::reply_form::ReplyForm;
 use super::request_error::RequestError;
 use super::text::json_text;
@@ -51,7 +52,7 @@ struct Mailbox {
     outgoing: Vec<ClientRequest>,
     /// Requests whose replies the operation waits for.
     waiting: FxHashSet<u64>,
-    replies: FxHashMap<u64, Result<ReceivedReply, RequestError>>,
+    replies: FxHashMap<u64, ReceivedReply>,
     /// Number of requests sent.
     sent: u64,
     /// The last reply, if it was an error: the error that `perform` gets, and its cause.
@@ -197,9 +198,10 @@ impl Future for PendingReply {
         }
         match mailbox.replies.remove(&this.number) {
             None => Poll::Pending,
-            Some(Ok(reply)) => Poll::Ready(Ok(reply)),
-            Some(Err(cause)) => {
-                let error = cause.to_error();
+            Some(reply) if !is_error(&reply.body) => Poll::Ready(Ok(reply)),
+            Some(reply) => {
+                let cause = RequestError::of(&reply.body);
+                let error = with_fields_of_body(cause.to_error(), &reply.text);
                 mailbox.last_error = Some((error.clone(), cause));
                 Poll::Ready(Err(error))
             }
@@ -249,7 +251,7 @@ impl<T> ClientTask<T> {
     }
 
     /// Stores the reply to a request for [`resume`](ClientTask::resume).
-    pub(super) fn receive(&mut self, number: u64, reply: Result<ReceivedReply, RequestError>) {
+    pub(super) fn receive(&mut self, number: u64, reply: ReceivedReply) {
         let mut mailbox = self.client.mailbox.borrow_mut();
         if mailbox.waiting.remove(&number) {
             mailbox.last_error = None;

@@ -4,8 +4,6 @@ use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
 
-use super::request_error::RequestError;
-
 /// A malformed reply.
 #[derive(Clone, Debug)]
 pub(crate) struct MalformedReply {
@@ -22,17 +20,6 @@ pub(crate) struct ReceivedReply {
     pub(crate) from: Arc<str>,
     pub(crate) text: Arc<str>,
     pub(crate) body: Edn,
-}
-
-impl ReceivedReply {
-    /// Returns the reply, or the error if its body is one.
-    pub(crate) fn into_result(self) -> Result<ReceivedReply, RequestError> {
-        if is_error(&self.body) {
-            Err(RequestError::of(&self.body))
-        } else {
-            Ok(self)
-        }
-    }
 }
 
 /// Returns whether a body is an error.

@@ -83,12 +83,7 @@ pub(crate) trait WorkloadRun {
     fn set_up(&mut self, node: usize) -> SetUp;
 
     /// Continues the set-up of a node after a reply.
-    fn continue_set_up(
-        &mut self,
-        node: usize,
-        number: u64,
-        reply: Result<ReceivedReply, RequestError>,
-    ) -> SetUp;
+    fn continue_set_up(&mut self, node: usize, number: u64, reply: ReceivedReply) -> SetUp;
 
     fn next(&mut self, threads: &Threads, at: Duration, rng: &Rng) -> Result<NextChoice, String>;
 
@@ -116,7 +111,7 @@ pub(crate) trait WorkloadRun {
         &mut self,
         thread: usize,
         number: u64,
-        reply: Result<ReceivedReply, RequestError>,
+        reply: ReceivedReply,
     ) -> Result<ClientAction, String>;
 
     /// Ends the operation of a thread after a timeout.
@@ -329,12 +324,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         self.resume_set_up(node)
     }
 
-    fn continue_set_up(
-        &mut self,
-        node: usize,
-        number: u64,
-        reply: Result<ReceivedReply, RequestError>,
-    ) -> SetUp {
+    fn continue_set_up(&mut self, node: usize, number: u64, reply: ReceivedReply) -> SetUp {
         if let Some(task) = &mut self.set_ups[node] {
             task.receive(number, reply);
         }
@@ -424,7 +414,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         &mut self,
         thread: usize,
         number: u64,
-        reply: Result<ReceivedReply, RequestError>,
+        reply: ReceivedReply,
     ) -> Result<ClientAction, String> {
         let operation = self.threads[thread].operation.as_mut();
         if let Some(task) = operation.and_then(|operation| operation.task.as_mut()) {

@@ -302,8 +302,9 @@ impl Context {
     /// When a handler panics, the runtime undoes what it did since it last waited: its writes to the
     /// disk, its messages and its [tasks](Self::spawn). Then it replies with error 13. It cannot undo
     /// changes in memory, so the state may be inconsistent. A [`Timer`] in the state stays set.
-    /// If your node cannot tolerate that, let it end: after a restart, it reads its state from the
-    /// disk. No handler, task or periodic function runs after the panic.
+    /// So a node with a disk should call this: otherwise, it may act on a vote or a value that its
+    /// disk lacks. After a restart, it reads its state from the disk.
+    /// No handler, task or periodic function runs after the panic.
     ///
     /// A node also ends without this call if the panic undoes a write of a [part](macro@crate::Parts).
     ///
@@ -337,6 +338,9 @@ impl Context {
     /// The future returns the reply of `M`'s handler or the [`Error`] that the
     /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
     /// [`Rpc::timeout`].
+    ///
+    /// A request to the node itself crosses the network like any other, so it can be delayed or lost.
+    /// To avoid that, call the handler as a function.
     ///
     /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
     /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a

@@ -12,6 +12,10 @@ use crate::message::Error;
 /// Dropping the future drops all calls and their replies. Requests that are already sent may still take
 /// effect.
 ///
+/// An RPC to the node itself crosses the network like any other, so it can be delayed or lost. Calls
+/// to all of [`node_ids`](crate::Context::node_ids) are correct. To save that message, do the
+/// node's share directly and call only its [`peers`](crate::Context::peers):
+///
 /// ```
 /// use glomer_runtime::{prelude::*, quorum};
 ///
@@ -43,7 +47,13 @@ use crate::message::Error;
 ///
 /// Fails as soon as fewer than `count` calls can still succeed, with all errors in its text. The
 /// error is 14 abort if all calls failed with definite errors, so nothing happened. Otherwise, it
-/// is 0 timeout.
+/// is 0 timeout. [`Error::causes`] returns the errors of the calls.
+///
+/// The code covers only these calls. If the node has already done its own share of a write, do not
+/// pass 14 on to the client: reply with [`Error::timeout`].
+///
+/// [`retry`](crate::Context::retry) tries again after error 0, and after error 14 if at least `count`
+/// calls failed with 11 temporarily-unavailable.
 pub async fn quorum<T, F>(count: usize, calls: impl IntoIterator<Item = F>) -> Result<Vec<T>, Error>
 where
     F: Future<Output = Result<T, Error>>,
@@ -77,9 +87,10 @@ where
         text.push_str(&format!("; {error}"));
     }
     let nothing_happened = came == 0 && calls.is_empty() && errors.iter().all(Error::is_definite);
-    Err(if nothing_happened {
+    let error = if nothing_happened {
         Error::abort(text)
     } else {
         Error::timeout(text)
-    })
+    };
+    Err(error.with_causes(errors, count))
 }

@@ -65,7 +65,8 @@ impl Backoff {
 
 impl Context {
     /// Calls `attempt` until it succeeds, or fails with an error that a retry cannot fix: a
-    /// definite error other than 11 temporarily-unavailable.
+    /// definite error other than 11 temporarily-unavailable. A [`quorum`](crate::quorum) counts as
+    /// unavailable if enough of its calls were. To choose the errors, use [`retry_if`](Self::retry_if).
     ///
     /// After an indefinite error, the operation *may* have happened. So it must be safe to do it
     /// twice.
@@ -92,6 +93,41 @@ impl Context {
     pub async fn retry<T, F>(
         &self,
         backoff: Backoff,
+        attempt: impl FnMut() -> F,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        self.retry_if(backoff, Error::is_transient, attempt).await
+    }
+
+    /// Like [`retry`](Self::retry), but tries again only after the errors that `should_retry` accepts.
+    ///
+    /// Dropping the future works as in `retry`.
+    ///
+    /// ```
+    /// use glomer_runtime::{Backoff, prelude::*};
+    ///
+    /// #[handler("increment")]
+    /// async fn increment(cx: &Context) -> Result<(), Error> {
+    ///     let kv = cx.lin_kv();
+    ///     // A retry after a timeout could increment twice.
+    ///     let lost_race = |error: &Error| error.code() == Error::PRECONDITION_FAILED;
+    ///     cx.retry_if(Backoff::default(), lost_race, async || {
+    ///         let count: u64 = kv.read_or("count", 0).await?;
+    ///         kv.cas_or_create("count", count, count + 1).await
+    ///     })
+    ///     .await
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// As [`retry`](Self::retry).
+    pub async fn retry_if<T, F>(
+        &self,
+        backoff: Backoff,
+        mut should_retry: impl FnMut(&Error) -> bool,
         mut attempt: impl FnMut() -> F,
     ) -> Result<T, Error>
     where
@@ -106,9 +142,7 @@ impl Context {
             };
             tries += 1;
             may_have_happened |= !error.is_definite();
-            let hopeless =
-                error.has_definite_code() && error.code() != Error::TEMPORARILY_UNAVAILABLE;
-            if hopeless || backoff.attempts.is_some_and(|attempts| tries >= attempts) {
+            if !should_retry(&error) || backoff.attempts.is_some_and(|attempts| tries >= attempts) {
                 return Err(if may_have_happened {
                     error.after_indefinite_attempt()
                 } else {

@@ -58,7 +58,14 @@ pub(crate) struct Claims {
     /// read the data of its parts.
     read_by_whole: [BTreeSet<Box<str>>; 2],
     /// The names that parts with a prefix read during `init`, and that the disk lacked.
-    missing: Vec<(usize, NameKind, Box<str>)>,
+    missing: Vec<(usize, NameKind, Box<str>, Lookup)>,
+}
+
+/// Whether a part asked for one name, or for all names that start with it.
+#[derive(Clone, Copy)]
+enum Lookup {
+    Exact,
+    Start,
 }
 
 impl Claims {
@@ -73,17 +80,26 @@ impl Claims {
         if scope == WHOLE {
             self.read_by_whole[kind as usize].insert(name.into());
         } else if !scopes.prefix(scope).is_empty() && !contents.has(kind, name) {
-            self.missing.push((scope, kind, name.into()));
+            self.missing.push((scope, kind, name.into(), Lookup::Exact));
         }
+    }
+
+    /// Notes that a part with a prefix found no key with this start during `init`.
+    pub(crate) fn note_no_keys(&mut self, part: usize, start: &str) {
+        self.missing
+            .push((part, NameKind::Key, start.into(), Lookup::Start));
     }
 
     /// Returns a warning for each part whose data seems to be on the disk under another prefix.
     pub(crate) fn end_init(&mut self, scopes: &Scopes, contents: &Contents) -> Vec<String> {
         let mut warnings = BTreeMap::new();
-        for (part, kind, name) in std::mem::take(&mut self.missing) {
+        for (part, kind, name, lookup) in std::mem::take(&mut self.missing) {
             let bare = &name[scopes.prefix(part).len()..];
             let is_lost = |other: &&str| {
-                let prefix = other.strip_suffix(bare);
+                let prefix = match lookup {
+                    Lookup::Exact => other.strip_suffix(bare),
+                    Lookup::Start => other.split_once(bare).map(|(prefix, _)| prefix),
+                };
                 prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
                     && !self.is_used(kind, other)
             };

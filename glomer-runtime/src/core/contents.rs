@@ -1,7 +1,7 @@
 //! The contents of a disk, and the writes that change them.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Range;
+use std::ops::{Bound, Range};
 
 use super::claims::NameKind;
 
@@ -237,6 +237,13 @@ impl Contents {
             NameKind::Key => Box::new(self.values.keys().map(Box::as_ref)),
             NameKind::Log => Box::new(self.logs.keys().map(Box::as_ref)),
         }
+    }
+
+    pub(crate) fn keys_starting_with(&self, start: &str) -> impl Iterator<Item = &str> {
+        self.values
+            .range::<str, _>((Bound::Included(start), Bound::Unbounded))
+            .map(|(key, _)| &**key)
+            .take_while(move |key| key.starts_with(start))
     }
 
     /// Returns whether a key or a log exists.

@@ -50,7 +50,7 @@ pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 pub(crate) use self::unsealed::FunctionLines;
-use crate::log::{Level, Record, UnhandledError};
+use crate::log::{Level, Record, UnhandledError, self_waking};
 use crate::message::write::{self, Header, Src};
 use crate::message::{Error, Message, tag};
 use crate::panic;
@@ -198,6 +198,14 @@ impl Core {
     fn log_caught_panics(&self) {
         let caught = panic::take_caught().filter(|_| self.log_level.get() > Level::Off);
         caught.for_each(|record| self.records.push(record));
+    }
+
+    /// Puts back a task that still waits. If it keeps waking itself, warns at any level but `off`.
+    pub(crate) fn park(&self, running: tasks::RunningTask) {
+        if self.tasks.note_self_waking(&running) && self.log_level.get() > Level::Off {
+            self.records.push(self_waking::record(&running.task.what));
+        }
+        self.tasks.park(running);
     }
 
     pub(crate) fn take_log(&self) -> Vec<Record> {

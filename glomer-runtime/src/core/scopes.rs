@@ -66,6 +66,16 @@ impl Scopes {
         }
     }
 
+    /// Returns the prefix of the innermost scope that a name on the disk belongs to.
+    pub(crate) fn prefix_of_name(&self, name: &str) -> &str {
+        self.0
+            .iter()
+            .map(|scope| scope.prefix.as_str())
+            .filter(|prefix| name.starts_with(prefix))
+            .max_by_key(|prefix| prefix.len())
+            .unwrap_or_default()
+    }
+
     /// Returns the actor for the value with this address and type.
     #[track_caller]
     pub(crate) fn find(&self, address: usize, type_name: &str, current: Actor) -> Actor {

@@ -1,15 +1,16 @@
 //! The tasks of a node, and a queue of those that can continue.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{self, Poll, Wake, Waker};
 
 use super::request::RequestHeader;
+use crate::log::self_waking::SELF_WAKES;
 
 /// A running future: a handler that waits, or a spawned task.
 pub(crate) struct Task {
@@ -34,6 +35,8 @@ pub(crate) struct Tasks {
     step_start: Cell<u64>,
     /// Whether the node is gone.
     is_closed: Cell<bool>,
+    /// The descriptions of the tasks that were found to keep waking themselves.
+    self_waking: RefCell<BTreeSet<String>>,
 }
 
 #[derive(Default)]
@@ -103,6 +106,8 @@ struct TaskWaker {
     task: u64,
     /// Whether the task is in a queue. It is there at most once.
     queued: AtomicBool,
+    /// The number of polls in a row during which the task was woken.
+    self_wakes: AtomicU64,
     ready: Arc<Ready>,
 }
 
@@ -118,8 +123,10 @@ impl Wake for TaskWaker {
         let mut queues = self.ready.lock();
         if queues.running == Some(self.task) {
             queues.later.push_back(self.task);
+            self.self_wakes.fetch_add(1, Ordering::Relaxed);
         } else {
             queues.now.push_back(self.task);
+            self.self_wakes.store(0, Ordering::Relaxed);
         }
         let sleeper = std::mem::take(&mut queues.asleep)
             .then(|| queues.waker.clone())
@@ -156,6 +163,7 @@ impl Tasks {
         let waker = Arc::new(TaskWaker {
             task: number,
             queued: AtomicBool::new(false),
+            self_wakes: AtomicU64::new(0),
             ready: self.ready.clone(),
         });
         waiting.insert(number, task, waker.clone());
@@ -205,6 +213,15 @@ impl Tasks {
                 return Some(RunningTask { task, waker });
             }
         }
+    }
+
+    /// Returns true for the first task of each function that keeps waking itself.
+    pub(super) fn note_self_waking(&self, running: &RunningTask) -> bool {
+        running.waker.self_wakes.load(Ordering::Relaxed) == SELF_WAKES
+            && self
+                .self_waking
+                .borrow_mut()
+                .insert(running.task.what.clone())
     }
 
     /// Puts back a task that still waits.

@@ -1,6 +1,7 @@
 //! A node's durable storage, as handlers see it.
 
 use std::cell::Ref;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::{Bound, Range, RangeBounds, RangeFrom, RangeFull, RangeTo};
 
@@ -49,6 +50,9 @@ impl Context {
 /// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if the name
 /// belongs to another part.
 ///
+/// A panic undoes the writes of its step, but not the changes in memory. So call
+/// [`end_on_panic`](Context::end_on_panic) in `init`.
+///
 /// ```
 /// use glomer_runtime::prelude::*;
 ///
@@ -59,6 +63,7 @@ impl Context {
 ///
 /// #[handler("init")]
 /// fn init(state: &mut Register, cx: &Context) -> Result<(), Error> {
+///     cx.end_on_panic();
 ///     state.value = cx.disk().load("value")?.unwrap_or_default();
 ///     Ok(())
 /// }
@@ -171,6 +176,36 @@ impl Disk<'_> {
         value
             .map(|value| read(value, || format!("the value of `{key}`")))
             .transpose()
+    }
+
+    /// Returns the values of all keys that start with `prefix`, by the rest of their key.
+    ///
+    /// A [part](macro@crate::Parts) with `#[part(prefix = "…")]` sees only its own keys, and neither
+    /// its owner nor another part sees them. A part without a prefix shares the keys of its owner.
+    ///
+    /// ```
+    /// # let cx = glomer_runtime::Context::mock("n1", ["n1"]);
+    /// let disk = cx.disk();
+    /// disk.put("stock/pears", &3);
+    /// disk.put("owner", "Ann");
+    /// assert_eq!(disk.load_prefix("stock/"), Ok([("pears".to_owned(), 3)].into()));
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// If one of the values is not a `T`.
+    #[track_caller]
+    pub fn load_prefix<T: DeserializeOwned>(
+        &self,
+        prefix: &str,
+    ) -> Result<BTreeMap<String, T>, Error> {
+        let mut values = BTreeMap::new();
+        for key in self.keys_to_read(prefix) {
+            if let Some(value) = self.load(&key)? {
+                values.insert(key[prefix.len()..].to_owned(), value);
+            }
+        }
+        Ok(values)
     }
 
     /// Appends an entry to a log and returns its number. Numbers count from 0.

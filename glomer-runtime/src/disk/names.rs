@@ -48,6 +48,22 @@ impl Disk<'_> {
         name
     }
 
+    /// Returns the keys of this scope that begin with `start`, without the prefix of the scope.
+    pub(super) fn keys_to_read(&self, start: &str) -> Vec<String> {
+        let (core, scope) = (self.core, self.actor.scope);
+        let (prefix, start) = (core.scopes.prefix(scope), self.name(start));
+        let keys: Vec<_> = core
+            .disk_contents()
+            .keys_starting_with(&start)
+            .filter(|key| core.scopes.prefix_of_name(key) == prefix)
+            .map(|key| key[prefix.len()..].to_owned())
+            .collect();
+        if keys.is_empty() && !prefix.is_empty() && !core.life.is_ready.get() {
+            core.claims.borrow_mut().note_no_keys(scope, &start);
+        }
+        keys
+    }
+
     #[track_caller]
     fn claim(&self, kind: NameKind, name: &str, is_write: bool) {
         let core = self.core;

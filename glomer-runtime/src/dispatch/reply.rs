@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::core::{Core, RequestHeader};
 use crate::log::Level;
+use crate::message::error_fields::ErrorFields;
 use crate::message::write::Header;
 use crate::message::{Error, Init, Message};
 
@@ -91,12 +92,15 @@ impl Core {
             text: &'a str,
             #[serde(skip_serializing_if = "std::ops::Not::not")]
             definite: bool,
+            #[serde(flatten)]
+            fields: &'a ErrorFields,
         }
         let error = error.as_reply();
         let body = ErrorBody {
             code: error.code(),
             text: error.text(),
             definite: error.is_declared_definite(),
+            fields: error.raw_fields(),
         };
         let header = Header::Error {
             in_reply_to: msg_id,

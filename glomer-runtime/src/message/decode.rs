@@ -8,6 +8,7 @@ use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use serde_json::Value;
 
 use super::error::Error;
+use super::error_fields::ErrorFields;
 use super::fields::Fields;
 use super::read::{RawBody, RawField, Shown, cause, whole};
 use super::types::Message;
@@ -45,8 +46,7 @@ pub(crate) fn decode_error(body: &RawBody<'_>) -> Error {
         #[serde(default)]
         definite: Value,
     }
-    let header = Shown::Nothing;
-    match parse(Reader { body, header }) {
+    match decode_fields(body) {
         // The code counts, whatever the text is.
         Ok(ErrorBody {
             code,
@@ -58,10 +58,18 @@ pub(crate) fn decode_error(body: &RawBody<'_>) -> Error {
                 Value::String(text) => Error::received(code, text),
                 other => Error::received(code, other.to_string()),
             };
-            error.declared_definite(definite == true)
+            error
+                .declared_definite(definite == true)
+                .with_raw_fields(ErrorFields::from_body(body))
         }
         Err(fault) => Error::crash(format!("malformed error reply: {fault}")),
     }
+}
+
+/// Reads the fields of a body without its header.
+pub(super) fn decode_fields<T: DeserializeOwned>(body: &RawBody<'_>) -> Result<T, String> {
+    let header = Shown::Nothing;
+    parse(Reader { body, header })
 }
 
 /// The reply to an `M` that has one field for it.

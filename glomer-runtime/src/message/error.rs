@@ -1,7 +1,14 @@
 //! The error with which a handler replies.
 
+use std::any::{type_name, type_name_of_val};
 use std::borrow::Cow;
 use std::fmt;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::error_chain;
+use super::error_fields::ErrorFields;
 
 /// The protocol reserves all lower codes.
 const FIRST_CUSTOM_CODE: u32 = 1000;
@@ -12,6 +19,7 @@ const FIRST_CUSTOM_CODE: u32 = 1000;
 /// `Err`. An RPC that gets an `error` body returns `Err(Error)`. Each name of the table in
 /// Maelstrom's `doc/protocol.md` has a constructor and a constant; [`custom`](Self::custom) makes
 /// errors with custom codes. [`OrError`] converts any other error.
+/// [`with_fields`](Self::with_fields) adds data for the caller.
 ///
 /// ```
 /// use glomer_runtime::Error;
@@ -24,7 +32,7 @@ const FIRST_CUSTOM_CODE: u32 = 1000;
 /// assert!(error.is_definite());
 /// assert_eq!(error.to_string(), "precondition-failed (22): expected 4, found 5");
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Error {
     code: u32,
     text: Cow<'static, str>,
@@ -32,7 +40,30 @@ pub struct Error {
     follows_indefinite: bool,
     /// Whether the sender calls its own code definite.
     is_declared_definite: bool,
+    /// Boxed, because few errors have details, and every handler's result has room for an error.
+    details: Option<Box<Details>>,
 }
+
+#[derive(Clone, Debug, Default)]
+struct Details {
+    fields: ErrorFields,
+    causes: Vec<Error>,
+    /// Whether enough causes are transient for a later quorum.
+    is_transient: bool,
+}
+
+// Programs compare the error of a quorum with one that they construct, which has no causes.
+impl PartialEq for Error {
+    fn eq(&self, other: &Self) -> bool {
+        self.code == other.code
+            && self.text == other.text
+            && self.follows_indefinite == other.follows_indefinite
+            && self.is_declared_definite == other.is_declared_definite
+            && self.raw_fields() == other.raw_fields()
+    }
+}
+
+impl Eq for Error {}
 
 macro_rules! table {
     ($($code:literal $name:literal $function:ident $constant:ident $definite:literal $doc:literal)*) => {
@@ -157,24 +188,96 @@ impl Error {
             text: text.into(),
             follows_indefinite: false,
             is_declared_definite: false,
+            details: None,
         }
     }
 
-    /// Joins the messages of an error and its sources. An `Error` among them gives the code. Default: `crash`.
-    pub(crate) fn from_chain(error: &(dyn std::error::Error + 'static)) -> Self {
-        let mut coded = Self::crash("");
-        let mut texts: Vec<String> = Vec::new();
-        for link in std::iter::successors(Some(error), |link| link.source()) {
-            match link.downcast_ref::<Self>() {
-                Some(inner) => {
-                    coded = inner.clone();
-                    texts.push(inner.text().to_owned());
-                }
-                None => texts.push(link.to_string()),
-            }
+    pub(super) fn with_text(mut self, text: String) -> Self {
+        self.text = text.into();
+        self
+    }
+
+    /// Sends the fields of a struct or a map in the `error` body, beside `code` and `text`. They
+    /// replace any earlier ones. The caller reads them with [`fields`](Self::fields).
+    ///
+    /// ```
+    /// use glomer_runtime::Error;
+    ///
+    /// #[derive(serde::Serialize, serde::Deserialize)]
+    /// struct Outbid {
+    ///     round: u64,
+    /// }
+    ///
+    /// let error = Error::precondition_failed("outbid").with_fields(Outbid { round: 7 });
+    /// assert_eq!(error.fields::<Outbid>()?.round, 7);
+    /// # Ok::<(), Error>(())
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If `fields` does not serialize as a JSON object, or has a field that the runtime writes:
+    /// `type`, `msg_id`, `in_reply_to`, `code`, `text` or `definite`.
+    #[must_use]
+    #[track_caller]
+    pub fn with_fields(self, fields: impl Serialize) -> Self {
+        match ErrorFields::new(&fields) {
+            Ok(fields) => self.with_raw_fields(fields),
+            Err(why) => panic!(
+                "an error cannot carry `{}`: {why}",
+                type_name_of_val(&fields)
+            ),
         }
-        coded.text = texts.join(": ").into();
-        coded
+    }
+
+    pub(super) fn with_raw_fields(mut self, fields: ErrorFields) -> Self {
+        if !fields.is_empty() || self.details.is_some() {
+            self.details.get_or_insert_default().fields = fields;
+        }
+        self
+    }
+
+    /// Reads the custom fields of the `error` body; see [`with_fields`](Self::with_fields).
+    ///
+    /// # Errors
+    ///
+    /// Returns error 13 crash if the fields are not a `T`. A timeout, for example, has no fields.
+    pub fn fields<T: DeserializeOwned>(&self) -> Result<T, Error> {
+        self.raw_fields().decode().map_err(|why| {
+            let expected = type_name::<T>();
+            Self::crash(format!("{self}; its fields are not a `{expected}`: {why}"))
+        })
+    }
+
+    pub(crate) fn raw_fields(&self) -> &ErrorFields {
+        static NONE: ErrorFields = ErrorFields::NONE;
+        self.details
+            .as_ref()
+            .map_or(&NONE, |details| &details.fields)
+    }
+
+    /// Returns the error of each call that had failed when [`quorum`](crate::quorum) gave up, in
+    /// order of arrival. Any other error has no causes. A reply does not carry them, and `==`
+    /// ignores them.
+    pub fn causes(&self) -> &[Error] {
+        self.details.as_ref().map_or(&[], |details| &details.causes)
+    }
+
+    /// Attaches the errors of a quorum that needs `count` replies.
+    pub(crate) fn with_causes(mut self, causes: Vec<Error>, count: usize) -> Self {
+        let details = self.details.get_or_insert_default();
+        details.is_transient = causes.iter().filter(|cause| cause.is_transient()).count() >= count;
+        details.causes = causes;
+        self
+    }
+
+    /// Returns whether the same request may succeed later.
+    pub(crate) fn is_transient(&self) -> bool {
+        !self.has_definite_code()
+            || self.code == Self::TEMPORARILY_UNAVAILABLE
+            || self
+                .details
+                .as_ref()
+                .is_some_and(|details| details.is_transient)
     }
 
     /// Returns whether the operation certainly did not happen and never will.
@@ -195,7 +298,8 @@ impl Error {
     /// Returns the error for a reply, which cannot say that an earlier attempt was indefinite.
     pub(crate) fn as_reply(&self) -> Cow<'_, Self> {
         if self.follows_indefinite {
-            return Cow::Owned(Self::timeout(self.to_string()));
+            let timeout = Self::timeout(self.to_string());
+            return Cow::Owned(timeout.with_raw_fields(self.raw_fields().clone()));
         }
         Cow::Borrowed(self)
     }
@@ -213,6 +317,7 @@ impl Error {
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        error_chain::note_displayed(self);
         write!(f, "{} ({}): {}", self.name(), self.code, self.text)?;
         if self.follows_indefinite {
             f.write_str("; an earlier attempt may have taken effect")?;

@@ -4,6 +4,8 @@
 mod bounds;
 pub(crate) mod decode;
 mod error;
+mod error_chain;
+pub(crate) mod error_fields;
 mod fields;
 mod foreign;
 mod init;

@@ -114,7 +114,7 @@ impl<S: 'static> Node<S> {
                 progress
             };
             match self.core.catch(step) {
-                Ok(Poll::Pending) => self.core.tasks.park(running),
+                Ok(Poll::Pending) => self.core.park(running),
                 Ok(Poll::Ready(())) if is_init => self.continue_init(),
                 Ok(Poll::Ready(())) => {}
                 Err(report) => {

@@ -29,7 +29,7 @@ use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
-use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table};
+use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table, without_paths};
 
 /// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
@@ -607,16 +607,14 @@ impl<S: 'static> Node<S> {
     /// Returns a warning for each function without a state parameter, which this node never runs.
     /// With `only_nearby`, the function must be in the folder of one of this node's functions, or below it.
     pub(crate) fn stateless_functions(&self, only_nearby: bool) -> Vec<String> {
-        let path = self.registry.state.name;
-        let module = path.split('<').next().unwrap_or_default().rfind("::");
-        let state = module.map_or(path, |end| &path[end + 2..]);
+        let state = without_paths(self.registry.state.name);
         let others = self.registry.others();
         let others = others.filter(|function| !only_nearby || self.registry.is_nearby(function));
         let stateless = others.filter_map(|function| function.without_state());
         let warning = |function| {
             format!(
                 "{function} never runs, because it has no state parameter; add the parameter \
-                 `_: &{state}`"
+                 `_: &{state}` before all others, or `_: &Shared<{state}>` in an `async fn`"
             )
         };
         stateless.map(warning).collect()

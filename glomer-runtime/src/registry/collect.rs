@@ -388,6 +388,14 @@ fn short_name(type_name: &str) -> &str {
     path.rsplit("::").next().unwrap_or_default()
 }
 
+/// Returns a type as code names it. The paths in a `type_name` may be private, or lack their crate.
+pub(crate) fn without_paths(type_name: &str) -> String {
+    type_name
+        .split_inclusive(['<', '(', '[', '&', ' '])
+        .filter_map(|path| path.rsplit("::").next())
+        .collect()
+}
+
 /// Explains that no function uses a state type.
 fn nothing_for(state: &str, registered: &[&Registration]) -> String {
     let mut text = format!("no `#[handler]` uses the state type `{state}`");
@@ -409,7 +417,8 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
                  link it with `use the_library as _;`"
             .to_owned(),
         Some(first) => {
-            let name = short_name((first.state)().name);
+            let name = without_paths((first.state)().name);
+            let state = without_paths(state);
             format!(
                 "\nwrite `run::<{name}>()` in `main`, or use the state type `{state}` in these \
                  functions"

@@ -370,8 +370,8 @@ impl Simulation {
     fn count_event(&mut self) {
         let Some(allowance) = self.allowance.checked_sub(1) else {
             panic!(
-                "time stands still at {:?}: messages cause each other at this moment without end; \
-                 give messages a latency, as in \
+                "time stands still at {:?}: messages, timers or tasks cause each other at this moment \
+                 without end; let loops sleep, or give messages a latency, as in \
                  `.latency(Latency::constant(ms(1)))`",
                 self.now
             );

@@ -28,6 +28,9 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 ///
 /// To set options, or to create the state from `init`, use [`Stdio`].
 ///
+/// Call it from a plain `fn main`. It blocks its thread, so under `#[tokio::main]`, tokio's locks,
+/// channels and timers stall after 128 uses.
+///
 /// The node replies to all requests before `run` returns. It reads these environment variables:
 ///
 /// | variable | meaning | default |

@@ -158,6 +158,7 @@ impl Judged {
                  unless a fault restarts it, and checks of states skip it"
             )
         });
-        ended.chain(caveats).collect()
+        let self_waking = run.node_errors.self_waking.iter().cloned();
+        self_waking.chain(ended).chain(caveats).collect()
     }
 }

@@ -1,0 +1,73 @@
+//! The custom fields of an `error` body.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use super::decode::decode_fields;
+use super::error::Error;
+use super::read::{RawBody, Shown, cause, is_header};
+
+/// The values stay JSON text, because a `Value` would round integers of more than 64 bits.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct ErrorFields(BTreeMap<String, Box<RawValue>>);
+
+fn is_reserved(name: &str) -> bool {
+    is_header(name) || matches!(name, "code" | "text" | "definite")
+}
+
+impl ErrorFields {
+    pub(super) const NONE: Self = Self(BTreeMap::new());
+
+    pub(super) fn new(fields: &impl Serialize) -> Result<Self, String> {
+        let json = serde_json::to_string(fields).map_err(|error| cause(&error))?;
+        let fields = serde_json::from_str(&json)
+            .map(Self)
+            .map_err(|_| "it does not serialize as a JSON object; use a struct or a map")?;
+        match fields.0.keys().find(|name| is_reserved(name)) {
+            Some(name) => Err(format!(
+                "the runtime writes the field `{name}` itself; rename it"
+            )),
+            None => Ok(fields),
+        }
+    }
+
+    pub(super) fn from_body(body: &RawBody<'_>) -> Self {
+        let custom = body
+            .fields(Shown::Nothing)
+            .filter(|field| !is_reserved(&field.name));
+        let entries = custom.map(|field| {
+            let value = RawValue::from_string(field.value.to_owned());
+            (field.name.to_string(), value.expect("a field is JSON"))
+        });
+        Self(entries.collect())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(super) fn decode<T: DeserializeOwned>(&self) -> Result<T, String> {
+        let json = serde_json::to_string(self).map_err(|error| cause(&error))?;
+        decode_fields(&RawBody::new(&json).map_err(|error| cause(&error))?)
+    }
+
+    fn entries(&self) -> impl Iterator<Item = (&String, &str)> {
+        self.0.iter().map(|(name, value)| (name, value.get()))
+    }
+}
+
+impl PartialEq for ErrorFields {
+    fn eq(&self, other: &Self) -> bool {
+        self.entries().eq(other.entries())
+    }
+}
+
+/// Gives an error the custom fields of an `error` body. A malformed body has none.
+pub fn with_fields_of_body(error: Error, body: &str) -> Error {
+    error.with_raw_fields(ErrorFields::from_body(
+        &RawBody::new(body).unwrap_or_default(),
+    ))
+}
