@@ -70,11 +70,22 @@ struct Lock {
 /// Loads the locks from the disk. The elapsed time of leases is unknown, so they start again.
 #[handler("init")]
 fn init(server: &mut Server, cx: &Context) -> Result<(), Error> {
+    cx.end_on_panic();
     server.locks = cx.disk().load("locks")?.unwrap_or_default();
     for lock in server.locks.values_mut() {
         lock.leased_until = cx.now() + LEASE;
     }
     Ok(())
+}
+
+/// Waits for the peers that make a majority with this node. This node has already written to its
+/// disk, so an error is indefinite even if all peers refused.
+async fn rest_of_majority<T>(
+    cx: &Context,
+    calls: impl Iterator<Item: Future<Output = Result<T, Error>>>,
+) -> Result<Vec<T>, Error> {
+    let replies = quorum(cx.node_ids().len() / 2, calls).await;
+    replies.map_err(|error| Error::timeout(error.text().to_owned()))
 }
 
 /// Acquires a lock. Returns the token of the new holder, or null if the lock is not available.
@@ -98,7 +109,7 @@ pub async fn acquire(
         return Ok(None);
     }
     let calls = cx.peers().map(|peer| cx.rpc(peer, Promise { lock, token }));
-    let others = quorum(cx.node_ids().len() / 2, calls).await?;
+    let others = rest_of_majority(cx, calls).await?;
     Ok(server.with(|server| {
         let known = server.locks.entry(lock).or_default();
         let greatest = others.into_iter().fold(token, u64::max);
@@ -126,7 +137,8 @@ fn promise(server: &mut Server, cx: &Context, lock: u64, token: u64) -> u64 {
     known.token.max(token + 1)
 }
 
-/// Writes the protected value. Returns whether the write was accepted.
+/// Writes the protected value. Returns whether a majority confirmed the write. If not, the client
+/// has lost the lock, and some nodes may still have the value.
 #[handler("write", reply = "accepted")]
 pub async fn write(
     server: &Shared<Server>,
@@ -147,7 +159,7 @@ pub async fn write(
     let calls = cx
         .peers()
         .map(|peer| cx.rpc(peer, Accept { lock, token, value }));
-    let others = quorum(cx.node_ids().len() / 2, calls).await?;
+    let others = rest_of_majority(cx, calls).await?;
     Ok(others.into_iter().all(|accepted| accepted))
 }
 

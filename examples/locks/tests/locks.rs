@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_workbench::Test;
 use glomer_workbench::faults::{
     self, Duplicate, Kill, Loss, OneWayPartition, Partition, Pause, Skew, Slow,
 };
 use glomer_workbench::verdict::Validity;
+use locks::server::{acquire, write};
 use locks::{Locks, Server};
 
 /// A node never forgets a promise that is on its disk.
@@ -73,4 +75,36 @@ Why: a write of lock 0 was accepted after one of a later holder.
   n2 gave it to the holder of token 8 at 1.097 s (operation 48).
   n2 accepted a write with token 8, between 1.437 s and 1.437 s (operation 60).
   n0 then accepted a write with token 3, between 1.526 s and 1.527 s (operation 62). The same holds for another write.");
+}
+
+/// A peer that is not ready after a restart.
+struct Starting;
+
+#[handler("promise")]
+fn promise(_: &Starting) -> Result<(), Error> {
+    Err(Error::temporarily_unavailable("starting"))
+}
+
+#[handler("accept")]
+fn accept(_: &Starting) -> Result<(), Error> {
+    Err(Error::temporarily_unavailable("starting"))
+}
+
+#[test]
+fn an_error_after_the_own_write_is_indefinite() {
+    let cx = Context::mock("n0", ["n0", "n1", "n2"]);
+    for peer in cx.peers() {
+        cx.answer(peer, |_: Promise| promise(&Starting));
+        cx.answer(peer, |_: Accept| accept(&Starting));
+    }
+    let server = Shared::new(Server::default());
+    for error in [
+        cx.run(acquire(&server, &cx, 0)).unwrap_err(),
+        cx.run(write(&server, &cx, 0, 9, 1)).unwrap_err(),
+    ] {
+        assert!(
+            !error.is_definite() && error.text().contains("starting"),
+            "{error}"
+        );
+    }
 }
