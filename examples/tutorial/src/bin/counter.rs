@@ -7,6 +7,12 @@ struct State {
     total: u64,
 }
 
+/// A compare-and-set fails with `PRECONDITION_FAILED` if it loses a race.
+fn is_temporary(error: &Error) -> bool {
+    let codes = [Error::PRECONDITION_FAILED, Error::TEMPORARILY_UNAVAILABLE];
+    codes.contains(&error.code()) || !error.is_definite()
+}
+
 #[handler("add")]
 async fn add(state: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
     let kv = cx.seq_kv();
@@ -15,15 +21,13 @@ async fn add(state: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Erro
         state.total += delta;
         (before, state.total)
     });
-    cx.retry(Backoff::default(), async || {
+    cx.retry_if(Backoff::default(), is_temporary, async || {
         match kv.cas_or_create(cx.node_id(), before, total).await {
             // An earlier try succeeded, or the total of an earlier addition is not stored yet.
             Err(error) if error.code() == Error::PRECONDITION_FAILED => {
                 match kv.read::<u64>(cx.node_id()).await? {
                     stored if stored >= total => Ok(()),
-                    _ => Err(Error::temporarily_unavailable(
-                        "an earlier addition comes first",
-                    )),
+                    _ => Err(error),
                 }
             }
             result => result,

@@ -66,8 +66,11 @@ fn tick(node: &mut Node, cx: &Context) {
 #[handler("request_vote")]
 fn request_vote(node: &mut Node, cx: &Context, term: u64) {
     node.see_term(term);
+    if term < node.term {
+        return;
+    }
     let candidate = node.voted_for.get_or_insert(cx.sender().to_owned());
-    if term == node.term && candidate == cx.sender() {
+    if candidate == cx.sender() {
         cx.send(cx.sender(), Vote { term });
         node.postpone_election(cx);
     }
@@ -117,6 +120,15 @@ mod tests {
             let first = leaders.entry(term).or_insert(turn.node.to_owned());
             assert_eq!(first, turn.node, "two leaders in term {term}");
         }
+    }
+
+    #[test]
+    fn a_request_of_an_old_term_does_not_spend_the_vote() {
+        let cx = Context::mock("n0", ["n0", "n1"]).with_sender("n1");
+        let mut node = Node::default();
+        heartbeat(&mut node, &cx, 2);
+        request_vote(&mut node, &cx, 1);
+        assert_eq!(node.voted_for, None);
     }
 
     #[test]

@@ -10,11 +10,17 @@ type Log = Vec<(String, Value)>;
 type Offsets = BTreeMap<String, usize>;
 type Messages = BTreeMap<String, Vec<(usize, Value)>>;
 
+/// A compare-and-set fails with `PRECONDITION_FAILED` if it loses a race.
+fn is_temporary(error: &Error) -> bool {
+    let codes = [Error::PRECONDITION_FAILED, Error::TEMPORARILY_UNAVAILABLE];
+    codes.contains(&error.code()) || !error.is_definite()
+}
+
 #[handler("send", reply = "offset")]
 async fn send(cx: &Context, key: String, msg: Value) -> Result<usize, Error> {
     let (kv, name) = (cx.lin_kv(), format!("log/{key}"));
     let id = format!("{:016x}", cx.rng().next_u64());
-    cx.retry(Backoff::default(), async || {
+    cx.retry_if(Backoff::default(), is_temporary, async || {
         let log: Log = kv.read_or(&name, Log::new()).await?;
         // An earlier try may have succeeded, although its reply was lost.
         if let Some(offset) = log.iter().position(|entry| entry.0 == id) {
@@ -22,12 +28,8 @@ async fn send(cx: &Context, key: String, msg: Value) -> Result<usize, Error> {
         }
         let mut longer = log.clone();
         longer.push((id.clone(), msg.clone()));
-        match kv.cas_or_create(&name, &log, &longer).await {
-            Err(error) if error.code() == Error::PRECONDITION_FAILED => {
-                Err(Error::temporarily_unavailable("another send was faster"))
-            }
-            result => result.map(|()| log.len()),
-        }
+        kv.cas_or_create(&name, &log, &longer).await?;
+        Ok(log.len())
     })
     .await
 }

@@ -2,18 +2,18 @@
 
 use glomer_runtime::{Backoff, prelude::*};
 
+/// A compare-and-set fails with `PRECONDITION_FAILED` if it loses a race.
+fn is_temporary(error: &Error) -> bool {
+    let codes = [Error::PRECONDITION_FAILED, Error::TEMPORARILY_UNAVAILABLE];
+    codes.contains(&error.code()) || !error.is_definite()
+}
+
 #[handler("add")]
 async fn add(cx: &Context, delta: u64) -> Result<(), Error> {
     let kv = cx.lin_kv();
-    cx.retry(Backoff::default(), async || {
+    cx.retry_if(Backoff::default(), is_temporary, async || {
         let sum: u64 = kv.read_or("sum", 0).await?;
-        match kv.cas_or_create("sum", sum, sum + delta).await {
-            // Another node was faster.
-            Err(error) if error.code() == Error::PRECONDITION_FAILED => {
-                Err(Error::temporarily_unavailable("later"))
-            }
-            result => result,
-        }
+        kv.cas_or_create("sum", sum, sum + delta).await
     })
     .await
 }
