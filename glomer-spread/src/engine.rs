@@ -267,7 +267,7 @@ where
 
     fn take_part(&mut self, from: u32, run: u32, part: Part<T>, now: Duration) {
         let (owner, run) = part.of.unwrap_or((from, run));
-        if owner >= self.order.len() || part.values.is_empty() {
+        if part.values.is_empty() {
             return;
         }
         let Some(end) = part.at.checked_add(part.values.len() as u64) else {
@@ -299,11 +299,9 @@ where
     fn take_facts(&mut self, from: u32, facts: &[Fact], all: bool, now: Duration) {
         let ask_at = if all { now } else { now + self.grace(from) };
         for (owner, run, len) in facts.iter().copied() {
-            if owner < self.order.len() {
-                let index = self.holdings.index_or_insert(StreamId { owner, run });
-                self.peer(from, now).note(index, len);
-                self.holdings.note_source(index, len, from, ask_at);
-            }
+            let index = self.holdings.index_or_insert(StreamId { owner, run });
+            self.peer(from, now).note(index, len);
+            self.holdings.note_source(index, len, from, ask_at);
         }
     }
 
@@ -396,12 +394,10 @@ where
     }
 
     fn answer_want(&mut self, from: u32, id: StreamId, start: u64) {
-        if id.owner < self.order.len() {
-            let index = self.holdings.index_or_insert(id);
-            let parts: Vec<_> = self.parts(index, start).take(WINDOW).collect();
-            if !parts.is_empty() {
-                self.draft(from).parts.extend(parts);
-            }
+        let index = self.holdings.index_or_insert(id);
+        let parts: Vec<_> = self.parts(index, start).take(WINDOW).collect();
+        if !parts.is_empty() {
+            self.draft(from).parts.extend(parts);
         }
     }
 

@@ -8,7 +8,8 @@ use super::order::mix;
 /// The name of a stream: a numbered sequence of values by one incarnation of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct StreamId {
-    /// The rank of the node that writes it.
+    /// The rank of the node that writes it. It is only a name: a stored stream may come from another
+    /// node list, so the rank may now be that of another node, or of none.
     pub(super) owner: u32,
     /// The number of the node's incarnation.
     pub(super) run: u32,

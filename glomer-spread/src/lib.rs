@@ -61,7 +61,8 @@
 //!
 //! - Without a disk, a node that crashes within the delay of a link after an insert loses the
 //!   value, even if a client has the answer.
-//! - All nodes must be correct, and `init` must name all of them.
+//! - All nodes must be correct, and `init` must name all of them. To change the node list, restart
+//!   all nodes. They then agree on the values that their disks hold.
 //! - The set holds each value as it loads from its JSON; see [`insert`](Spread::insert).
 //! - The memory grows with the set.
 //!

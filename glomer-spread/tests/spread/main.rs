@@ -5,6 +5,7 @@ mod disk;
 mod faults;
 mod healing;
 mod inexact;
+mod node_list;
 mod panics;
 mod part;
 mod several;
