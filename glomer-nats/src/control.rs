@@ -175,7 +175,7 @@ pub enum Drop {
     Cut,
     /// The fault [`Faults::loss`].
     Loss,
-    /// The node does not run, or has not replied to `init` yet.
+    /// The node does not run, has not replied to `init` yet, or serves only a test.
     Down,
     /// Too many bytes wait for the node already.
     Unread,

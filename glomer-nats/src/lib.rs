@@ -55,7 +55,7 @@
 //! | reason | when |
 //! | --- | --- |
 //! | `disconnected` | The carrier has no connection to the server. It reconnects by itself. |
-//! | `down` | The destination does not run, or, outside of a test, has not replied to `init` yet. |
+//! | `down` | The destination does not run, or, outside of a test, has not replied to `init` yet. Or it serves only the clients of a test. |
 //! | `unread` | 32 MiB wait for the node already. |
 //! | `too_long` | The message is longer than the server's `max_payload` (default: 1 MiB), or than 16 MiB. |
 //! | `invalid` | It is not a message, no subject can name its destination, or the server does not permit the carrier to send it there. |

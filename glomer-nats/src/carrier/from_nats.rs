@@ -7,11 +7,13 @@ use async_nats::{HeaderMap, Message, Subject};
 use bytes::Bytes;
 use glomer_runtime::Error;
 use glomer_runtime::log::excerpt;
+use serde_json::json;
 
+use super::admission::Admission;
 use super::delayed::Delayed;
 use super::faults::LinkOutcome;
-use super::message::{self, ClientRequest, Envelope};
-use super::{Carrier, Throttle};
+use super::message::{self, ClientRequest, Envelope, Ids};
+use super::{Carrier, Throttle, outbound};
 use crate::Name;
 use crate::control::{CLOCK, Drop, Event, Life};
 
@@ -53,6 +55,10 @@ impl Carrier {
                 return self.reply_with_error(reply, None, &error);
             }
         };
+        if !self.admission.admits(&reply) {
+            let error = self.refuse_client(now);
+            return self.reply_with_error(reply, request.msg_id(), &error);
+        }
         let id = &self.identity.id;
         let reason = if self.life != Life::Ready {
             self.metrics.dropped(Drop::Down);
@@ -107,6 +113,28 @@ impl Carrier {
         }
         let is_client = !message::is_service(src)
             && !self.identity.nodes.iter().any(|node| node.as_str() == src);
+        // The test's clients have reply subjects. What a node forwards has a clock, and a custom service
+        // only replies.
+        if is_client
+            && sent.is_none()
+            && matches!(self.admission, Admission::Test { .. })
+            && let Ids {
+                msg_id,
+                in_reply_to: None,
+            } = envelope.ids().unwrap_or_default()
+        {
+            let error = self.refuse_client(now);
+            if msg_id.is_some()
+                && let Ok(subject) = self.subject(src)
+            {
+                let (code, text) = (error.code(), error.text());
+                let body =
+                    json!({"type": "error", "in_reply_to": msg_id, "code": code, "text": text});
+                let reply = json!({"src": dest, "dest": src, "body": body});
+                self.push(outbound(subject, reply.to_string()));
+            }
+            return;
+        }
         self.node_is_new &= !is_client;
         // In a run, the messages of nodes have a clock. One without is from a process before the run.
         if self.life == Life::Starting && sent.is_none() && !message::is_service(src) {
@@ -124,6 +152,19 @@ impl Carrier {
                 }
             }
         }
+    }
+
+    /// Counts the request of a client that is not admitted, and returns its error.
+    fn refuse_client(&mut self, now: Duration) -> Error {
+        let text = format!(
+            "{} serves only `glomer-nats test` now, which may discard all writes; try again after the \
+             test, or 15 s after it was killed",
+            self.identity.id
+        );
+        self.metrics.dropped(Drop::Down);
+        self.throttle
+            .warn(now, Drop::Down, || format!("refused a client: {text}"));
+        Error::temporarily_unavailable(text)
     }
 
     fn delay(&mut self, now: Duration, after: Duration, line: Bytes, sent: Option<u64>) {

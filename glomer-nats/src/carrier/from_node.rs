@@ -121,7 +121,7 @@ impl Carrier {
     }
 
     /// Returns the subject of the destination `dest`.
-    fn subject(&mut self, dest: &str) -> Result<Subject, BadName> {
+    pub(super) fn subject(&mut self, dest: &str) -> Result<Subject, BadName> {
         if let Some(subject) = self.subjects.get(dest) {
             return Ok(subject.clone());
         }

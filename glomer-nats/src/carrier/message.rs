@@ -36,6 +36,17 @@ impl<'a> Envelope<'a> {
     pub(super) fn kind(&self) -> Option<Cow<'a, str>> {
         Some(serde_json::from_str::<Kind<'a>>(self.body.get()).ok()?.kind)
     }
+
+    pub(super) fn ids(&self) -> Option<Ids> {
+        serde_json::from_str(self.body.get()).ok()
+    }
+}
+
+/// The fields of a body that pair a reply with its request.
+#[derive(Default, Deserialize)]
+pub(super) struct Ids {
+    pub(super) msg_id: Option<u64>,
+    pub(super) in_reply_to: Option<u64>,
 }
 
 /// The type of a body.

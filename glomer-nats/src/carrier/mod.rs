@@ -3,6 +3,7 @@
 //! Its inputs are messages from NATS and lines of the node. Its outputs are lines for the node and
 //! messages for NATS. Drivers do the I/O, except that a test lets the carrier look at the disk and empty it.
 
+mod admission;
 mod delayed;
 pub(crate) mod failure;
 mod faults;
@@ -34,6 +35,7 @@ use serde_json::json;
 use serde_json::value::RawValue;
 use tempfile::TempDir;
 
+use self::admission::Admission;
 use self::delayed::Delayed;
 use self::failure::TestRun;
 use self::faults::LinkFaults;
@@ -85,6 +87,7 @@ pub(crate) struct Carrier {
     run: Option<TestRun>,
     /// The empty folder that replaces a disk of the user in a later run of that test.
     spare_disk: Option<TempDir>,
+    admission: Admission,
     /// Whether the services are known to have begun without data, and to have had no client.
     pub(crate) services_are_new: Arc<AtomicBool>,
     diagnostics: SharedDiagnostics,
@@ -142,6 +145,7 @@ impl Carrier {
             reservation: None,
             run: None,
             spare_disk: None,
+            admission: Admission::All,
             services_are_new: Arc::default(),
             diagnostics: SharedDiagnostics::default(),
             node_is_new: true,
@@ -400,6 +404,7 @@ impl Carrier {
             .is_some()
         {
             self.run = None;
+            self.admission = Admission::All;
             if self.spare_disk.take().is_some() {
                 // The node restarts with its own disk.
                 self.killed_until = Some(now);

@@ -19,6 +19,7 @@ impl Carrier {
             let step = request.step;
             let result = match self.serve_test(now, request) {
                 Ok(_) if step == Step::Watch => {
+                    self.admission.learn(&reply);
                     self.watch(reply);
                     return None;
                 }

@@ -4,9 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use serde::Deserialize;
-
-use super::message::Envelope;
+use super::message::{Envelope, Ids};
 use crate::subject::SERVICES;
 
 /// Maximum number of open requests. A service drops requests long before that.
@@ -15,12 +13,6 @@ const MAX_CALLS: usize = 100_000;
 /// The time of each request without a reply, by its service and its `msg_id`.
 #[derive(Default)]
 pub(super) struct ServiceCalls(HashMap<(&'static str, u64), Duration>);
-
-#[derive(Deserialize)]
-struct Ids {
-    msg_id: Option<u64>,
-    in_reply_to: Option<u64>,
-}
 
 impl ServiceCalls {
     pub(super) fn sent(&mut self, now: Duration, message: &Envelope<'_>) {
@@ -51,5 +43,5 @@ fn key(
     id: fn(Ids) -> Option<u64>,
 ) -> Option<(&'static str, u64)> {
     let service = SERVICES.into_iter().find(|service| *service == name)?;
-    Some((service, id(serde_json::from_str(message.body.get()).ok()?)?))
+    Some((service, id(message.ids()?)?))
 }

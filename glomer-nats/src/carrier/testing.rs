@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
+use super::admission::Admission;
 use super::failure::{RunFailure, TestRun};
 use super::journal::Journal;
 use super::service_calls::ServiceCalls;
@@ -43,8 +44,10 @@ pub(crate) enum Step {
     /// Prepare the killed node for a run: empty a temporary disk, and start the journal and the [`Diagnostics`].
     Begin,
     /// The same for a later run. If a folder of the user has data, the node gets an empty one until the test ends.
+    /// Until then, the carrier refuses other clients.
     BeginAgain,
-    /// Reply with the first [`RunFailure`] of the run, when it happens.
+    /// Reply with the first [`RunFailure`] of the run, when it happens. The reply subject also tells the
+    /// carrier which clients belong to the test.
     Watch,
 }
 
@@ -157,6 +160,10 @@ impl Carrier {
                     self.spare_disk =
                         Some(TempDir::with_prefix_in("glomer-run.", &disk.folder).map_err(failed)?);
                 }
+            }
+            if request.step == Step::BeginAgain {
+                // Even a node that keeps its disk may forward a write to one that does not.
+                self.admission = Admission::Test { inbox: None };
             }
             self.run = Some(TestRun {
                 has_started: false,

@@ -21,6 +21,9 @@
 //! | A service or a disk of `glomer-nats up` has data. | `--fresh` deletes the data. Each later run of `--runs` does so by itself. |
 //! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes your files: later runs of `--runs` use a temporary folder within yours. |
 //!
+//! From the second run on, carriers refuse all other clients with error 11, because their writes would vanish with the
+//! temporary folders. This lasts until the test ends, or for 15 s after it was killed.
+//!
 //! A test does not see data elsewhere, or that of services if its user may not publish to `$JS.API.>`.
 //!
 //! # The verdict

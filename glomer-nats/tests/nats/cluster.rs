@@ -129,6 +129,17 @@ impl TestClient {
         }
     }
 
+    /// Like `call`, as a client that listens like a node.
+    #[cfg(feature = "test")]
+    pub(crate) fn call_as_node(&self, node: &str, body: &Value) -> Value {
+        let subscribe = self.client.subscribe(self.cluster.node("c1").unwrap());
+        let answers = self.runtime.block_on(subscribe).unwrap();
+        self.send(node, body, 1);
+        let answer = async { timeout(TIMEOUT, answers.into_future()).await.unwrap().0 };
+        let answer = self.runtime.block_on(answer).expect("a reply");
+        serde_json::from_slice::<Value>(&answer.payload).unwrap()["body"].take()
+    }
+
     fn ask(&self, subject: String, payload: String) -> Vec<u8> {
         self.try_ask(subject, payload).expect("a reply")
     }

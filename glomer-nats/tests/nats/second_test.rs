@@ -1,6 +1,6 @@
 //! A test starts from empty nodes, or is refused before it touches any.
 
-use glomer_nats_support::{Output, Running, Server, example, glomer_nats};
+use glomer_nats_support::{Output, Running, Server, example, glomer_nats, until};
 use nix::sys::signal::Signal;
 use serde_json::json;
 use tempfile::TempDir;
@@ -198,4 +198,46 @@ fn later_runs_leave_the_folder_of_the_user_alone() {
         "{output:?}"
     );
     node.prints("n1: has ['data']");
+}
+
+#[test]
+fn after_a_killed_test_no_client_is_served_from_a_temporary_disk() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let (url, disk, store) = (
+        server.url(),
+        TempDir::new().unwrap(),
+        TempDir::new().unwrap(),
+    );
+    let mut command = glomer_nats(&["node", "--server", &url, "--cluster", "test"]);
+    let program = scripted(
+        "disk = os.environ['GLOMER_DISK']; print('has', os.listdir(disk), file=sys.stderr)",
+        "open(disk + '/data', 'w'); print('temporary:', 'glomer-run' in disk, file=sys.stderr)",
+    );
+    command
+        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(program)
+        .env("GLOMER_DISK", disk.path());
+    let node = Running::spawn(command);
+    node.prints("n1 is ready");
+    let mut command = glomer_nats(&["test", "--server", &url, "--cluster", "test"]);
+    command
+        .args("-w echo --time-limit 1 --rate 30 --runs 1000".split(' '))
+        .current_dir(&store);
+    let mut test = Running::spawn(command);
+    node.prints("n1: temporary: True");
+    test.signal(Signal::SIGKILL);
+    test.ends();
+
+    let client = TestClient::new(&server);
+    let echo = json!({"type": "echo", "msg_id": 7, "echo": 1});
+    for reply in [client.call("n1", &echo), client.call_as_node("n1", &echo)] {
+        assert_eq!([&reply["code"], &reply["in_reply_to"]], [11, 7], "{reply}");
+        assert!(reply.to_string().contains("serves only"), "{reply}");
+    }
+    node.prints("n1: has ['data']");
+    until("the node serves clients again", || {
+        client.call("n1", &echo)["type"] == "echo_ok"
+    });
 }
