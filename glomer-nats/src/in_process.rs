@@ -186,6 +186,9 @@ impl InProcessNode<'_> {
         node.set_waker(self.waker.clone().into());
         if let Some(folder) = self.carrier.disk() {
             let (store, contents) = Directory::open(folder).and_then(Store::open)?;
+            if let Some(warning) = store.warning() {
+                tracing::warn!("{warning}");
+            }
             node.set_disk(contents);
             self.store = Some(store);
         }

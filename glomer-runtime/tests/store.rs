@@ -9,6 +9,8 @@ use std::time::Duration;
 use glomer_runtime::store::{Directory, Durability, Folder, Store};
 use glomer_runtime::{Contents, Node, Output, prelude::*};
 
+mod damage;
+
 // A node that writes.
 
 #[derive(Default)]
@@ -445,7 +447,7 @@ fn every_damaged_byte_is_detected() {
                 Err(error) => {
                     refused += 1;
                     let text = error.to_string();
-                    if offset == "glomer disk ".len() && (b'2'..=b'9').contains(&damaged) {
+                    if offset == "glomer disk ".len() && (b'3'..=b'9').contains(&damaged) {
                         assert!(text.contains("written by a newer version"), "{text}");
                         continue;
                     }
@@ -456,9 +458,9 @@ fn every_damaged_byte_is_detected() {
             }
         }
     }
-    // Two bytes of the last record have no information.
+    // Two bytes of the last record have no information, and version 1 reads the same records.
     assert!(
-        refused >= 255 * bytes.len() - 2,
+        refused >= 255 * bytes.len() - 3,
         "{refused} of {}",
         255 * bytes.len()
     );
@@ -497,7 +499,7 @@ fn files_in_the_documented_format_can_be_read() {
 
 #[test]
 fn a_disk_of_a_newer_version_is_rejected_and_not_changed() {
-    for (line, newer) in [("glomer disk 2\n", "2"), ("glomer disk 10\n=new", "10")] {
+    for (line, newer) in [("glomer disk 3\n", "3"), ("glomer disk 10\n=new", "10")] {
         let machine = Machine::with([("disk".to_owned(), line.into())].into());
         let operations = machine.operations();
         let opened = Store::open(machine.clone()).map(|_| ());
@@ -506,7 +508,7 @@ fn a_disk_of_a_newer_version_is_rejected_and_not_changed() {
             error,
             format!(
                 "the machine's disk: written by a newer version of Glomer, in version {newer} of \
-                 the disk's format; this node reads version 1. Build the node with that Glomer or \
+                 the disk's format; this node reads version 2. Build the node with that Glomer or \
                  a later one. The folder is unchanged"
             )
         );

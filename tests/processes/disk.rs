@@ -175,10 +175,28 @@ fn a_damaged_file_is_reported_with_its_path_and_offset() {
 }
 
 #[test]
+fn a_dropped_tail_is_logged() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = journal(folder.path());
+    node.write(adds(0..1).as_bytes());
+    node.receive_type("add_ok");
+    node.finish();
+    let file = folder.path().join("disk");
+    let whole = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, format!("{whole}=000")).unwrap();
+    let mut node = journal(folder.path());
+    assert_eq!(values(&mut node), [0]);
+    let (_, _, stderr) = node.finish();
+    let (file, start) = (file.display(), whole.len());
+    let expected = format!("glomer warn: {file}: dropped the last 4 bytes, from byte {start}");
+    assert!(stderr.contains(&expected), "{stderr}");
+}
+
+#[test]
 fn a_folder_of_a_newer_version_is_refused_and_not_changed() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("disk");
-    let newer = "glomer disk 2\nsomething new\n";
+    let newer = "glomer disk 3\nsomething new\n";
     std::fs::write(&file, newer).unwrap();
     let (status, messages, stderr) = uninitialized(folder.path()).finish();
     assert_eq!((status.code(), messages.len()), (Some(1), 0));

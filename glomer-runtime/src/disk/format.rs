@@ -4,22 +4,23 @@
 //! The hard part is to tell a torn write, which is safe to drop because no message has revealed it,
 //! from corruption of acknowledged data, which must stop the node.
 //!
-//! The store syncs each record before it appends the next, and never appends after a torn one. So
-//! only the last record can be torn. Recovery drops an invalid record only if both of these hold:
+//! Only a write that was never synced can be torn. A file begins with the records of a compaction,
+//! up to a record without writes, the *seal*. The store syncs them before the file gets its name. It
+//! syncs each later record before it appends the next, and never appends after a torn one. So recovery
+//! drops an invalid record only if all of these hold:
 //!
+//! - It follows the seal.
 //! - Bytes are missing: the file ends early, or ends in zeros, or the record's share of a sector
 //!   is all zeros. A record contains no zero byte, so zeros stand for data that was never written.
-//! - No valid record follows.
+//! - The remaining bytes fit a single record.
 //!
 //! The header has a separate checksum, so that a corrupt length cannot pass for an early end.
 //!
-//! Corruption that truncates or zeroes the end of the file looks like a torn write, so recovery
-//! drops the affected records without an error.
+//! Version 1 has no seal, so only its first record counts as compacted.
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 
-use memchr::memmem;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -27,7 +28,10 @@ use crate::core::{Contents, Write};
 
 /// The first line: the type of the file and the version of its format.
 const MAGIC: &str = "glomer disk ";
-const VERSION: u64 = 1;
+const VERSION: u64 = 2;
+
+/// The JSON of the record that ends a compaction.
+const SEAL: &[u8] = b"[]";
 
 /// The length of the numbers before the JSON of a record, in bytes.
 const HEAD: usize = 28;
@@ -56,9 +60,12 @@ pub(super) fn compacted(contents: &Contents) -> impl Iterator<Item = Vec<u8>> {
         write_record(&mut record, piece);
         Some(record)
     });
+    let mut seal = Vec::new();
+    write_record(&mut seal, std::iter::empty());
     [format!("{MAGIC}{VERSION}\n").into_bytes()]
         .into_iter()
         .chain(records)
+        .chain([seal])
 }
 
 /// Returns the approximate length of a write.
@@ -149,10 +156,20 @@ fn version(bytes: &[u8]) -> Option<(u64, usize)> {
     Some((version, MAGIC.len() + end + 1))
 }
 
-/// Reads a file. Returns where it ends, without an unfinished last record.
-pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<usize> {
-    let mut offset = match version(bytes) {
-        Some((VERSION, len)) => len,
+/// How a readable file ends.
+pub(super) enum End {
+    /// The store may append to the file.
+    Clean,
+    /// Nothing is lost, but the file has an older version, or its last record lacks the `=` or the line feed.
+    NeedsRewrite,
+    /// The bytes from this offset on look like a torn write.
+    Torn(usize),
+}
+
+/// Reads a file, without a torn last record.
+pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
+    let (version, mut offset) = match version(bytes) {
+        Some(known @ (..=VERSION, _)) => known,
         Some((newer, _)) => {
             let text = format!(
                 "written by a newer version of Glomer, in version {newer} of the disk's format; \
@@ -166,38 +183,46 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<usize> {
             return Err(Damage { start: 0, what }.into());
         }
     };
+    let mut is_sealed = false;
+    let mut has_marks = true;
     while offset < bytes.len() {
-        let rest = &bytes[offset..];
-        match record(rest) {
-            Ok(json) => {
-                let changes = parse(&rest[json.clone()], contents);
-                changes.map_err(|what| Damage {
-                    start: offset,
-                    what,
-                })?;
-                // Only the line feed may be missing.
-                offset += (json.end + 1).min(rest.len());
-            }
-            Err(_) if is_unfinished(rest, offset) => return Ok(offset),
-            Err(what) => {
-                let what = what.to_owned();
-                return Err(Damage {
-                    start: offset,
-                    what,
-                }
-                .into());
-            }
-        }
+        let (start, rest) = (offset, &bytes[offset..]);
+        let damage = |what| Damage { start, what };
+        let json = match record(rest) {
+            Ok(json) => json,
+            Err(_) if is_sealed && is_torn(rest, offset) => return Ok(End::Torn(offset)),
+            Err(what) => return Err(damage(what.to_owned()).into()),
+        };
+        parse(&rest[json.clone()], contents).map_err(damage)?;
+        has_marks = rest[0] == b'=' && rest.get(json.end) == Some(&b'\n');
+        offset += json.end + 1;
+        is_sealed |= version == 1 || rest[json] == *SEAL;
     }
-    Ok(offset)
+    if version > 1 && !is_sealed {
+        let what = "the file ends here, but more data was synced".to_owned();
+        return Err(Damage {
+            start: bytes.len(),
+            what,
+        }
+        .into());
+    }
+    Ok(if version == VERSION && has_marks {
+        End::Clean
+    } else {
+        End::NeedsRewrite
+    })
 }
 
 /// Returns the length of the JSON of a record, if the numbers before it are intact.
 fn length(bytes: &[u8]) -> Option<usize> {
     let head = bytes.get(..HEAD)?;
     let is_whole = format!(" {:08x} ", checksum(&head[1..18])).as_bytes() == &head[18..];
-    let digits = str::from_utf8(&head[1..9]).ok().filter(|_| is_whole)?;
-    usize::from_str_radix(digits, 16).ok()
+    stated_length(head).filter(|_| is_whole)
+}
+
+/// Returns the first number of a record, without a look at its checksum.
+fn stated_length(bytes: &[u8]) -> Option<usize> {
+    usize::from_str_radix(str::from_utf8(bytes.get(1..9)?).ok()?, 16).ok()
 }
 
 /// Returns the position of the JSON of the first record.
@@ -219,16 +244,35 @@ fn record(bytes: &[u8]) -> Result<Range<usize>, &'static str> {
     Ok(HEAD..end)
 }
 
-/// Returns whether the rest of the file is one record that a crash left unfinished.
-fn is_unfinished(bytes: &[u8], offset: usize) -> bool {
-    let first = SECTOR - offset % SECTOR;
-    let (first, others) = bytes.split_at(first.min(bytes.len()));
+/// Returns whether a torn write of one record explains the rest of the file, which begins at `offset`.
+fn is_torn(bytes: &[u8], offset: usize) -> bool {
+    let written = bytes.iter().rposition(|byte| *byte != 0);
+    let written = &bytes[..written.map_or(0, |last| last + 1)];
+    let (first, others) = written.split_at((SECTOR - offset % SECTOR).min(written.len()));
     let mut sectors = [first].into_iter().chain(others.chunks(SECTOR));
-    let never_came = |part: &[u8]| part.len() > 1 && part.iter().all(|byte| *byte == 0);
-    let needed = length(bytes).map_or(HEAD, |len| HEAD + len);
-    let ends_early = bytes.len() < needed;
-    let lacks_something = ends_early || bytes.ends_with(&[0, 0]) || sectors.any(never_came);
-    lacks_something && memmem::find_iter(bytes, b"\n=").all(|at| record(&bytes[at + 1..]).is_err())
+    let has_whole_sectors =
+        sectors.all(|part| !part.contains(&0) || part.iter().all(|byte| *byte == 0));
+
+    let has_second_record = memchr::memchr_iter(b'=', &bytes[1..]).any(|before| {
+        bytes[before] == b'\n' || (bytes[before] == 0 && length(&bytes[before + 1..]).is_some())
+    });
+
+    let lacks = |part: Range<usize>| bytes.get(part).is_none_or(|part| part.contains(&0));
+    let lacks_data = lacks(length(bytes).map_or(1..HEAD, |len| HEAD..HEAD + len));
+
+    has_whole_sectors && !has_second_record && lacks_data && fits_one_record(bytes)
+}
+
+/// Returns whether the remains of a header have its form, and the bytes end within the length that it states.
+fn fits_one_record(bytes: &[u8]) -> bool {
+    const FORM: &[u8; HEAD] = b"=xxxxxxxx xxxxxxxx xxxxxxxx ";
+    let has_form = bytes.iter().zip(FORM).all(|(byte, form)| match form {
+        _ if *byte == 0 => true,
+        b'x' => byte.is_ascii_hexdigit(),
+        _ => byte == form,
+    });
+    let end = stated_length(bytes).and_then(|len| bytes.get(HEAD + len..));
+    has_form && matches!(end, None | Some([] | [0 | b'\n']))
 }
 
 /// Applies the writes of a record.

@@ -4,17 +4,18 @@
 //! record with all writes that became durable together:
 //!
 //! ```text
-//! glomer disk 1
+//! glomer disk 2
 //! =0000002d 7837508c fa0e343d [{"put":["term",7]},{"append":["log","a b"]}]
+//! =00000002 0d4cbb29 60fd353f []
 //! ```
 //!
 //! The three numbers are hexadecimal: the length of the JSON, its checksum, and a checksum of the
-//! first two numbers.
+//! first two numbers. A record without writes ends the part that the last compaction wrote.
 //!
 //! The store syncs each record before it writes the next one, and a record has no zero byte. So it
 //! can distinguish an unfinished last write from other damage: the file ends too early, or a part
-//! of the record reads as zeros because it never reached the disk. The store drops such a record.
-//! No node has sent a message that depends on it.
+//! of the record reads as zeros because it never reached the disk. The store drops such a record,
+//! unless a compaction wrote it. No node has sent a message that depends on it.
 //!
 //! A node's disk needs no more than this: appending, syncing, reading everything at the start, and
 //! detecting damage. Any number of writes share one sync, and the checksums detect every changed
@@ -28,7 +29,7 @@ use std::io;
 
 use super::folder::at;
 pub use super::folder::{Directory, Folder};
-use super::format::{AROUND, PIECE, compacted, read, write_record};
+use super::format::{AROUND, End, PIECE, compacted, read, write_record};
 use crate::core::{Action, Contents, Output};
 
 /// The name of the file, and its name while the store compacts it.
@@ -93,25 +94,27 @@ pub enum Durability {
 #[derive(Debug)]
 pub struct Store<F> {
     folder: F,
-    /// The length of the file; 0 if it does not exist, or if its end is damaged, so that the next
-    /// write must replace the file.
+    /// The length of the file; 0 if it does not exist, has an older version or has a damaged end, so that
+    /// the next write must replace the file.
     len: u64,
     /// The length of the file after the last compaction; 0 if there was none since `open`.
     made: u64,
     failed: bool,
+    warning: Option<String>,
     /// A buffer that each write reuses.
     record: Vec<u8>,
 }
 
 impl<F: Folder> Store<F> {
     /// Opens the disk in a folder and returns its contents, which are durable by then. Drops a last
-    /// record that a crash left unfinished.
+    /// record that a crash left unfinished; see [`warning`](Self::warning).
     ///
     /// # Errors
     /// If the system fails, the file is damaged, or a newer version of Glomer wrote it. The error
     /// names the file, the position and the solution. The folder stays as it was.
     pub fn open(mut folder: F) -> io::Result<(Store<F>, Contents)> {
         let mut contents = Contents::default();
+        let mut warning = None;
         let mut load = || {
             let Some(bytes) = folder.read(FILE)? else {
                 return Ok(0);
@@ -120,8 +123,20 @@ impl<F: Folder> Store<F> {
             // The process that wrote the file may have died before the file was durable.
             folder.sync(FILE)?;
             folder.sync_names()?;
-            let is_whole = end == bytes.len() && bytes.ends_with(b"\n");
-            Ok(if is_whole { end as u64 } else { 0 })
+            if let End::Torn(start) = end {
+                warning = Some(format!(
+                    "{}: dropped the last {} bytes, from byte {start}, which look like a write that a \
+                     crash left unfinished. If the node neither crashed nor failed to write, the disk \
+                     has lost data: restore the folder from a copy",
+                    folder.describe(FILE),
+                    bytes.len() - start
+                ));
+            }
+            Ok(if matches!(end, End::Clean) {
+                bytes.len() as u64
+            } else {
+                0
+            })
         };
         let len = load().map_err(|error| at(folder.describe(FILE), error))?;
         let store = Store {
@@ -129,9 +144,16 @@ impl<F: Folder> Store<F> {
             len,
             made: 0,
             failed: false,
+            warning,
             record: Vec::new(),
         };
         Ok((store, contents))
+    }
+
+    /// Describes the tail of the file that [`open`](Self::open) dropped, if any. A driver should log
+    /// it, because damage to the end of a file can look like an unfinished write.
+    pub fn warning(&self) -> Option<&str> {
+        self.warning.as_deref()
     }
 
     /// Writes all data of an output to the disk, all of it or nothing. `contents` are the contents

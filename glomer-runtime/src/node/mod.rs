@@ -604,6 +604,12 @@ impl<S: 'static> Node<S> {
         }
     }
 
+    /// Logs a warning of the driver, unless the log level hides it.
+    #[cfg(feature = "disk")]
+    pub(crate) fn warn(&self, text: &str) {
+        self.core.log(Level::Warn, || text);
+    }
+
     /// Returns a warning for each function without a state parameter, which this node never runs.
     /// With `only_nearby`, the function must be in the folder of one of this node's functions, or below it.
     pub(crate) fn stateless_functions(&self, only_nearby: bool) -> Vec<String> {

@@ -26,6 +26,9 @@ impl NodeDisk {
         #[cfg(feature = "disk")]
         if let Some(path) = folder {
             let (store, contents) = Store::open(Directory::open(path)?)?;
+            if let Some(warning) = store.warning() {
+                node.warn(warning);
+            }
             node.set_disk(contents);
             return Ok(NodeDisk { store: Some(store) });
         }
