@@ -86,7 +86,7 @@ async fn txn(
 
 /// Runs the node on standard input and output.
 pub fn run() -> std::process::ExitCode {
-    glomer_runtime::Stdio::new().disk_or_memory().run::<State>()
+    crate::raft::run(|raft| State { raft })
 }
 
 #[cfg(test)]

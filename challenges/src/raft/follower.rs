@@ -30,6 +30,7 @@ pub(super) struct Follower {
     pub(super) sent: Duration,
     pub(super) unanswered: bool,
     pub(super) snapshot: Option<Outgoing>,
+    pub(super) long_entry: Option<Outgoing>,
 }
 
 impl Follower {
@@ -45,6 +46,18 @@ impl Follower {
             Some(snapshot) => Some(snapshot.applied.index),
             None => (!self.is_silent(now)).then_some(self.next - 1),
         }
+    }
+
+    /// Returns the next piece of the next entry, if the node answers and that entry is long.
+    pub(super) fn entry_piece(&mut self, now: Duration, log: &Log) -> Option<Piece> {
+        let begun = self
+            .long_entry
+            .take()
+            .filter(|entry| entry.applied.index == self.next);
+        if !self.is_silent(now) && self.next > log.base.index {
+            self.long_entry = begun.or_else(|| log.long_entry(self.next));
+        }
+        self.long_entry.as_ref().map(Outgoing::piece)
     }
 
     /// Returns the next piece of a snapshot, if the node answers and needs one.

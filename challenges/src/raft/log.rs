@@ -5,9 +5,9 @@ use std::collections::{BTreeSet, VecDeque};
 
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::value::{RawValue, to_raw_value};
 
-use super::replica::{Command, Replica, StateMachine};
+use super::replica::{Command, DEFAULT_SNAPSHOT_INTERVAL, Replica, StateMachine};
 use super::roster::Roster;
 use super::snapshot::{self, Outgoing};
 
@@ -23,8 +23,14 @@ const MAX_KEPT: u64 = 100_000;
 const BATCH: usize = 500;
 
 /// The maximum length of the entries in a message, or of a piece of a snapshot, in bytes. A longer entry
-/// gets a message of its own.
+/// travels in pieces.
 pub(super) const MESSAGE_BYTES: usize = 256 * 1024;
+
+/// The approximate length of an entry without its change, in bytes.
+const ENTRY_BYTES: usize = 100;
+
+/// A snapshot is due when the entries since the last one are this many times as long as it.
+const GROWTH: usize = 4;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Entry {
@@ -33,6 +39,14 @@ pub(super) struct Entry {
 }
 
 impl Entry {
+    /// Returns the approximate length of its JSON.
+    pub(super) fn size(&self) -> usize {
+        match &self.command {
+            Command::Order(order) => ENTRY_BYTES + order.change.get().len(),
+            Command::Roster(_) => ENTRY_BYTES,
+        }
+    }
+
     /// Says what follows from a panic of the state machine at this entry.
     pub(super) fn explain_panic(&self, index: u64) -> String {
         let change = match &self.command {
@@ -63,6 +77,10 @@ pub(super) struct Log {
     rosters: BTreeSet<u64>,
     /// The base that the last failed snapshot would have given the log.
     refused: u64,
+    /// The length of the entries applied since the last snapshot, and the length at which the next one
+    /// is due. Both begin at 0 in a loaded or installed log.
+    pub(super) applied_bytes: usize,
+    due_bytes: usize,
 }
 
 impl Log {
@@ -169,6 +187,28 @@ impl Log {
         batch
     }
 
+    /// Returns the entry with this index, if it is too long for one message.
+    pub(super) fn long_entry(&self, index: u64) -> Option<Outgoing> {
+        let entry = self
+            .get(index)
+            .filter(|entry| entry.size() > MESSAGE_BYTES)?;
+        let json = to_raw_value(entry).expect("an entry is JSON");
+        Some(Outgoing::new(json, self.position(index)?))
+    }
+
+    pub(super) fn contains(&self, position: Position) -> bool {
+        // Entries before the base are applied, so they are the same on all nodes.
+        position.index <= self.base.index || self.position(position.index) == Some(position)
+    }
+
+    /// Removes the entries from this index on.
+    pub(super) fn truncate(&mut self, cx: &Context, index: u64) {
+        let offset = self.offset(index).expect("applied entries stay");
+        self.entries.truncate(offset);
+        self.rosters.split_off(&index);
+        cx.disk().cut(LOG, index..);
+    }
+
     /// Adds entries that follow `previous`. Returns the last index up to which the log matches
     /// that of the sender, or `None` if the log does not contain `previous`.
     pub(super) fn extend(
@@ -177,9 +217,7 @@ impl Log {
         previous: Position,
         entries: Vec<Entry>,
     ) -> Option<u64> {
-        // Entries before the base are applied, so they are the same on all nodes.
-        let known = previous.index <= self.base.index;
-        if !known && self.position(previous.index) != Some(previous) {
+        if !self.contains(previous) {
             return None;
         }
         let mut index = previous.index;
@@ -193,9 +231,7 @@ impl Log {
                 .get(offset)
                 .is_none_or(|ours| ours.term != entry.term)
             {
-                self.entries.truncate(offset);
-                self.rosters.split_off(&index);
-                cx.disk().cut(LOG, index..);
+                self.truncate(cx, index);
                 self.push(cx, entry);
             }
         }
@@ -216,10 +252,15 @@ impl Log {
         if base.saturating_sub(self.base.index.max(self.refused)) <= M::SNAPSHOT_INTERVAL {
             return;
         }
+        if M::SNAPSHOT_INTERVAL >= DEFAULT_SNAPSHOT_INTERVAL && self.applied_bytes < self.due_bytes
+        {
+            return;
+        }
         let json = match snapshot::take(replica) {
             Ok(json) => json,
             Err(error) => {
                 self.refused = base;
+                self.due_bytes = GROWTH * self.applied_bytes;
                 return cx.log(format_args!(
                     "Raft keeps its whole log, because it cannot take a snapshot of `{}`: {}",
                     std::any::type_name::<M>(),
@@ -227,6 +268,7 @@ impl Log {
                 ));
             }
         };
+        (self.applied_bytes, self.due_bytes) = (0, GROWTH * json.get().len());
         let position = self.position(applied).unwrap_or(self.base);
         cx.disk().put(MACHINE, &(json, position));
         while let Some(oldest) = self.position(self.base.index + 1)

@@ -12,6 +12,9 @@
 //! | `log.rs` | the log, in memory and on the disk |
 //! | `replica.rs` | applies the log to the state machine, each change once |
 //! | `roster.rs` | the voting members |
+//! | `identity.rs` | tells one cluster from another |
+//! | `founding.rs` | lets an operator forbid a new cluster |
+//! | `census.rs` | explains why a cluster has stopped |
 //!
 //! # Guarantees
 //!
@@ -50,9 +53,9 @@
 //! `#[serde(skip)]`, the name of an untagged variant, or the order of a list with a custom `Serialize`.
 //! So `Debug` must show these if they matter, and should leave out a cache.
 //!
-//! Without a snapshot, the node logs the cause, and tries again after
-//! [`SNAPSHOT_INTERVAL`](StateMachine::SNAPSHOT_INTERVAL) entries. It loses nothing, but its log grows,
-//! in memory and on the disk.
+//! Without a snapshot, the node logs the cause, and tries again
+//! [later](StateMachine::SNAPSHOT_INTERVAL). It loses nothing, but its log grows, in memory and on the
+//! disk.
 //!
 //! # Panics
 //!
@@ -63,18 +66,50 @@
 //! has no majority. Raft does not skip the change, because another node may have applied it. Fix `apply`,
 //! and restart the nodes with their disks.
 //!
+//! # Founding a cluster
+//!
+//! Nodes with empty disks found a cluster at once if all of them agree. A majority founds one after each
+//! of its nodes has waited five seconds without word of a cluster. It cannot know whether the silent
+//! nodes have data, so a lost disk can lead to a **second cluster**, which lacks the acknowledged writes.
+//!
+//! To rule that out, forbid founding on all nodes once the cluster runs: pass [`Founding::Forbidden`] to
+//! [`Raft::new`], or start `lin_kv` and `txn_list_append` with `GLOMER_RAFT_FOUNDING=forbidden`.
+//!
+//! Each cluster has a random identity. A member never follows or votes in another cluster, and logs each
+//! node of one. Clusters whose disks predate identities all have the identity 0. Their nodes can be
+//! upgraded one at a time, but a node from before identities cannot join a newer cluster.
+//!
+//! # When a cluster stops
+//!
+//! A cluster stops for good if fewer than a majority of its nodes have a vote. A node has none from the loss
+//! of its disk until it learns of its admission. The same holds for a node without which the cluster was
+//! founded, so one lost disk can stop a cluster that has not yet admitted all its nodes.
+//!
+//! After six seconds without a leader, the log and the errors of requests name the lost votes, and the
+//! member with the newest log. **Keep that member's disk.** Then:
+//!
+//! 1. If a lost disk is intact, such as a volume that was not mounted, restart its node with it. This helps
+//!    unless a leader has begun to replace that disk. An older backup is not safe, because it lacks later
+//!    votes and entries.
+//! 2. Otherwise, stop all nodes. Start that member on a copy of its disk, as the only node in its node
+//!    list. It serves its data, which lacks the writes that only the lost disks had.
+//! 3. To replicate the data again, write it to a new cluster. Do not add nodes to that member's list.
+//!
 //! # Limits
 //!
-//! If a majority has no data, because its disks are lost or it never ran, data may be lost:
-//!
-//! - While another node answers, the cluster stops, and all nodes must start again with empty disks.
-//! - If no other node answers for five seconds, the majority begins a new cluster. It cannot know that
-//!   there was another one.
-//!
-//! Until a new cluster has admitted all its nodes, one lost disk may stop it in the same way.
+//! - This Raft serves states of up to about 5 MB of JSON. A node handles no message while it takes a
+//!   snapshot, and a pause of 0.7 s can cost a leader its term. `benches/README.md` has the times.
+//! - The transport must carry messages of 520 KiB. Longer entries and snapshots travel in pieces. A
+//!   follower forwards a request, and gets its answer, in one message each. If the transport refuses
+//!   that message, only this request times out.
+//! - Beside [openraft](https://docs.rs/openraft), it lacks membership changes, learners, custom log
+//!   storage, snapshots in the background, configurable timeouts, and metrics. It has no leader transfer.
 
+mod census;
 mod fingerprint;
 mod follower;
+mod founding;
+mod identity;
 mod log;
 mod protocol;
 mod replica;
@@ -83,6 +118,8 @@ mod roster;
 mod snapshot;
 mod waiters;
 
+pub use founding::Founding;
+pub(crate) use founding::run;
 pub use protocol::Raft;
 #[cfg(test)]
 pub(crate) use protocol::invariants;

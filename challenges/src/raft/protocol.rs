@@ -9,10 +9,13 @@ use std::{fmt, mem};
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 
+use super::census::{Census, Status};
 use super::follower::Follower;
+use super::founding::Founding;
+use super::identity::Identity;
 use super::log::{Entry, Log, Position};
 use super::replica::{Command, OpenOrders, Order, Replica, StateMachine};
-use super::roster::{Formation, Roster};
+use super::roster::{Formation, Readiness, Roster};
 use super::snapshot::{self, Incoming, Piece, Received};
 use super::waiters::{Signal, Waiters};
 
@@ -33,6 +36,12 @@ const GREETING: Duration = Duration::from_millis(100);
 /// cluster needs every member until it has admitted the rest, so a short partition is worth the wait.
 const WAIT_FOR_ALL: Duration = Duration::from_secs(5);
 
+/// The time without a leader after which a node explains the cause.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(6);
+
+/// The period of `tick`.
+const TICK: Duration = Duration::from_millis(20);
+
 /// The keys of this module on the disk. The log and the formation have their own.
 const RUN: &str = "run";
 const VOTE: &str = "vote";
@@ -52,12 +61,17 @@ pub struct Raft<M: StateMachine> {
     nodes: usize,
     /// The random number of the node's disk; see [`roster`](super::roster).
     run: u64,
+    founding: Founding,
     formation: Formation,
     /// The last committed roster that this node has applied. It is also on the disk, since the state
     /// machine there is older.
     members: Roster,
-    started: Duration,
     greeted: Option<Duration>,
+    /// The time without a leader. It counts ticks, so that a pause or a clock leap is no waiting.
+    leaderless: Duration,
+    census: Census,
+    /// Why there is no leader, if an operator may have to act.
+    pub(super) stopped: Option<String>,
 
     term: u64,
     voted_for: Option<String>,
@@ -73,6 +87,7 @@ pub struct Raft<M: StateMachine> {
     commit: u64,
     replica: Replica<M>,
     incoming: Incoming,
+    incoming_entry: Incoming,
 
     pub(super) orders: OpenOrders,
 }
@@ -82,6 +97,7 @@ impl<M: StateMachine> fmt::Debug for Raft<M> {
         f.debug_struct("Raft")
             .field("term", &self.term)
             .field("leader", &self.leader)
+            .field("votes", &self.voice().is_some())
             .field("last", &self.log.last())
             .field("commit", &self.commit)
             .field("machine", &self.replica.machine)
@@ -122,6 +138,14 @@ struct Ticket {
 }
 
 impl<M: StateMachine> Raft<M> {
+    /// Creates the part. [`Raft::default`] allows founding.
+    pub fn new(founding: Founding) -> Self {
+        Self {
+            founding,
+            ..Self::default()
+        }
+    }
+
     // Functions for the requests of clients.
 
     /// Returns the current term.
@@ -185,6 +209,57 @@ impl<M: StateMachine> Raft<M> {
         }
     }
 
+    // The cluster.
+
+    pub(super) fn cluster(&self) -> Identity {
+        self.formation.cluster
+    }
+
+    /// Returns whether this node may follow the sender, or vote for it.
+    fn accepts(&mut self, cx: &Context, cluster: Identity) -> bool {
+        self.census.report_if_foreign(cx, self.cluster(), cluster);
+        self.cluster().accepts(cluster)
+    }
+
+    fn status(&self) -> Status {
+        let readiness = match self.founding {
+            Founding::Forbidden => Readiness::Never,
+            Founding::Allowed if self.leaderless < WAIT_FOR_ALL => Readiness::WithAll,
+            Founding::Allowed => Readiness::WithMajority,
+        };
+        Status {
+            cluster: self.cluster(),
+            readiness,
+            voice: self.voice(),
+            last: self.log.last(),
+            roster: self.roster().clone(),
+        }
+    }
+
+    /// Logs why there is no leader, whenever the cause changes.
+    fn explain(&mut self, cx: &Context) {
+        self.census.note(cx, cx.node_id(), self.status());
+        let cause = if self.formation.is_over {
+            self.census.explain_votes(cx)
+        } else {
+            Some(self.census.explain_formation(cx))
+        };
+        if cause != self.stopped
+            && let Some(cause) = &cause
+        {
+            cx.log(cause);
+        }
+        self.stopped = cause;
+    }
+
+    fn note_leader(&mut self, cx: &Context, leader: String) {
+        if self.stopped.take().is_some() {
+            cx.log(format_args!("Raft continues, with the leader {leader}"));
+        }
+        self.leader = Some(leader);
+        self.leaderless = Duration::ZERO;
+    }
+
     // Voting members.
 
     /// Returns the newest list of members in the log, committed or not.
@@ -241,7 +316,7 @@ impl<M: StateMachine> Raft<M> {
         if (self.term, self.voted_for.as_deref()) != (term, voted_for) {
             if term != self.term {
                 // Another leader may write the same snapshot differently.
-                self.incoming = Incoming::default();
+                (self.incoming, self.incoming_entry) = Default::default();
             }
             self.term = term;
             self.voted_for = voted_for.map(str::to_owned);
@@ -268,9 +343,17 @@ impl<M: StateMachine> Raft<M> {
         let votes = BTreeSet::from([self.me.clone()]);
         self.role = Role::Candidate { trial, votes };
         self.postpone_election(cx);
-        let last = self.log.last();
+        let (cluster, last) = (self.cluster(), self.log.last());
         for peer in cx.peers() {
-            cx.send(peer, RequestVote { term, trial, last });
+            cx.send(
+                peer,
+                RequestVote {
+                    cluster,
+                    term,
+                    trial,
+                    last,
+                },
+            );
         }
         self.count_votes(cx);
     }
@@ -288,6 +371,10 @@ impl<M: StateMachine> Raft<M> {
 
     fn lead(&mut self, cx: &Context) {
         let next = self.log.last().index + 1;
+        if next == 1 && self.cluster().is_tentative {
+            let cluster = Identity::tentative(cx.rng().next_u64());
+            self.formation.identify(cx, cluster);
+        }
         let follower = |_| Follower {
             next,
             heard: cx.now(),
@@ -303,7 +390,7 @@ impl<M: StateMachine> Raft<M> {
             changes: Waiters::default(),
             reads: Waiters::default(),
         });
-        self.leader = Some(self.me.clone());
+        self.note_leader(cx, self.me.clone());
         let roster = self.roster().clone();
         self.propose(cx, Command::Roster(roster));
     }
@@ -316,7 +403,7 @@ impl<M: StateMachine> Raft<M> {
             return;
         };
         let (term, commit, round) = (self.term, self.commit, leadership.round);
-        let last = self.log.last().index;
+        let (cluster, last) = (self.formation.cluster, self.log.last().index);
         for (node, follower) in &mut leadership.followers {
             let news = follower.next <= last || follower.asked < round;
             let due = cx.now() >= follower.sent + HEARTBEAT;
@@ -327,20 +414,33 @@ impl<M: StateMachine> Raft<M> {
             follower.sent = cx.now();
             follower.unanswered = true;
             if let Some(piece) = follower.piece(cx, &self.log) {
-                cx.send(node, Install { term, piece, round });
+                cx.send(
+                    node,
+                    Install {
+                        cluster,
+                        term,
+                        piece,
+                        round,
+                    },
+                );
                 continue;
             }
+            let piece = follower.entry_piece(cx.now(), &self.log);
             let (previous, entries) = match self.log.position(follower.next - 1) {
-                Some(previous) if follower.is_silent(cx.now()) => (previous, Vec::new()),
+                Some(previous) if piece.is_some() || follower.is_silent(cx.now()) => {
+                    (previous, Vec::new())
+                }
                 Some(previous) => (previous, self.log.batch_after(previous.index)),
                 None => (self.log.base, Vec::new()),
             };
             cx.send(
                 node,
                 Append {
+                    cluster,
                     term,
                     previous,
                     entries,
+                    piece,
                     commit,
                     round,
                 },
@@ -358,6 +458,11 @@ impl<M: StateMachine> Raft<M> {
             .position(index)
             .is_some_and(|position| position.term == self.term)
         {
+            let cluster = Identity {
+                is_tentative: false,
+                ..self.cluster()
+            };
+            self.formation.identify(cx, cluster);
             self.commit_to(cx, index);
         }
         self.wake_requests();
@@ -379,6 +484,7 @@ impl<M: StateMachine> Raft<M> {
             if let Command::Roster(roster) = &entry.command {
                 members = Some(roster.clone());
             }
+            self.log.applied_bytes += entry.size();
         }
         if let Some(members) = members {
             self.set_members(cx, members);
@@ -399,24 +505,34 @@ impl<M: StateMachine> Raft<M> {
         self.log.compact(cx, &self.replica, self.commit, needed);
     }
 
-    /// Accepts the sender as the leader of this term. If the term is over, refuses the sender and returns
-    /// `false`.
-    fn heed_leader(&mut self, cx: &Context, term: u64) -> bool {
+    /// Accepts the sender as the leader of this term. Returns `false` if the term is over, or the sender
+    /// leads another cluster.
+    fn heed_leader(&mut self, cx: &Context, cluster: Identity, term: u64) -> bool {
+        if !self.accepts(cx, cluster) {
+            return false;
+        }
         if term < self.term {
             // The sender may lead again, in this node's term. Its rounds then restarted, so the round of
             // its old message must not confirm anything.
-            self.answer(cx, 0, None, None);
+            self.answer(cx, cluster, 0, None, None);
             return false;
         }
         if !self.formation.is_over {
             self.formation.end(cx, Roster::new());
+        }
+        if self.cluster().is_tentative {
+            if self.cluster().id != cluster.id {
+                // The logs differ from their first entries on, and this one has no client data.
+                self.log.truncate(cx, 1);
+            }
+            self.formation.identify(cx, cluster);
         }
         let leader = cx.sender().to_owned();
         if term > self.term || self.leader.as_ref() != Some(&leader) {
             self.follow(cx, term);
         }
         self.vote(cx, term, Some(&leader));
-        self.leader = Some(leader);
+        self.note_leader(cx, leader);
         self.heard = Some(cx.now());
         self.postpone_election(cx);
         true
@@ -433,14 +549,16 @@ impl<M: StateMachine> Raft<M> {
         let disk = cx.disk();
         self.run = disk.load(RUN)?.unwrap_or_else(|| cx.rng().next_u64());
         disk.put(RUN, &self.run);
-        self.started = cx.now();
         self.formation = Formation::load(cx)?;
         self.formation.meet(cx, cx.node_id(), self.run);
-        self.formation.begin(cx, self.nodes);
+        self.formation.begin(cx, self.status().readiness);
         (self.term, self.voted_for) = disk.load(VOTE)?.unwrap_or_default();
         let applied;
         (self.log, self.replica, applied) = Log::load(cx)?;
         self.commit = applied.index;
+        if self.log.last().index == 0 && self.cluster() == Identity::default() {
+            self.formation.identify(cx, Identity::tentative(0));
+        }
         self.members = disk.load(MEMBERS)?.unwrap_or_default();
         self.postpone_election(cx);
         self.greet_all(cx);
@@ -453,6 +571,7 @@ impl<M: StateMachine> Raft<M> {
             cx.send(
                 peer,
                 Greet {
+                    cluster: self.cluster(),
                     run: self.run,
                     replaces: None,
                 },
@@ -465,15 +584,25 @@ impl<M: StateMachine> Raft<M> {
     fn greet(
         &mut self,
         cx: &Context,
+        #[serde(default)] cluster: Identity,
         run: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")] replaces: Option<u64>,
     ) {
+        let may_join = self.accepts(cx, cluster) || cluster.is_tentative;
         self.formation.meet(cx, cx.sender(), run);
         let formation = self.formation.clone();
         let listed = self.roster().get(cx.sender()).copied();
-        let is_applicant = self.leads(self.term) && listed != Some(run);
+        let is_applicant = may_join && self.leads(self.term) && listed != Some(run);
         let member = listed.filter(|_| is_applicant && replaces != listed);
-        cx.send(cx.sender(), Greeted { formation, member });
+        let status = Some(self.status());
+        cx.send(
+            cx.sender(),
+            Greeted {
+                formation,
+                member,
+                status,
+            },
+        );
         if is_applicant && replaces == listed {
             let mut roster = self.roster().clone();
             roster.insert(cx.sender().to_owned(), run);
@@ -489,16 +618,36 @@ impl<M: StateMachine> Raft<M> {
         cx: &Context,
         formation: Formation,
         #[serde(default, skip_serializing_if = "Option::is_none")] member: Option<u64>,
+        #[serde(default, skip_serializing_if = "Option::is_none")] status: Option<Status>,
     ) {
+        let readiness = status
+            .as_ref()
+            .map(|status| status.readiness)
+            .unwrap_or_default();
+        if let Some(status) = status {
+            self.census.note(cx, cx.sender(), status);
+        }
+        if !self.accepts(cx, formation.cluster) {
+            return;
+        }
         if member.is_some_and(|member| member != self.run) {
-            let (run, replaces) = (self.run, member);
-            cx.send(cx.sender(), Greet { run, replaces });
+            let (cluster, run, replaces) = (self.cluster(), self.run, member);
+            cx.send(
+                cx.sender(),
+                Greet {
+                    cluster,
+                    run,
+                    replaces,
+                },
+            );
         }
         if self.voice().is_none() {
-            let is_patient = cx.now() < self.started + WAIT_FOR_ALL;
-            let majority = self.nodes / 2 + 1;
-            let enough = if is_patient { self.nodes } else { majority };
-            self.formation.compare(cx, formation, enough);
+            let was_over = self.formation.is_over;
+            self.formation.compare(cx, formation, readiness);
+            self.formation.begin(cx, self.status().readiness);
+            if self.formation.is_over && !was_over {
+                self.leaderless = Duration::ZERO;
+            }
             // Elect the first leader of a new cluster soon.
             let soon = ELECTION.mul_f64(cx.rng().unit() / 2.0);
             self.deadline = cx.now() + soon;
@@ -507,7 +656,16 @@ impl<M: StateMachine> Raft<M> {
 
     #[every("20ms")]
     fn tick(&mut self, cx: &Context) {
+        if !self.leads(self.term) {
+            self.leaderless += TICK;
+        }
+        if self.leaderless >= EXPLAIN_AFTER {
+            self.explain(cx);
+        }
         if self.voice().is_none() {
+            if self.leaderless > 2 * ELECTION {
+                self.leader = None;
+            }
             if self
                 .greeted
                 .is_none_or(|greeted| greeted + GREETING <= cx.now())
@@ -523,12 +681,26 @@ impl<M: StateMachine> Raft<M> {
                 self.postpone_election(cx);
             }
         } else if self.deadline <= cx.now() {
+            if self.leaderless > 2 * ELECTION {
+                // The answers show which votes are lost.
+                self.greet_all(cx);
+            }
             self.stand(cx, true);
         }
     }
 
     #[handler("request_vote", from = nodes)]
-    fn request_vote(&mut self, cx: &Context, term: u64, trial: bool, last: Position) {
+    fn request_vote(
+        &mut self,
+        cx: &Context,
+        #[serde(default)] cluster: Identity,
+        term: u64,
+        trial: bool,
+        last: Position,
+    ) {
+        if !self.accepts(cx, cluster) {
+            return;
+        }
         let Some(run) = self.voice() else { return };
         let leader_lives = self.heard.is_some_and(|heard| cx.now() < heard + ELECTION);
         if leader_lives || matches!(self.role, Role::Leader(_)) {
@@ -556,6 +728,7 @@ impl<M: StateMachine> Raft<M> {
         cx.send(
             candidate,
             Vote {
+                cluster,
                 term,
                 trial,
                 granted,
@@ -564,8 +737,20 @@ impl<M: StateMachine> Raft<M> {
         );
     }
 
+    /// Handles the answer to a `request_vote`, whose `cluster` it repeats.
     #[handler("vote", from = nodes, message = Vote)]
-    fn count_vote(&mut self, cx: &Context, term: u64, trial: bool, granted: bool, run: u64) {
+    fn count_vote(
+        &mut self,
+        cx: &Context,
+        #[serde(default)] cluster: Identity,
+        term: u64,
+        trial: bool,
+        granted: bool,
+        run: u64,
+    ) {
+        if cluster.id != self.cluster().id {
+            return;
+        }
         if !granted && term > self.term {
             return self.follow(cx, term);
         }
@@ -581,32 +766,53 @@ impl<M: StateMachine> Raft<M> {
         }
     }
 
-    /// Handles new entries and heartbeats.
+    /// Handles new entries and heartbeats. A long entry comes in pieces instead.
     #[handler("append", from = nodes)]
     fn append(
         &mut self,
         cx: &Context,
+        #[serde(default)] cluster: Identity,
         term: u64,
         previous: Position,
         entries: Vec<Entry>,
+        #[serde(default, skip_serializing_if = "Option::is_none")] piece: Option<Piece>,
         commit: u64,
         round: u64,
-    ) {
-        if self.heed_leader(cx, term) {
-            let matched = self.log.extend(cx, previous, entries);
-            self.commit_to(cx, matched.unwrap_or(0).min(commit));
-            self.answer(cx, round, matched, None);
+    ) -> Result<(), Error> {
+        if !self.heed_leader(cx, cluster, term) {
+            return Ok(());
         }
+        let (mut matched, mut received) = (self.log.extend(cx, previous, entries), None);
+        if let Some(piece) = piece.filter(|_| matched.is_some()) {
+            if self.log.contains(piece.applied) {
+                matched = Some(piece.applied.index);
+            } else if let Some(json) = self.incoming_entry.add(piece)? {
+                let entry = serde_json::from_str(json.get()).or_abort()?;
+                matched = self.log.extend(cx, previous, vec![entry]);
+            } else {
+                received = Some(self.incoming_entry.received());
+            }
+        }
+        self.commit_to(cx, matched.unwrap_or(0).min(commit));
+        self.answer(cx, cluster, round, matched, received);
+        Ok(())
     }
 
     /// Handles a piece of a snapshot, for a node that needs entries that no longer exist.
     #[handler("install", from = nodes)]
-    fn install(&mut self, cx: &Context, term: u64, piece: Piece, round: u64) -> Result<(), Error> {
-        if !self.heed_leader(cx, term) {
+    fn install(
+        &mut self,
+        cx: &Context,
+        #[serde(default)] cluster: Identity,
+        term: u64,
+        piece: Piece,
+        round: u64,
+    ) -> Result<(), Error> {
+        if !self.heed_leader(cx, cluster, term) {
             return Ok(());
         }
         let applied = piece.applied;
-        if self.log.extend(cx, applied, Vec::new()).is_some() {
+        if self.log.contains(applied) {
             self.commit_to(cx, applied.index);
         } else if let Some(json) = self.incoming.add(piece)? {
             let replica = snapshot::read::<M>(&json)?;
@@ -615,20 +821,29 @@ impl<M: StateMachine> Raft<M> {
             self.replica = replica;
             self.commit = applied.index;
         } else {
-            self.answer(cx, round, None, Some(self.incoming.received()));
+            self.answer(cx, cluster, round, None, Some(self.incoming.received()));
             return Ok(());
         }
-        self.answer(cx, round, Some(applied.index), None);
+        self.answer(cx, cluster, round, Some(applied.index), None);
         Ok(())
     }
 
-    fn answer(&self, cx: &Context, round: u64, matched: Option<u64>, received: Option<Received>) {
+    /// Answers a leader, and repeats the `cluster` of its message.
+    fn answer(
+        &self,
+        cx: &Context,
+        cluster: Identity,
+        round: u64,
+        matched: Option<u64>,
+        received: Option<Received>,
+    ) {
         let run = self.voice();
         let last = self.log.last().index;
         let term = self.term;
         cx.send(
             cx.sender(),
             Appended {
+                cluster,
                 term,
                 run,
                 round,
@@ -643,6 +858,7 @@ impl<M: StateMachine> Raft<M> {
     fn appended(
         &mut self,
         cx: &Context,
+        #[serde(default)] cluster: Identity,
         term: u64,
         run: Option<u64>,
         round: u64,
@@ -650,6 +866,9 @@ impl<M: StateMachine> Raft<M> {
         last: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")] received: Option<Received>,
     ) {
+        if cluster.id != self.cluster().id {
+            return;
+        }
         if term > self.term {
             return self.follow(cx, term);
         }
@@ -668,9 +887,10 @@ impl<M: StateMachine> Raft<M> {
         }
         follower.heard = cx.now();
         follower.confirmed = follower.confirmed.max(round);
-        follower.unanswered &= match (received, &mut follower.snapshot) {
-            (Some(received), Some(snapshot)) => !snapshot.continue_at(received),
-            (None, Some(snapshot)) => matched.is_none_or(|index| index < snapshot.applied.index),
+        let outgoing = follower.snapshot.as_mut().or(follower.long_entry.as_mut());
+        follower.unanswered &= match (received, outgoing) {
+            (Some(received), Some(outgoing)) => !outgoing.continue_at(received),
+            (None, Some(outgoing)) => matched.is_none_or(|index| index < outgoing.applied.index),
             (_, None) => round < follower.asked,
         };
         match matched {
@@ -690,9 +910,14 @@ impl<M: StateMachine> Raft<M> {
     pub(super) async fn execute(
         this: &Shared<Self>,
         cx: &Context,
+        #[serde(default)] cluster: Identity,
         request: Request<M::Query>,
     ) -> Result<M::Answer, Error> {
         let no_leader = || Error::temporarily_unavailable("this node does not lead");
+        let own = this.read(Self::cluster);
+        if own.is_tentative || own.is_foreign(cluster) {
+            return Err(no_leader());
+        }
         match request {
             Request::Query(query) => {
                 let read = this.with(|raft| raft.begin_read(cx));

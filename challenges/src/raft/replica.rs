@@ -12,6 +12,8 @@ use serde_json::value::{RawValue, to_raw_value};
 
 use super::roster::Roster;
 
+pub(super) const DEFAULT_SNAPSHOT_INTERVAL: u64 = 1000;
+
 /// A type that nodes can send and store.
 pub trait Data: Clone + Debug + Serialize + DeserializeOwned + 'static {}
 
@@ -30,9 +32,13 @@ pub trait StateMachine: Data + Default {
     /// the request may take effect and end with an indefinite error.
     type Answer: Data;
 
-    /// The number of entries between two snapshots. A node also keeps that many applied entries for
-    /// nodes that are behind. Set it low to test the snapshots of your state. Default: 1,000.
-    const SNAPSHOT_INTERVAL: u64 = 1000;
+    /// The minimum number of entries between two snapshots. A node also keeps that many applied entries
+    /// for nodes that are behind. Default: 1,000.
+    ///
+    /// A node also waits until the new entries are four times as long as its last snapshot, so the cost per
+    /// entry does not grow with the state. An interval below the default turns that off: set it low to
+    /// test the snapshots of your state.
+    const SNAPSHOT_INTERVAL: u64 = DEFAULT_SNAPSHOT_INTERVAL;
 
     /// Applies a committed change. A panic ends the node, so refuse a wrong change with an answer.
     fn apply(&mut self, change: &Self::Change) -> Self::Answer;

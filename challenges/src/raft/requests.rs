@@ -19,7 +19,8 @@ impl<M: StateMachine> Raft<M> {
     ///
     /// # Errors
     ///
-    /// - If there is no answer within `timeout`. The error is definite if no leader was known.
+    /// - If there is no answer within `timeout`. The error is definite if no leader was known. If the
+    ///   cluster has lost too many votes, the error names them.
     /// - Error 14 abort if a node could not load the change again: it fails [`Disk::reload`], nests more
     ///   than 119 arrays and objects, or has more than 15 MiB of JSON.
     pub async fn change(
@@ -65,14 +66,14 @@ impl<M: StateMachine> Raft<M> {
                 if let Some(leader) = this.read(Self::leader) {
                     // From now on, the request may take effect at any time.
                     error = Error::timeout(format!("no answer from the leader {leader}{earlier}"));
-                    let request = request.clone();
+                    let (cluster, request) = (this.read(Self::cluster), request.clone());
                     let answer = if leader == cx.node_id() {
-                        Self::execute(this, cx, request).await
+                        Self::execute(this, cx, cluster, request).await
                     } else {
                         if let Request::Query(query) = &request {
                             Disk::reload(query)?;
                         }
-                        cx.rpc(leader, Execute::<M> { request }).await
+                        cx.rpc(leader, Execute::<M> { cluster, request }).await
                     };
                     match answer {
                         Ok(answer) => return Ok(answer),
@@ -87,7 +88,11 @@ impl<M: StateMachine> Raft<M> {
             }
         };
         let answer = cx.timeout(timeout, attempts).await;
-        answer.unwrap_or(Err(error))
+        answer.unwrap_or_else(|_| match this.read(|raft| raft.stopped.clone()) {
+            Some(cause) if error.is_definite() => Err(Error::temporarily_unavailable(cause)),
+            Some(cause) => Err(Error::timeout(format!("{}. {cause}", error.text()))),
+            None => Err(error),
+        })
     }
 }
 

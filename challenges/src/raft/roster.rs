@@ -17,10 +17,12 @@
 //! leader that still counts the old run would need a vote from that majority, which rejects logs
 //! without the entry.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
+
+use super::identity::Identity;
 
 /// Where a [`Formation`] is on the disk.
 const FORMATION: &str = "formation";
@@ -28,10 +30,22 @@ const FORMATION: &str = "formation";
 /// The run of each voting member.
 pub(super) type Roster = BTreeMap<String, u64>;
 
+/// With whom a node would found a cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Readiness {
+    Never,
+    #[default]
+    WithAll,
+    /// The node has waited the full time for word of a cluster.
+    WithMajority,
+}
+
 /// The agreement of a new cluster on its first roster.
 ///
 /// Each node greets all others, and notes the first run that it hears of from each node. The cluster
-/// begins when enough nodes have noted the same runs: all of them or, after a while, a majority.
+/// begins when all nodes have noted the same runs, or when a majority has, in which each node has waited
+/// the full time. After a lost disk, the notes on that node may differ. The cluster then begins without
+/// that node, and admits it later.
 ///
 /// An empty disk may be new or lost, and only the other nodes know which. So a node that has heard
 /// of a cluster never forms another one, and a node that hears of none waits before it begins
@@ -44,9 +58,10 @@ pub(super) struct Formation {
     pub(super) roster: Roster,
     /// Whether this node knows that the cluster exists.
     pub(super) is_over: bool,
-    /// The nodes that have noted the same runs.
+    pub(super) cluster: Identity,
+    /// The last notes of each other node.
     #[serde(skip)]
-    agreed: BTreeSet<String>,
+    others: BTreeMap<String, (Roster, Readiness)>,
 }
 
 impl Formation {
@@ -59,13 +74,12 @@ impl Formation {
     pub(super) fn meet(&mut self, cx: &Context, node: &str, run: u64) {
         if !self.is_over && !self.roster.contains_key(node) {
             self.roster.insert(node.to_owned(), run);
-            self.agreed.clear();
             cx.disk().put(FORMATION, self);
         }
     }
 
-    /// Compares the notes of another node. The cluster begins when `enough` nodes agree.
-    pub(super) fn compare(&mut self, cx: &Context, other: Formation, enough: usize) {
+    /// Takes the notes of another node.
+    pub(super) fn compare(&mut self, cx: &Context, other: Formation, readiness: Readiness) {
         if other.is_over {
             // This node may be one of the first members, although it has heard of no agreement.
             if !self.is_over || self.roster.is_empty() {
@@ -76,16 +90,50 @@ impl Formation {
         for (node, run) in &other.roster {
             self.meet(cx, node, *run);
         }
-        if self.roster == other.roster {
-            self.agreed.insert(cx.sender().to_owned());
-            self.begin(cx, enough);
-        }
+        self.others
+            .insert(cx.sender().to_owned(), (other.roster, readiness));
     }
 
     /// Begins the cluster if enough nodes agree, this one included.
-    pub(super) fn begin(&mut self, cx: &Context, enough: usize) {
-        if !self.is_over && self.agreed.len() + 1 >= enough {
-            self.end(cx, self.roster.clone());
+    pub(super) fn begin(&mut self, cx: &Context, own: Readiness) {
+        let nodes = cx.node_ids().len();
+        for (needed, enough) in [
+            (Readiness::WithAll, nodes),
+            (Readiness::WithMajority, nodes / 2 + 1),
+        ] {
+            if !self.is_over && own >= needed {
+                let members = self.agreed(cx, needed, enough);
+                if members.len() >= enough {
+                    self.end(cx, members);
+                }
+            }
+        }
+    }
+
+    /// Returns the runs that `enough` founders have noted. Founders know the same nodes as this one, and
+    /// agree with it on each other's runs.
+    fn agreed(&self, cx: &Context, needed: Readiness, enough: usize) -> Roster {
+        let agrees = |notes: &Roster, node: &str| notes.get(node) == self.roster.get(node);
+        let founders = self.others.iter().filter(|(node, (notes, readiness))| {
+            *readiness >= needed
+                && notes.keys().eq(self.roster.keys())
+                && agrees(notes, node)
+                && agrees(notes, cx.node_id())
+        });
+        let mut members = self.roster.clone();
+        members.retain(|node, _| {
+            let others = founders
+                .clone()
+                .filter(|(_, (notes, _))| agrees(notes, node));
+            others.count() + 1 >= enough
+        });
+        members
+    }
+
+    pub(super) fn identify(&mut self, cx: &Context, cluster: Identity) {
+        if self.cluster != cluster {
+            self.cluster = cluster;
+            cx.disk().put(FORMATION, self);
         }
     }
 

@@ -1,5 +1,6 @@
 //! Snapshots, for a node that needs entries that no longer exist. A snapshot is the JSON of a
-//! [`Replica`]. The leader sends it in pieces, each after the answer to the one before.
+//! [`Replica`]. The leader sends it in pieces, each after the answer to the one before. A long entry
+//! travels in the same way, because a transport may refuse it as one message.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -51,10 +52,10 @@ pub(super) fn read<M: StateMachine>(json: &RawValue) -> Result<Replica<M>, Error
     })
 }
 
-/// A part of the JSON of a snapshot.
+/// A part of the JSON of a snapshot, or of a long entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Piece {
-    /// The last entry in the snapshot.
+    /// The last entry in the snapshot, or the long entry itself.
     pub(super) applied: Position,
     offset: usize,
     text: String,
@@ -68,7 +69,7 @@ pub(super) struct Received {
     bytes: usize,
 }
 
-/// A snapshot that the leader sends.
+/// A snapshot or a long entry that the leader sends.
 pub(super) struct Outgoing {
     pub(super) applied: Position,
     json: Box<str>,
@@ -129,7 +130,7 @@ impl Incoming {
             return Ok(None);
         }
         RawValue::from_string(std::mem::take(&mut self.json))
-            .map_err(|error| Error::crash(format!("cannot read the leader's snapshot: {error}")))
+            .map_err(|error| Error::crash(format!("cannot read the leader's pieces: {error}")))
             .map(Some)
     }
 

@@ -3,7 +3,9 @@
 mod awkward;
 mod large;
 mod late_greet;
+mod long_entries;
 mod lossy_states;
+mod lost_disks;
 mod owner;
 mod panics;
 mod requests;
@@ -11,4 +13,6 @@ mod same_change;
 mod seal;
 mod snapshots;
 mod stored;
+mod storms;
 mod support;
+mod wire;

@@ -7,6 +7,8 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
 use serde::{Deserialize, Serialize};
 
+use super::support::{State, added};
+
 /// Serde writes the keys as strings. Inside a tagged enum, it does not read them as numbers again.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(tag = "phase")]
@@ -129,4 +131,21 @@ fn neither_a_hash_map_nor_an_answer_that_does_not_load_prevents_a_snapshot() {
     cluster.run_for(secs(3));
     let sum = (0..=50).map(|n| n * n).sum();
     assert_eq!(cluster.call("n0", Square { number: 50 }), Ok(sum));
+}
+
+#[test]
+fn all_snapshots_of_a_growing_state_are_a_small_multiple_of_the_last() {
+    let mut cluster = Cluster::<State>::new(1).start();
+    cluster.run_for(secs(3));
+    let mut lengths = Vec::new();
+    for _ in 0..12_000 {
+        cluster.call("n0", added("x".repeat(100))).unwrap();
+        lengths.extend(cluster.disk("n0").value("machine").map(str::len));
+    }
+    lengths.dedup();
+    assert!(lengths.len() > 1, "{lengths:?}");
+    assert!(
+        lengths.iter().sum::<usize>() < 3 * lengths.last().unwrap(),
+        "{lengths:?}"
+    );
 }

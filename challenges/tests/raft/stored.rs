@@ -7,14 +7,15 @@ use std::fs;
 use std::path::Path;
 
 use challenges::raft::{Raft, StateMachine};
-use glomer_runtime::sim::{ms, secs};
+use glomer_runtime::sim::secs;
 use glomer_runtime::store::{Directory, Store};
-use glomer_runtime::{Node, prelude::*};
+use glomer_runtime::{Contents, prelude::*};
 use glomer_spread::Spread;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::support::NODES;
+use super::wire::Wire;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Sum(u64);
@@ -52,54 +53,51 @@ async fn add(state: &Shared<Both>, cx: &Context, value: u64) -> Result<u64, Erro
     Raft::change(&state.as_part(), cx, value, secs(4)).await
 }
 
-fn start(index: usize) -> Node<Both> {
-    let name = NODES[index];
+fn stored_disk(name: &str) -> Contents {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/raft/disks");
-    let copy = Path::new(env!("CARGO_TARGET_TMPDIR"))
-        .join("raft-disks")
-        .join(name);
-    fs::create_dir_all(&copy).unwrap();
-    fs::copy(stored.join(name).join("disk"), copy.join("disk")).unwrap();
-    let (_, contents) = Store::open(Directory::open(&copy).unwrap()).unwrap();
-    let mut node = Node::new(index as u64).unwrap();
-    node.set_disk(contents);
-    let init = json!({"type": "init", "node_id": name, "node_ids": NODES});
-    node.handle(
-        ms(0),
-        json!({"src": "c0", "dest": name, "body": init})
-            .to_string()
-            .as_bytes(),
-    );
-    node
+    let copy = tempfile::tempdir().unwrap();
+    fs::copy(stored.join(name).join("disk"), copy.path().join("disk")).unwrap();
+    Store::open(Directory::open(copy.path()).unwrap())
+        .unwrap()
+        .1
+}
+
+fn add_five(wire: &mut Wire<Both>, node: &str) -> Value {
+    wire.call(node, json!({"type": "add", "value": 5}))
 }
 
 #[test]
 fn raft_and_spread_open_the_disks_of_an_earlier_version() {
-    let mut nodes = [0, 1, 2].map(start);
-    for node in &nodes {
-        let tags = node.state(|state| format!("{:?}", state.tags));
+    for name in NODES {
+        let alone = Wire::<Both>::start(&[name], vec![stored_disk(name)]);
+        let tags = alone.nodes[name].state(|state| format!("{:?}", state.tags));
         assert_eq!(tags.unwrap(), r#"{"blue", "green", "red"}"#);
     }
-    let add = json!({"type": "add", "msg_id": 1, "value": 5});
-    let mut network = vec![json!({"src": "c1", "dest": "n0", "body": add})];
-    let mut sums = Vec::new();
-    for now in (0..500).map(|tick| ms(10 * tick)) {
-        for message in std::mem::take(&mut network) {
-            match NODES.iter().position(|node| message["dest"] == *node) {
-                Some(node) => nodes[node].handle(now, message.to_string().as_bytes()),
-                None => sums.push(message["body"]["sum"].clone()),
-            }
-        }
-        for node in &mut nodes {
-            node.tick(now);
-            let output = node.take_output();
-            network.extend(
-                output
-                    .messages()
-                    .map(|message| serde_json::from_slice::<Value>(message.line).unwrap()),
-            );
-            assert_eq!(node.take_log(), []);
-        }
+    let mut wire = Wire::start(&NODES, NODES.map(stored_disk).into());
+    assert_eq!(add_five(&mut wire, "n0")["sum"], 1100 + 70_000 + 5);
+    for node in wire.nodes.values_mut() {
+        assert_eq!(node.take_log(), []);
     }
-    assert_eq!(sums, [1100 + 70_000 + 5]);
+}
+
+#[test]
+fn a_cluster_without_an_identity_admits_an_empty_disk() {
+    let disks = vec![stored_disk("n0"), stored_disk("n1"), Contents::default()];
+    let mut wire = Wire::start(&NODES, disks);
+    wire.nodes.remove("n0");
+    wire.run_for(secs(5));
+    assert_eq!(add_five(&mut wire, "n2")["sum"], 1100 + 70_000 + 5);
+}
+
+#[test]
+fn a_member_without_an_identity_follows_no_new_cluster() {
+    let new = Wire::<Both>::start(&NODES, vec![Contents::default(); 2]);
+    let disks = new
+        .nodes
+        .values()
+        .map(|node| node.disk(Contents::clone).unwrap());
+    let mut wire = Wire::start(&NODES, disks.chain([stored_disk("n2")]).collect());
+    assert_eq!(add_five(&mut wire, "n0")["sum"], 5);
+    let reply = add_five(&mut wire, "n2").to_string();
+    assert!(reply.contains("In another cluster: n0, n1."), "{reply}");
 }

@@ -1,0 +1,169 @@
+//! Founding, second clusters, and clusters that have lost their votes.
+
+use challenges::raft::{Founding, Raft};
+use glomer_runtime::Error;
+use glomer_runtime::sim::{Builder, Cluster, Program, check, ms, secs};
+use serde_json::json;
+
+use super::support::{NODES, Read, State, added, builder, elect};
+use super::wire::Wire;
+
+fn wipe(cluster: &mut Cluster<State>, node: &str) {
+    cluster.wipe(node);
+    cluster.restart(node);
+}
+
+fn count_lines(cluster: &Cluster<State>, node: &str, text: &str) -> usize {
+    cluster
+        .log()
+        .filter(|(_, name, record)| *name == node && record.text.contains(text))
+        .count()
+}
+
+/// Asserts that the node gives this cause in a definite error, and once in its log.
+#[track_caller]
+fn assert_stopped(cluster: &mut Cluster<State>, node: &str, cause: &str) {
+    let error = cluster.call(node, added(0)).unwrap_err();
+    assert_eq!(error.code(), Error::TEMPORARILY_UNAVAILABLE, "{error}");
+    assert!(error.text().contains(cause), "{node}: {error}");
+    assert_eq!(count_lines(cluster, node, cause), 1, "{node}");
+}
+
+fn forbidding() -> Program {
+    Program::with(|_| State {
+        raft: Raft::new(Founding::Forbidden),
+        panics_at: None,
+    })
+}
+
+/// n0 and n1 found a cluster without n2, and add 1. Then n1 loses its disk, and meets n2 while n0 is paused.
+fn lose_a_founder(builder: Builder<State>) -> Cluster<State> {
+    let mut cluster = builder.start();
+    cluster.partition(["n2"], ["n0", "n1"]);
+    // Forget the greetings of the start.
+    NODES.iter().for_each(|node| cluster.wipe(node));
+    cluster.run_for(ms(100));
+    NODES.iter().for_each(|node| cluster.restart(node));
+    cluster.run_for(secs(8));
+    cluster.call("n0", added(1)).unwrap();
+    cluster.pause("n0");
+    cluster.wipe("n1");
+    cluster.run_for(ms(100));
+    cluster.heal();
+    cluster.restart("n1");
+    cluster
+}
+
+#[test]
+fn each_founder_waits_the_full_time_and_the_survivor_keeps_the_data() {
+    check(0..10, |seed| {
+        let mut cluster = lose_a_founder(builder().seed(seed));
+        cluster.leap("n1", secs(10));
+        cluster.run_for(ms(4800));
+        cluster.resume("n0");
+        cluster.run_for(secs(15));
+        for node in NODES {
+            assert_stopped(&mut cluster, node, "admission: n1, n2. Keep the disk of n0");
+        }
+        // The advice works.
+        let mut alone = Wire::<State>::start(&["n0"], vec![cluster.disk("n0").clone()]);
+        let reply = alone.call("n0", json!({"type": "read", "last": 9}));
+        assert_eq!(reply["values"], json!([1]), "{reply}");
+    });
+}
+
+#[test]
+fn a_member_never_follows_a_second_cluster() {
+    check(0..10, |seed| {
+        let mut cluster = lose_a_founder(builder().seed(seed));
+        let disk = cluster.disk("n0").clone();
+        cluster.run_for(secs(8));
+        cluster.call("n1", added(2)).unwrap();
+        cluster.resume("n0");
+        cluster.call("n0", Read { last: 9 }).unwrap_err();
+        cluster.restart("n0");
+        cluster.run_for(secs(15));
+        assert_stopped(&mut cluster, "n0", "In another cluster: n1, n2.");
+        assert_eq!(count_lines(&cluster, "n1", "Raft ignores n0"), 1);
+        // As a leader, n0 may have proposed members, but it has no entry of the other cluster.
+        let log = cluster.disk("n0").entries("log", 0..u64::MAX);
+        let orders = log.filter(|(_, entry)| entry.contains("Order"));
+        assert!(orders.eq(disk.entries("log", 2..3)));
+        assert_eq!(cluster.call("n2", Read { last: 9 }).unwrap(), [2]);
+    });
+}
+
+#[test]
+fn a_node_that_must_not_found_prevents_a_second_cluster() {
+    check(0..5, |seed| {
+        let mut cluster = lose_a_founder(builder().seed(seed).program("n2", forbidding()));
+        cluster.run_for(secs(30));
+        for node in ["n1", "n2"] {
+            assert_stopped(&mut cluster, node, "from n0. Founding is forbidden on n2.");
+        }
+    });
+    let mut alone = Cluster::new(1).program("n0", forbidding()).start();
+    alone.run_for(secs(10));
+    assert_stopped(&mut alone, "n0", "Founding is forbidden on n0.");
+}
+
+#[test]
+fn a_node_that_must_not_found_joins_and_votes() {
+    let mut cluster = builder::<State>().program("n2", forbidding()).start();
+    cluster.run_for(secs(8));
+    wipe(&mut cluster, "n2");
+    cluster.run_for(secs(5));
+    cluster.crash("n0");
+    cluster.run_for(secs(5));
+    cluster.call("n2", added(1)).unwrap();
+}
+
+#[test]
+fn a_cluster_forms_although_its_nodes_have_met_different_disks_of_one_node() {
+    check(0..10, |seed| {
+        let mut cluster = builder::<State>().seed(seed).start();
+        NODES.iter().for_each(|node| cluster.wipe(node));
+        for witness in ["n0", "n1"] {
+            cluster.run_for(ms(100));
+            cluster.restart(witness);
+            cluster.restart("n2");
+            cluster.run_for(secs(1));
+            cluster.crash(witness);
+            cluster.wipe("n2");
+        }
+        NODES.iter().for_each(|node| cluster.restart(node));
+        cluster.run_for(secs(9));
+        cluster.crash("n0");
+        cluster.run_for(secs(5));
+        cluster.call("n2", added(1)).unwrap();
+    });
+}
+
+#[test]
+fn all_nodes_name_the_votes_of_two_lost_disks() {
+    check(0..10, |seed| {
+        let (mut cluster, leader, _) = elect(builder().seed(seed));
+        cluster.call("n2", added(1)).unwrap();
+        cluster.run_for(secs(1));
+        let intact = cluster.disk("n0").clone();
+        wipe(&mut cluster, "n0");
+        wipe(&mut cluster, "n1");
+        cluster.run_for(secs(15));
+        for node in NODES {
+            assert_stopped(&mut cluster, node, "admission: n0, n1. Keep the disk of n2");
+        }
+        // The advice to reattach a disk works, unless the survivor has begun to replace that disk.
+        let disks = vec![
+            intact,
+            cluster.disk("n1").clone(),
+            cluster.disk("n2").clone(),
+        ];
+        let reply =
+            Wire::<State>::start(&NODES, disks).call("n0", json!({"type": "read", "last": 9}));
+        if leader == "n2" {
+            assert!(reply.to_string().contains("Keep the disk of n2"), "{reply}");
+        } else {
+            assert_eq!(reply["values"], json!([1]), "{reply}");
+        }
+    });
+}
