@@ -27,6 +27,7 @@ use super::isolation_of;
 use super::sessions::Guarantee;
 use super::why::Evidence;
 use crate::checker::ConsistencyModel;
+use crate::words::not_proved;
 
 /// The proof that a history violates a model.
 pub(super) struct Refutation {
@@ -58,9 +59,9 @@ pub(super) fn prove(
         match prover.decide(isolation_of(model.name())) {
             Decision::Proved => {}
             Decision::Refuted(refutation) => return Err(refutation),
-            Decision::Open(why) => warnings.push(format!(
-                "the checker found no anomaly, but did not prove that the history is {model}: {why}"
-            )),
+            Decision::Open(why) => {
+                warnings.push(not_proved(&format!("the history is {model}"), &why))
+            }
         }
     }
     Ok(warnings)
@@ -115,7 +116,8 @@ impl Prover<'_> {
         let initial = versions.all[..history.keys.len()].iter();
         let initial: Vec<usize> = initial.map(|version| version.value).collect();
         // Even a store without real-time guarantees lags only so far. Assuming a bound keeps wrong
-        // guesses local: for a stale replica, it cuts the conflicts from over 20,000 to a few.
+        // guesses local: one history of a stale replica needs 3 reversals with it, and reaches the step
+        // limit after 21,000 without.
         let mut lag = (order == Order::RealTime || isolation.reads_snapshots()).then_some(0);
         loop {
             let outcome = match known_edges(history, versions, isolation, order, lag) {
