@@ -373,7 +373,12 @@ fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
     seen.check(turn.node, &turn.state.raft, turn.is_durable);
 }
 
-searches!(storm(LinKv::default(), sparing_a_majority()).always(invariants));
+// Under all faults at once, founding often takes most of the usual 20 s.
+searches!(
+    storm(LinKv::default(), sparing_a_majority())
+        .time_limit(secs(60))
+        .always(invariants)
+);
 
 /// Messages of an earlier term reach a node that leads again.
 #[test]

@@ -98,7 +98,8 @@
 //! # Limits
 //!
 //! - This Raft serves states of up to about 5 MB of JSON. A node handles no message while it takes a
-//!   snapshot, and a pause of 0.7 s can cost a leader its term. `benches/README.md` has the times.
+//!   snapshot, and a pause of 0.7 s can cost a leader its term.
+//!   `cargo bench -p challenges --bench fill` prints the longest pause.
 //! - The transport must carry messages of 520 KiB. Longer entries and snapshots travel in pieces. A
 //!   follower forwards a request, and gets its answer, in one message each. If the transport refuses
 //!   that message, only this request times out.

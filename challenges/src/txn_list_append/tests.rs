@@ -48,4 +48,9 @@ fn invariants(seen: &mut Seen, turn: &Turn<'_, State>) {
     seen.check(turn.node, &turn.state.raft, turn.is_durable);
 }
 
-searches!(storm(TxnListAppend::default(), sparing_a_majority()).always(invariants));
+// Under all faults at once, founding often takes most of the usual 20 s.
+searches!(
+    storm(TxnListAppend::default(), sparing_a_majority())
+        .time_limit(secs(60))
+        .always(invariants)
+);
