@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
+use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget, is_self_waking};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
     Crash, DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
@@ -81,7 +81,11 @@ pub fn run_with(
     for errors in nodes.errors {
         node_errors.causes.extend(errors.causes);
         node_errors.others.extend(errors.others);
-        node_errors.self_waking.extend(errors.self_waking);
+        for warning in errors.unused_functions {
+            if is_self_waking(&warning) && !node_errors.unused_functions.contains(&warning) {
+                node_errors.unused_functions.push(warning);
+            }
+        }
     }
     let timing = Timing::Virtual {
         turn_latency,

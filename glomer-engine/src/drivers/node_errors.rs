@@ -13,14 +13,13 @@
 //! may differ each time. In a line without a location, the cause is the whole text with its numbers
 //! replaced. Of all other lines, the last ones are kept.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::internal::self_waking_warning;
+use glomer_runtime::internal::is_self_waking;
 use glomer_runtime::log::CaughtPanic;
 use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
 
@@ -45,7 +44,7 @@ pub struct NodeErrors {
     pub causes: Vec<Cause>,
     /// The other lines, by node.
     pub others: Vec<OtherLines>,
-    /// The warnings of nodes about functions that never run, each once.
+    /// The warnings of nodes about functions that never run or that keep waking themselves, each once.
     pub unused_functions: Vec<String>,
     /// For each source location, the first panic that a handler or its library caught, with the
     /// node's name.
@@ -53,9 +52,6 @@ pub struct NodeErrors {
     /// The nodes in this process that ended after a panic, as `end_on_panic` or a write of a part demands. A
     /// process that ends so ends its run.
     pub ended: Vec<String>,
-    /// The warnings about tasks that keep waking themselves. They change no verdict.
-    #[doc(hidden)]
-    pub self_waking: BTreeSet<String>,
 }
 
 /// The errors of a node that have the same cause.
@@ -146,16 +142,13 @@ impl NodeErrors {
     #[doc(hidden)]
     pub fn note(&mut self, node: &str, line: &str) {
         let [mark, words] = UNUSED;
-        if let Some(warning) = line.strip_prefix(mark).filter(|text| text.contains(words))
+        if let Some(warning) = line
+            .strip_prefix(mark)
+            .filter(|text| text.contains(words) || is_self_waking(text))
             && self.unused_functions.len() < MAX_CAUSES
             && !self.unused_functions.iter().any(|known| known == warning)
         {
             self.unused_functions.push(warning.to_owned());
-        }
-        if let Some(warning) = self_waking_warning(line)
-            && self.self_waking.len() < MAX_CAUSES
-        {
-            self.self_waking.insert(warning.to_owned());
         }
         let known = self.others.iter().position(|lines| lines.node == node);
         let index = known.unwrap_or_else(|| {

@@ -24,8 +24,7 @@ pub(crate) fn record(task: &str) -> Record {
     Record::new(Level::Warn, text)
 }
 
-/// Returns the warning, if this line of a node's standard error has it.
-pub fn self_waking_warning(line: &str) -> Option<&str> {
-    line.strip_prefix("glomer warn: ")
-        .filter(|text| text.starts_with(START))
+/// Returns whether a warning in a node's log is this one.
+pub fn is_self_waking(warning: &str) -> bool {
+    warning.starts_with(START)
 }

@@ -4,6 +4,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::Error;
+use glomer_runtime::internal::is_self_waking;
 
 use crate::judge::finding::{Finding, Kind};
 
@@ -35,7 +36,9 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
         remedy: remedy.map(str::to_owned),
     };
     let former = run.epilogue.former_doubts.iter().flatten();
-    for warning in run.node_errors.unused_functions.iter().chain(former) {
+    // A long computation wakes itself, too, so that warning is no caveat.
+    let unused = run.node_errors.unused_functions.iter();
+    for warning in unused.filter(|text| !is_self_waking(text)).chain(former) {
         // The node or an earlier version wrote the warning, with its remedy.
         let (what, remedy) = warning.split_once("; ").unzip();
         all.push(reported(what.unwrap_or(warning), remedy));

@@ -6,6 +6,7 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::CALM_LATENCY;
+use glomer_runtime::internal::is_self_waking;
 
 use super::remarks::Remarks;
 use crate::case::millis;
@@ -158,7 +159,8 @@ impl Judged {
                  unless a fault restarts it, and checks of states skip it"
             )
         });
-        let self_waking = run.node_errors.self_waking.iter().cloned();
+        let logged = run.node_errors.unused_functions.iter();
+        let self_waking = logged.filter(|text| is_self_waking(text)).cloned();
         self_waking.chain(ended).chain(caveats).collect()
     }
 }
