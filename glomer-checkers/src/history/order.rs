@@ -4,6 +4,8 @@
 //! operation that ends at the moment at which another one starts may have overlapped it. The list
 //! then has the start first, since the checkers may only rely on what is certain.
 
+use std::collections::BTreeSet;
+
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::entry::{Op, OpType, Process};
@@ -49,7 +51,7 @@ impl Whole {
 /// of their own, and [`CLIENT`] names the client.
 pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Vec<Op> {
     operations.sort_by_key(|operation| operation.start);
-    let concurrent = concurrent_clients(&operations);
+    let ties = ties(&operations);
     let mut events: Vec<(i64, bool, usize)> = Vec::with_capacity(2 * operations.len());
     for (number, operation) in operations.iter().enumerate() {
         events.push((operation.start, false, number));
@@ -59,12 +61,15 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
     }
     events.sort_unstable();
     for moment in events.chunk_by_mut(|one, other| one.0 == other.0) {
-        // The order of a single client's own operations is known.
-        let client = operations[moment[0].2].process();
-        let is_alone = |event: &(i64, bool, usize)| operations[event.2].process() == client;
-        if moment.len() > 1 && !concurrent.contains(&client) && moment.iter().all(is_alone) {
-            moment.sort_by_key(|(_, is_end, number)| (*number, *is_end));
-        }
+        // A client's own order is known. Between the starts and the ends of the others, it implies
+        // nothing about them. A list can say that for only one client.
+        let Some(&client) = ties.get(&moment[0].0).and_then(BTreeSet::first) else {
+            continue;
+        };
+        moment.sort_by_key(|&(_, is_end, number)| {
+            let is_own = operations[number].process() == client;
+            (!is_own && is_end, is_own, number, is_end)
+        });
     }
 
     let last = operations.iter().map(Whole::process).max();
@@ -121,28 +126,38 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
     ops
 }
 
-/// Returns the clients that have several requests at once. `operations` are in the order of their
-/// starts.
-fn concurrent_clients(operations: &[Whole]) -> FxHashSet<u64> {
-    let mut ends: FxHashMap<u64, i64> = FxHashMap::default();
-    let mut concurrent = FxHashSet::default();
-    for operation in operations {
-        let end = ends.entry(operation.process()).or_insert(i64::MIN);
-        if operation.start < *end {
-            concurrent.insert(operation.process());
+/// Returns the times at which a client ends one operation and starts its next, with those clients.
+/// Leaves out clients that ever have several requests at once.
+fn ties(operations: &[Whole]) -> FxHashMap<i64, BTreeSet<u64>> {
+    let mut operations: Vec<&Whole> = operations.iter().collect();
+    operations.sort_by_key(|operation| (operation.process(), operation.start));
+    let mut ties: FxHashMap<i64, BTreeSet<u64>> = FxHashMap::default();
+    for own in operations.chunk_by(|one, other| one.process() == other.process()) {
+        if own.windows(2).all(|pair| pair[0].end <= pair[1].start) {
+            for pair in own.windows(2).filter(|pair| pair[0].end == pair[1].start) {
+                ties.entry(pair[0].end)
+                    .or_default()
+                    .insert(pair[0].process());
+            }
         }
-        *end = operation.end.max(*end);
     }
-    concurrent
+    ties
 }
 
-/// Returns a warning if no operation ends before another starts, because then any order is allowed.
+/// Returns a warning if the times are too coarse to show the order of operations.
 pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
     let last_start = operations.iter().map(|operation| operation.start).max()?;
-    let warning = "all operations start at the same time or overlap, so their times show no order";
-    (operations.len() > 2
+    let warning = if operations.len() > 2
         && operations
             .iter()
-            .all(|operation| operation.end >= last_start))
-    .then(|| warning.to_owned())
+            .all(|operation| operation.end >= last_start)
+    {
+        "all operations start at the same time or overlap, so their times show no order"
+    } else if ties(operations).values().any(|clients| clients.len() > 1) {
+        "several clients end an operation and start their next at the same time, and the check keeps \
+         that order for only one of them. Log finer times"
+    } else {
+        return None;
+    };
+    Some(warning.to_owned())
 }
