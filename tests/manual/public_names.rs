@@ -48,7 +48,10 @@ fn hidden(library: &str) -> Vec<&str> {
 /// Returns the parts of a file that readers see as documentation.
 fn shown(file: &str, text: String) -> String {
     let is_library = file.contains("/src/") && file.starts_with("glomer-");
-    if file.ends_with(".md") || !is_library || file.contains("/command/new/") {
+    let is_template = file.contains("/command/new/")
+        && !file.ends_with("/new/mod.rs")
+        && !file.ends_with("/new/source.rs");
+    if file.ends_with(".md") || !is_library || is_template {
         return text;
     }
     let lines = text.lines().map(str::trim_start);

@@ -305,7 +305,7 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
 fn a_stored_warning_in_former_words_appears_once() {
     let (sandbox, _) = check(SETS, &[UNSTEADY, "gossips-late"], 0, " was late at n");
     let explain = || sandbox.glomer(&["explain", "store/latest"]).1;
-    let mentions = explain().matches("The final read lacked it").count();
+    let mentions = explain().matches("the final read lacked it").count();
     let results = sandbox.kept("results.json");
     assert!(
         mentions > 0 && results.contains("healed network"),
@@ -315,7 +315,7 @@ fn a_stored_warning_in_former_words_appears_once() {
     let former = results.replace("healed network", "calm network");
     fs::write(sandbox.0.path().join("store/latest/results.json"), former).unwrap();
     assert_eq!(
-        explain().matches("The final read lacked it").count(),
+        explain().matches("the final read lacked it").count(),
         mentions
     );
 }
