@@ -118,7 +118,8 @@ fn options_apply_or_say_that_they_do_not() {
         {:type :invoke, :process 0, :value [[:r 1 nil] [:r 2 nil]]}
         {:type :ok, :process 0, :value [[:r 1 7] [:r 2 7]]}";
     expect(skew, "--initial-value 0", INVALID, "registers begin with 0");
-    expect_advice(skew, "--unknown-initial-values", INVALID);
+    expect(skew, "--unknown-initial-values", INVALID, "Why: ");
+    expect(skew, "", INVALID, "strict-serializable-violation");
 
     let counter = log(&[r#"add "value": 1"#, r#"read "value": 1"#]);
     expect(

@@ -7,7 +7,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::expected::Expected;
 use crate::edn::Edn;
 use crate::history::{History, Op, OpType};
-use crate::verdict::Verdict;
+use crate::verdict::{Reason, Validity, Verdict};
 
 /// Returns the key and the value of each read or each write of a transaction.
 fn accesses<'o>(op: &'o Op, names: [&'static str; 2]) -> impl Iterator<Item = (&'o Edn, &'o Edn)> {
@@ -53,10 +53,7 @@ pub(super) fn with_initial_values(
     };
     if let Some((key, value)) = writes(history).find(|(key, value)| initial.get(key) == Some(value))
     {
-        return Verdict::unknown(format!(
-            "a transaction writes the initial value {value} to key {key}, so a read of it does not show \
-             which write it saw: check the history with `--workload multi-register`"
-        ));
+        return rewritten(key, value);
     }
     if let Some((key, _)) =
         reads(history).find(|(key, value)| value.is_nil() && initial.contains_key(key))
@@ -81,9 +78,45 @@ pub(super) fn with_initial_values(
         }
     }
     let verdict = check(&from_null);
+    let is_invalid = verdict.validity() == Validity::False;
+    if expected.unknown_initial_values {
+        if is_invalid && let Some((key, value)) = early_read(history, &initial) {
+            return rewritten(key, value);
+        }
+    } else if !is_invalid && let Some((key, value)) = unwritten(&from_null).into_iter().min() {
+        // The checker would take that value for the initial one.
+        return verdict.refuted(Reason::new(format!(
+            "a transaction read {value} from key {key}, which begins with {} and never got that value",
+            expected.initial_value
+        )));
+    }
     if verdict.reasons().is_empty() || initial.is_empty() {
         verdict
     } else {
         verdict.warn("in the reasons, nil stands for the initial value of a key")
     }
+}
+
+/// Returns a read that ended before any write of its value began, on a key without a known initial value.
+fn early_read<'a>(
+    history: &'a History,
+    initial: &FxHashMap<&Edn, &Edn>,
+) -> Option<(&'a Edn, &'a Edn)> {
+    let mut written = FxHashSet::default();
+    history.client_ops().find_map(|op| {
+        written.extend(accesses(op, ["w", "write"]));
+        accesses(op, ["r", "read"]).find(|read @ (key, value)| {
+            op.kind == OpType::Ok
+                && !value.is_nil()
+                && !written.contains(read)
+                && !initial.contains_key(key)
+        })
+    })
+}
+
+fn rewritten(key: &Edn, value: &Edn) -> Verdict {
+    Verdict::unknown(format!(
+        "a transaction writes the initial value {value} to key {key}, so a read of it does not show \
+         which write it saw: check the history with `--workload multi-register`"
+    ))
 }

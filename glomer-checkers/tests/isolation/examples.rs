@@ -116,7 +116,7 @@ fn a_refutation_gives_each_forced_order_and_the_cycle() {
     assert_eq!(
         verdict.reasons()[0].lines()[3..6],
         [
-            "T1 wrote key :a before T2 did: T1 ended before T2 began.",
+            "T1 must have written key :a before T2: T1 ended before T2 began.",
             "T2 came before T3: T3 read key :b = 20 from T2.",
             "But T3 came before T2: T3 read key :a = 10, which is older than T2's key :a = 20.",
         ]

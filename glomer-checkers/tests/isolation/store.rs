@@ -28,6 +28,16 @@ impl Txn {
         self.outcome == Outcome::Ok(())
     }
 
+    pub(super) fn misses_own_write(&self) -> bool {
+        self.is_ok()
+            && self.ops.iter().enumerate().any(|(index, op)| match op {
+                Op::Read(key, read) => writes(&self.ops[..index], *key)
+                    .last()
+                    .is_some_and(|own| read.last() != Some(&own)),
+                Op::Write(..) => false,
+            })
+    }
+
     pub(super) fn writes(&self, key: usize) -> impl Iterator<Item = u64> {
         writes(&self.ops, key)
     }

@@ -1028,8 +1028,8 @@ fn the_verdict_for_each_reply_matches_maelstroms() {
         ),
         (
             "ok: null, then a list, within one transaction",
-            INT,
-            "true",
+            "a fractured read, which Elle accepts",
+            "false",
             "0 invoke txn [[:r 1 nil] [:r 1 nil]]
              1 invoke txn [[:append 1 1]]
              1 ok txn [[:append 1 1]]
@@ -1211,8 +1211,12 @@ fn replies_that_differ_from_the_request_cause_a_warning() {
         ",
     );
     assert_has(&results, "{:valid? true}");
+    let Some([unproved, warning]) = results.get("warnings").unwrap().as_seq() else {
+        panic!("{results}")
+    };
+    assert!(unproved.name().unwrap().contains("did not prove"));
     assert_eq!(
-        warning(&results),
+        warning.name().unwrap(),
         "the results of 2 transactions differ from the requests, first in operation 1: the \
          request is [[:w 1 1] [:r 2 nil]], the result [[:w 1 1]]. A result must repeat the \
          request, with the values of its reads"

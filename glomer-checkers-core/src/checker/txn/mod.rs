@@ -51,7 +51,7 @@ use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
 use findings::{EMPTY, Findings, any_forbids, isolation_of, local_evidence};
 use sessions::Guarantee;
-use transactions::{Mop, Transaction, transactions};
+use transactions::{Mop, Transaction, remove_ambiguous_reads, transactions};
 use txn_history::TxnHistory;
 use witness::CompactHistory;
 
@@ -257,7 +257,9 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
+    let mut transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
+    let confusion = TxnHistory::new(&transactions, "w").confused_registers();
+    remove_ambiguous_reads(&mut transactions);
     let txns = TxnHistory::new(&transactions, "w");
     let (models, undecided) = &known_models(&transactions, models);
     let mut findings = Findings::new(&txns, adya::Workload::RwRegister, models);
@@ -280,7 +282,6 @@ where
         findings.add_crossed_reads(&txns, models);
     }
     findings.add_unrequested_results(&txns, is_accepted);
-    let confusion = txns.confused_registers();
     if confusion.is_none() && findings.register_validity() != Validity::False {
         findings.add_witness(
             &compact::<Txn, RegisterOp<Key, Value>>(history, false),

@@ -1,5 +1,6 @@
 //! Transactions with their requests and results.
 
+use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::edn::Edn;
@@ -142,4 +143,33 @@ where
         }
     });
     operations.collect()
+}
+
+/// Removes the reads of each value that clients wrote to a register more than once, as a retry does.
+/// Elle assumes unique writes, and would match such a read with the wrong one.
+pub(super) fn remove_ambiguous_reads(transactions: &mut [Transaction]) {
+    let mut written = FxHashSet::default();
+    let repeated: FxHashSet<(Edn, Edn)> = transactions
+        .iter()
+        .flat_map(|transaction| transaction.invocation.writes())
+        .filter(|write| !written.insert(*write))
+        .map(|(key, value)| (key.clone(), value.clone()))
+        .collect();
+    for Transaction {
+        invocation,
+        completion,
+    } in transactions
+    {
+        let Some(result) = completion else { continue };
+        for index in (0..result.mops.len().min(invocation.mops.len())).rev() {
+            let mop = &result.mops[index];
+            if !mop.is_write
+                && invocation.mops[index].is_answered_by(mop)
+                && repeated.contains(&(mop.key.clone(), mop.value.clone()))
+            {
+                invocation.mops.remove(index);
+                result.mops.remove(index);
+            }
+        }
+    }
 }

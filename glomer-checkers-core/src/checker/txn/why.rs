@@ -84,7 +84,7 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
     let reason = Reason::new(headline).with_headline_as_kind();
     let reason = match &case.what {
         Evidence::Text(text, ends) => {
-            let reason = names.introduce(reason, ends);
+            let reason = names.introduce(reason, ends, SHOWN);
             let reason = reason.because(format!("{}.", capital(&names.rename(text, ends))), []);
             reason.about(names.subjects(ends))
         }
@@ -157,7 +157,9 @@ impl<'a> Names<'a> {
         let mut ends: Vec<usize> = cited.chain(steps.iter().map(|step| step.from)).collect();
         let mut named = FxHashSet::default();
         ends.retain(|end| named.insert(*end));
-        let mut reason = self.introduce(reason, &ends);
+        // A terminal shows only the first lines, and those should reach the contradiction.
+        let is_long = !orders.is_empty() && orders.len() + steps.len() > SHOWN;
+        let mut reason = self.introduce(reason, &ends, if is_long { 0 } else { SHOWN });
         for order in orders {
             let line = format!("{}.", self.rename(&order.text, &ends));
             reason = reason.because(line, []).about(self.subjects(&order.ends));
@@ -178,7 +180,7 @@ impl<'a> Names<'a> {
     }
 
     /// Introduces the transactions, and lists their operations if they are few.
-    fn introduce(&self, reason: Reason, ends: &[usize]) -> Reason {
+    fn introduce(&self, reason: Reason, ends: &[usize], max_listed: usize) -> Reason {
         let described = |end: usize| {
             let transaction = self.by_end.get(&end)?;
             let done = transaction.last_entry();
@@ -204,7 +206,7 @@ impl<'a> Names<'a> {
             Some((text, self.mops(done)))
         };
         let described: Vec<(Phrase, String)> = ends.iter().copied().filter_map(described).collect();
-        if described.len() <= SHOWN {
+        if described.len() <= max_listed {
             let lines = described.into_iter();
             let lines = lines.map(|(text, mops)| phrase!("{}: {}.", text, mops));
             return lines.fold(reason, Reason::says);

@@ -113,6 +113,11 @@ impl Prover<'_> {
                 return refuted(Evidence::Text(text.clone(), ends.clone()));
             }
         };
+        if let Some(Mismatch::Impossible(text, ends)) = &versions.interleaved
+            && isolation > Isolation::ReadCommitted
+        {
+            return refuted(Evidence::Text(text.clone(), ends.clone()));
+        }
         let initial = versions.all[..history.keys.len()].iter();
         let initial: Vec<usize> = initial.map(|version| version.value).collect();
         // Even a store without real-time guarantees lags only so far. Assuming a bound keeps wrong
@@ -139,6 +144,11 @@ impl Prover<'_> {
                             choices: &choices,
                         }
                         .evidence(cycle),
+                    );
+                }
+                (Outcome::Found(_), _) if versions.interleaved.is_some() => {
+                    return Decision::Open(
+                        "a transaction wrote a key, and then read another's value".to_owned(),
                     );
                 }
                 (Outcome::Found(events), _)

@@ -53,7 +53,7 @@ impl Proof<'_> {
             }
         };
         let text = format!(
-            "T{first} wrote key {} before T{second} did: {why}",
+            "T{first} must have written key {} before T{second}: {why}",
             self.key(choice.first)
         );
         Some(Sentence { text, ends })

@@ -28,6 +28,9 @@ pub(super) struct Versions {
     pub(super) reads: Vec<Vec<usize>>,
     /// For each transaction, the versions that it committed.
     pub(super) writes: Vec<Vec<usize>>,
+    /// The first read of another transaction's value after a write to the same register. Definitions of
+    /// read committed disagree about that.
+    pub(super) interleaved: Option<Mismatch>,
 }
 
 /// Why reads cannot be matched with writes.
@@ -67,6 +70,7 @@ impl Versions {
         let mut versions = Self {
             all: initial.collect(),
             reads: vec![Vec::new(); history.txns.len()],
+            interleaved: None,
             writes: vec![Vec::new(); history.txns.len()],
         };
         let mut origins = origins(history);
@@ -186,7 +190,12 @@ impl Versions {
                 };
                 let version = match (written.get(&key), origin.version) {
                     (Some(&own), _) if own != value => {
-                        return impossible("instead of its own last write");
+                        let mismatch = impossible("instead of its own last write");
+                        if history.has_lists || origin.writer.is_none_or(|writer| writer == id) {
+                            return mismatch;
+                        }
+                        self.interleaved = self.interleaved.take().or(mismatch.err());
+                        continue;
                     }
                     // The list also shows what came before the transaction's own appends.
                     (Some(_), Some(own)) if history.has_lists => self.all[own].previous,
