@@ -20,6 +20,9 @@ pub(super) struct Status {
     pub(super) readiness: Readiness,
     /// Its run, if the node considers itself a voting member.
     pub(super) voice: Option<u64>,
+    /// The other member whose disk the node has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) disk_of: Option<String>,
     pub(super) last: Position,
     /// The runs whose votes the node would count.
     pub(super) roster: Roster,
@@ -43,8 +46,9 @@ impl Census {
         if own.is_foreign(other) && self.reported.insert(sender.to_owned(), other) != Some(other) {
             cx.log(format_args!(
                 "Raft ignores {sender}, which belongs to another cluster: {other} instead of {own}. \
-                 Both may have acknowledged writes. Back up all disks, choose the cluster to keep, and \
-                 restart the other cluster's nodes with empty disks and with founding forbidden"
+                 Both may have acknowledged writes. Back up all disks, and choose the cluster to keep. \
+                 It needs the votes of a majority of all nodes. Only if it has them, restart the other \
+                 cluster's nodes with empty disks and with founding forbidden"
             ));
         }
     }
@@ -109,7 +113,24 @@ impl Census {
         if voters.len() >= majority || (lost.is_empty() && foreign.is_empty()) {
             return None;
         }
-        let advice = if !silent.is_empty() {
+        let (mut misplaced, mut without_disk) = (Vec::new(), Vec::new());
+        for node in lost {
+            match &self.status(cx, node)?.disk_of {
+                Some(owner) => misplaced.push(format!("{node} has the disk of {owner}")),
+                None => without_disk.push(node),
+            }
+        }
+        let hint = if foreign.len() >= majority {
+            " They are a majority, so this node may have the wrong disk."
+        } else {
+            ""
+        };
+        let advice = if !misplaced.is_empty() {
+            format!(
+                "{}. Keep all disks, and restart each node with its own",
+                misplaced.join(", ")
+            )
+        } else if !silent.is_empty() {
             "Keep all disks, and start or reconnect the nodes that do not answer".to_owned()
         } else if self
             .nodes(cx, |_, status| !status.cluster.is_tentative)
@@ -119,16 +140,20 @@ impl Census {
         } else if let Some((survivor, _)) = newest {
             format!(
                 "Keep the disk of {survivor}, which has the newest log of a member. Reattach the lost \
-                 disks if they are intact. If that fails, start {survivor} on a copy of its disk, as the only \
-                 node in its node list: it then serves its data, which may lack the last writes"
+                 disks if they are intact. If that fails, stop all nodes first. Then start {survivor} on \
+                 a copy of its disk, as the only node in its node list: it serves its data, which may \
+                 lack the last writes"
             )
         } else {
             "Keep all disks, and reattach the lost ones if they are intact".to_owned()
         };
         Some(format!(
-            "Raft has stopped: it has {} of the {majority} votes that it needs.{}{}{} {advice}",
+            "Raft has stopped: it has {} of the {majority} votes that it needs.{}{}{hint}{} {advice}",
             voters.len(),
-            list("No vote, after a lost disk or before admission:", &lost),
+            list(
+                "No vote, after a lost disk or before admission:",
+                &without_disk
+            ),
             list("In another cluster:", &foreign),
             list("No answer from", &silent),
         ))

@@ -26,6 +26,9 @@ pub(super) struct Follower {
     /// it.
     pub(super) confirmed: u64,
     pub(super) asked: u64,
+    /// Whether the node has answered with this cluster's identity. A node from before identities follows
+    /// any leader, so entries would spoil its log.
+    pub(super) is_in_cluster: bool,
     pub(super) heard: Duration,
     pub(super) sent: Duration,
     pub(super) unanswered: bool,
@@ -34,9 +37,9 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    /// Returns whether the node may be down, so that data for it would be wasted.
+    /// Returns whether the node may be down or in another cluster, so that it gets no data.
     pub(super) fn is_silent(&self, now: Duration) -> bool {
-        self.heard + SILENCE < now
+        !self.is_in_cluster || self.heard + SILENCE < now
     }
 
     /// Returns the index after which the node will need the leader's entries, if it is likely to come

@@ -27,6 +27,9 @@
 //! lost its votes. The other members must admit it again before it can vote. So the cluster
 //! survives any number of such losses, one after the other, once all nodes are members.
 //!
+//! So if one disk is damaged, restart its node with an empty one, and with founding forbidden. Never
+//! restore an older copy: the node would vote without entries that it has acknowledged.
+//!
 //! # Names
 //!
 //! Raft uses these names, after the prefix of its part:
@@ -77,7 +80,11 @@
 //!
 //! Each cluster has a random identity. A member never follows or votes in another cluster, and logs each
 //! node of one. Clusters whose disks predate identities all have the identity 0. Their nodes can be
-//! upgraded one at a time, but a node from before identities cannot join a newer cluster.
+//! upgraded one at a time, but a node from before identities cannot join a newer cluster. The leader
+//! sends entries only to nodes that have answered with its identity. Such an old node still heeds the
+//! heartbeats, which disturb its own cluster, so stop or upgrade it.
+//!
+//! Of two clusters, only one with the votes of a majority of all nodes can admit the other's emptied nodes.
 //!
 //! # When a cluster stops
 //!
@@ -92,7 +99,8 @@
 //!    unless a leader has begun to replace that disk. An older backup is not safe, because it lacks later
 //!    votes and entries.
 //! 2. Otherwise, stop all nodes. Start that member on a copy of its disk, as the only node in its node
-//!    list. It serves its data, which lacks the writes that only the lost disks had.
+//!    list. It serves its data, which lacks the writes that only the lost disks had. The copy gets a new
+//!    identity, so it cannot rejoin the old cluster.
 //! 3. To replicate the data again, write it to a new cluster. Do not add nodes to that member's list.
 //!
 //! # Limits

@@ -231,6 +231,7 @@ impl<M: StateMachine> Raft<M> {
             cluster: self.cluster(),
             readiness,
             voice: self.voice(),
+            disk_of: self.disk_of(),
             last: self.log.last(),
             roster: self.roster().clone(),
         }
@@ -280,6 +281,13 @@ impl<M: StateMachine> Raft<M> {
     fn voice(&self) -> Option<u64> {
         let is_member = self.committed_roster().get(&self.me) == Some(&self.run);
         (self.formation.is_over && is_member).then_some(self.run)
+    }
+
+    /// Returns the other member whose disk this node has, if that costs it its vote.
+    fn disk_of(&self) -> Option<String> {
+        let mut members = self.committed_roster().iter();
+        let (owner, _) = members.find(|(node, run)| **run == self.run && **node != self.me)?;
+        self.voice().is_none().then(|| owner.clone())
     }
 
     fn set_members(&mut self, cx: &Context, roster: Roster) {
@@ -365,17 +373,29 @@ impl<M: StateMachine> Raft<M> {
         match (votes.len() > self.nodes / 2, *trial) {
             (false, _) => {}
             (true, true) => self.stand(cx, false),
-            (true, false) => self.lead(cx),
+            (true, false) => self.lead(cx, &votes.clone()),
         }
     }
 
-    fn lead(&mut self, cx: &Context) {
+    fn lead(&mut self, cx: &Context, voters: &BTreeSet<String>) {
         let next = self.log.last().index + 1;
         if next == 1 && self.cluster().is_tentative {
             let cluster = Identity::tentative(cx.rng().next_u64());
             self.formation.identify(cx, cluster);
         }
-        let follower = |_| Follower {
+        if self.nodes == 1 && self.roster().len() > 1 {
+            // From here on, this log diverges from those of the other members.
+            let cluster = Identity {
+                id: cx.rng().next_u64(),
+                is_tentative: false,
+            };
+            self.formation.identify(cx, cluster);
+            cx.log(format_args!(
+                "Raft runs alone, as the new cluster {cluster}. This disk cannot rejoin its old cluster"
+            ));
+        }
+        let follower = |peer| Follower {
+            is_in_cluster: voters.contains(peer),
             next,
             heard: cx.now(),
             sent: cx.now(),
@@ -885,6 +905,7 @@ impl<M: StateMachine> Raft<M> {
             // A new run of the node has none of the previous entries.
             (follower.matched, follower.confirmed) = (0, 0);
         }
+        follower.is_in_cluster = true;
         follower.heard = cx.now();
         follower.confirmed = follower.confirmed.max(round);
         let outgoing = follower.snapshot.as_mut().or(follower.long_entry.as_mut());

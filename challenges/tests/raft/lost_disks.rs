@@ -1,8 +1,8 @@
 //! Founding, second clusters, and clusters that have lost their votes.
 
 use challenges::raft::{Founding, Raft};
-use glomer_runtime::Error;
 use glomer_runtime::sim::{Builder, Cluster, Program, check, ms, secs};
+use glomer_runtime::{Contents, Error};
 use serde_json::json;
 
 use super::support::{NODES, Read, State, added, builder, elect};
@@ -166,4 +166,50 @@ fn all_nodes_name_the_votes_of_two_lost_disks() {
             assert_eq!(reply["values"], json!([1]), "{reply}");
         }
     });
+}
+
+/// Returns the disks of a cluster that has added 1.
+fn disks_with_data() -> Vec<Contents> {
+    let (mut cluster, leader, _) = elect(builder().seed(0));
+    cluster.call(leader, added(1)).unwrap();
+    cluster.run_for(secs(1));
+    NODES.map(|node| cluster.disk(node).clone()).into()
+}
+
+#[test]
+fn a_member_that_ran_alone_does_not_rejoin() {
+    let mut disks = disks_with_data();
+    let mut alone = Wire::<State>::start(&["n0"], vec![disks[0].clone()]);
+    let reply = alone.call("n0", json!({"type": "add", "value": 2}));
+    assert_eq!(reply["type"], "add_ok", "{reply}");
+    disks[0] = alone.nodes["n0"].disk(Contents::clone).unwrap();
+    let mut wire = Wire::<State>::start(&NODES, disks);
+    let read = json!({"type": "read", "last": 9});
+    assert_eq!(wire.call("n1", read.clone())["values"], json!([1]));
+    let reply = wire.call("n0", read).to_string();
+    let cause = "cluster: n1, n2. They are a majority, so this node may have the wrong disk.";
+    assert!(reply.contains(cause), "{reply}");
+}
+
+#[test]
+fn a_node_gets_no_entries_before_it_has_answered_with_the_identity() {
+    let wire = Wire::<State>::start(&NODES, vec![Contents::default(); 2]);
+    let bodies = wire.undelivered.iter().map(|message| &message["body"]);
+    let appends = Vec::from_iter(bodies.filter(|body| body["type"] == "append"));
+    assert!(!appends.is_empty());
+    for append in appends {
+        assert_eq!(append["entries"], json!([]));
+    }
+}
+
+#[test]
+fn all_nodes_name_the_owners_of_swapped_disks() {
+    let mut disks = disks_with_data();
+    disks.swap(0, 1);
+    let mut wire = Wire::<State>::start(&NODES, disks);
+    for node in NODES {
+        let reply = wire.call(node, json!({"type": "read", "last": 9}));
+        let cause = "needs. n0 has the disk of n1, n1 has the disk of n0.";
+        assert!(reply.to_string().contains(cause), "{reply}");
+    }
 }

@@ -12,6 +12,8 @@ pub(super) const MAX_PAYLOAD: usize = 1 << 20;
 
 pub(super) struct Wire<S: 'static> {
     pub(super) nodes: BTreeMap<String, Node<S>>,
+    /// The messages to nodes that do not run.
+    pub(super) undelivered: Vec<Value>,
     now: Duration,
     replies: Vec<Value>,
 }
@@ -29,6 +31,7 @@ impl<S: Default + 'static> Wire<S> {
         });
         let mut wire = Self {
             nodes: nodes.collect(),
+            undelivered: Vec::new(),
             now: ms(0),
             replies: Vec::new(),
         };
@@ -50,6 +53,9 @@ impl<S: Default + 'static> Wire<S> {
                     node.handle(self.now, message.line);
                 } else if message.dest == "c1" {
                     self.replies
+                        .push(serde_json::from_slice(message.line).unwrap());
+                } else {
+                    self.undelivered
                         .push(serde_json::from_slice(message.line).unwrap());
                 }
             }

@@ -139,8 +139,9 @@ impl From<Damage> for io::Error {
     fn from(damage: Damage) -> Self {
         let Damage { start, what } = damage;
         let text = format!(
-            "damaged at byte {start}: {what}. Restore the folder from a copy. If you empty it \
-             instead, the node loses its data"
+            "damaged at byte {start}: {what}. An empty folder loses all data. An older copy lacks \
+             acknowledged writes, which breaks consensus protocols such as Raft. Follow your \
+             protocol's procedure for a lost disk"
         );
         io::Error::new(ErrorKind::InvalidData, text)
     }

@@ -127,7 +127,8 @@ impl<F: Folder> Store<F> {
                 warning = Some(format!(
                     "{}: dropped the last {} bytes, from byte {start}, which look like a write that a \
                      crash left unfinished. If the node neither crashed nor failed to write, the disk \
-                     has lost data: restore the folder from a copy",
+                     has lost data: follow your protocol's procedure for a lost disk. An older copy lacks \
+                     acknowledged writes, which breaks consensus protocols such as Raft",
                     folder.describe(FILE),
                     bytes.len() - start
                 ));

@@ -453,7 +453,7 @@ fn every_damaged_byte_is_detected() {
                     }
                     let offset = text.strip_prefix("the machine's disk: damaged at byte ");
                     assert!(offset.is_some(), "{text}");
-                    assert!(text.contains("If you empty it"), "{text}");
+                    assert!(text.contains("An older copy lacks"), "{text}");
                 }
             }
         }
