@@ -274,6 +274,10 @@ fn an_unreachable_quorum_is_an_error_at_once() {
     // More replies than there are nodes.
     let error = cx.run(quorum(2, [cx.rpc("n3", Get {})])).unwrap_err();
     assert_eq!((error.code(), cx.now()), (0, Duration::ZERO));
+    assert_eq!(
+        error.text(),
+        "the quorum's count (2) exceeds its number of calls (1)"
+    );
 }
 
 #[test]

@@ -76,6 +76,20 @@ fn fields_of_another_type_are_an_error_that_names_the_field() {
 }
 
 #[test]
+fn an_error_without_fields_is_no_refusal_with_optional_fields() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Redirect {
+        leader: Option<String>,
+    }
+
+    let error = Error::timeout("t").fields::<Redirect>().unwrap_err();
+    assert_eq!(error.code(), 13);
+    assert!(error.text().ends_with("it has no fields"), "{error}");
+    let refusal = Error::abort("no").with_fields(Redirect { leader: None });
+    assert_eq!(refusal.fields(), Ok(Redirect { leader: None }));
+}
+
+#[test]
 fn fields_that_would_be_lost_panic() {
     let reserved = ["type", "msg_id", "in_reply_to", "code", "text", "definite"];
     let cases = reserved.map(|name| (json!({name: 1}), name));

@@ -3,7 +3,8 @@
 #[path = "../nodes/habits/node.rs"]
 mod node;
 
-use std::process::Command;
+use std::io::{BufRead, BufReader};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use glomer_runtime::sim::{Program, secs};
@@ -11,6 +12,7 @@ use glomer_tests::Process;
 use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::workloads::Echo;
 use glomer_workbench::{Test, Tests};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
 const HABITS: &str = env!("CARGO_BIN_EXE_habits");
@@ -98,6 +100,35 @@ fn a_handler_that_stalls_under_tokio_main_is_named_with_the_remedy() {
         assert!(text.contains(part), "{text}");
     }
     assert!(!text.contains("send messages"), "{text}");
+}
+
+#[test]
+fn a_stalled_handler_is_named_during_a_run_in_real_time() {
+    let sandbox = Sandbox::new();
+    let options = "test -w echo --node-count 1 --clock real --time-limit 300 --seed 1";
+    let mut run = Command::new(env!("CARGO_BIN_EXE_workbench"))
+        .args(options.split(' '))
+        .args(["--bin", HABITS, "--", "Mutex", "main"])
+        .current_dir(sandbox.0.path())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let stderr = BufReader::new(run.stderr.take().unwrap());
+    let mut lines = stderr.lines().map(Result::unwrap);
+    let warning = lines.find(|line| line.contains(SELF_WAKING));
+    // An interrupted command ends its nodes.
+    kill_process(Pid::from_child(&run), Signal::INT).unwrap();
+    let rest: Vec<_> = lines.collect();
+    run.wait().unwrap();
+
+    let warning = warning.expect("the command names the handler");
+    assert!(warning.contains("remove `#[tokio::main]`"), "{warning}");
+    assert_eq!(
+        sandbox.results()["problem"]["type"],
+        "interrupted",
+        "{rest:?}"
+    );
 }
 
 #[tokio::test]

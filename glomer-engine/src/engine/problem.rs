@@ -517,9 +517,11 @@ impl Problem {
                 "The operations until then are checked. Lower the rate or the time limit for a complete \
                  run.",
             ),
-            ProblemKind::StandsStill { .. } if self.node.is_some() => {
-                Some("Look for a task that keeps waking itself, or a loop that waits for no time.")
-            }
+            ProblemKind::StandsStill { .. } if self.node.is_some() => Some(
+                "Look for a task that keeps waking itself, or a loop that waits for no time. A run \
+                 ends after 10,000 turns at one moment, so a long computation must sleep for more \
+                 than zero now and then.",
+            ),
             ProblemKind::StandsStill { .. } => Some(
                 "Set a latency for messages, or let the nodes pause before they repeat a message.",
             ),

@@ -342,6 +342,10 @@ impl Context {
     /// A request to the node itself crosses the network like any other, so it can be delayed or lost.
     /// To avoid that, call the handler as a function.
     ///
+    /// If the network duplicates the request, the receiver handles both copies, and the first reply
+    /// to arrive counts. So a definite error may be the refusal of one copy, although the other took
+    /// effect. Let the receiver answer a duplicate as it answered the original.
+    ///
     /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
     /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a
     /// reply with contents (unlike `()`), the node accepts it and logs a warning.
@@ -413,7 +417,8 @@ impl Context {
     /// Returns a future that completes after `duration`, or never for [`Duration::MAX`].
     ///
     /// `cx.sleep(Duration::ZERO).await` lets everything else run first that is ready, including
-    /// input. Use it in long loops to keep the node responsive.
+    /// input. Use it in long loops to keep the node responsive. In virtual time, 10,000 turns at
+    /// one moment end the run, so a longer loop must sleep for more than zero now and then.
     ///
     /// Dropping the future cancels its timer.
     pub fn sleep(&self, duration: Duration) -> Sleep {

@@ -46,19 +46,28 @@ use crate::message::Error;
 /// # Errors
 ///
 /// Fails as soon as fewer than `count` calls can still succeed, with all errors in its text. The
-/// error is 14 abort if all calls failed with definite errors, so nothing happened. Otherwise, it
-/// is 0 timeout. [`Error::causes`] returns the errors of the calls.
+/// error is 14 abort if all calls failed with definite errors. Otherwise, it is 0 timeout.
+/// [`Error::causes`] returns the errors of the calls.
+///
+/// If the network duplicates a request, a peer may apply one copy and refuse the other, and the
+/// refusal may arrive first. The error can then be 14 although peers applied the write. Let peers
+/// answer a duplicate as they answered the original, or reply to the client with [`Error::timeout`].
 ///
 /// The code covers only these calls. If the node has already done its own share of a write, do not
 /// pass 14 on to the client: reply with [`Error::timeout`].
 ///
 /// [`retry`](crate::Context::retry) tries again after error 0, and after error 14 if at least `count`
 /// calls failed with 11 temporarily-unavailable.
+///
+/// A majority quorum usually fails while some calls are still pending, so its error is 0 even if
+/// every node would refuse. `retry` then repeats permanent refusals. To stop at those, use
+/// [`retry_if`](crate::Context::retry_if) and examine [`Error::causes`].
 pub async fn quorum<T, F>(count: usize, calls: impl IntoIterator<Item = F>) -> Result<Vec<T>, Error>
 where
     F: Future<Output = Result<T, Error>>,
 {
     let mut calls: Vec<_> = calls.into_iter().map(Box::pin).collect();
+    let total = calls.len();
     let (mut replies, mut errors) = (Vec::new(), Vec::new());
     poll_fn(|cx| {
         calls.retain_mut(|call| {
@@ -82,7 +91,11 @@ where
         return Ok(replies);
     }
     let came = replies.len();
-    let mut text = format!("{count} replies are needed, but only {came} came");
+    let mut text = if count > total {
+        format!("the quorum's count ({count}) exceeds its number of calls ({total})")
+    } else {
+        format!("{count} replies are needed, but only {came} came")
+    };
     for error in &errors {
         text.push_str(&format!("; {error}"));
     }

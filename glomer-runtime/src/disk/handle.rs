@@ -181,7 +181,8 @@ impl Disk<'_> {
     /// Returns the values of all keys that start with `prefix`, by the rest of their key.
     ///
     /// A [part](macro@crate::Parts) with `#[part(prefix = "…")]` sees only its own keys, and neither
-    /// its owner nor another part sees them. A part without a prefix shares the keys of its owner.
+    /// its owner nor another part sees them. A part without a prefix also sees the keys of its
+    /// owner, but the two must not write the same key.
     ///
     /// ```
     /// # let cx = glomer_runtime::Context::mock("n1", ["n1"]);

@@ -240,7 +240,8 @@ impl Error {
     ///
     /// # Errors
     ///
-    /// Returns error 13 crash if the fields are not a `T`. A timeout, for example, has no fields.
+    /// Returns error 13 crash if the fields are not a `T`. An error without fields, such as a
+    /// timeout, is never a `T`, even if all fields of `T` are optional.
     pub fn fields<T: DeserializeOwned>(&self) -> Result<T, Error> {
         self.raw_fields().decode().map_err(|why| {
             let expected = type_name::<T>();

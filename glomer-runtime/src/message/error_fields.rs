@@ -51,7 +51,12 @@ impl ErrorFields {
 
     pub(super) fn decode<T: DeserializeOwned>(&self) -> Result<T, String> {
         let json = serde_json::to_string(self).map_err(|error| cause(&error))?;
-        decode_fields(&RawBody::new(&json).map_err(|error| cause(&error))?)
+        // Decoding comes first, because its error names a missing field.
+        let fields = decode_fields(&RawBody::new(&json).map_err(|error| cause(&error))?)?;
+        if self.is_empty() {
+            return Err("it has no fields".to_owned());
+        }
+        Ok(fields)
     }
 
     fn entries(&self) -> impl Iterator<Item = (&String, &str)> {

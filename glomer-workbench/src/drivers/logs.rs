@@ -16,7 +16,7 @@ use nix::sys::signal::Signal;
 
 use super::log_file::LogFile;
 use super::process::NodeProcess;
-use super::stderr::{FOLLOWED, last_lines, take_lines};
+use super::stderr::{FOLLOWED, last_lines, take_lines, take_self_waking};
 
 /// Number of lines of standard error that an explanation shows.
 pub(super) const STDERR_LINES: usize = 20;
@@ -49,7 +49,7 @@ struct NodeLog {
     file: Option<LogFile>,
     /// When the node wrote: times of the run, and the number of bytes up to each.
     marks: Vec<(Duration, u64)>,
-    /// The position up to which the terminal has shown the log, and the text after its last line break.
+    /// The position up to which the log was read for the terminal, and the text after its last line break.
     shown: u64,
     unfinished: Vec<u8>,
 }
@@ -197,6 +197,20 @@ impl NodeLogs {
                 .into_iter()
                 .for_each(&mut show);
         }
+    }
+
+    /// Searches the new lines for a warning about a task that keeps waking itself, and returns it
+    /// with the name of its node. [`follow`](Self::follow) does not see these lines any more.
+    pub(super) fn find_self_waking(&mut self) -> Option<String> {
+        self.logs.iter_mut().find_map(|log| {
+            let (bytes, has_gap) = log.file.as_ref()?.read_on(&mut log.shown, FOLLOWED).ok()?;
+            if has_gap {
+                log.unfinished.clear();
+            }
+            log.unfinished.extend(bytes);
+            let warning = take_self_waking(&mut log.unfinished)?;
+            Some(format!("{}: {warning}", log.node))
+        })
     }
 
     /// Opens the file for the standard error of a node that starts.

@@ -67,6 +67,7 @@ pub fn run(
         buffer: Vec::new(),
         engine: Engine::new(plan),
         log_stderr,
+        has_shown_self_waking: false,
         logs,
         disks,
         spool,
@@ -96,6 +97,7 @@ struct ProcessDriver<'a> {
     disks: Disks,
     spool: Spool,
     log_stderr: bool,
+    has_shown_self_waking: bool,
     progress: &'a mut Progress,
 }
 
@@ -296,6 +298,11 @@ impl ProcessDriver<'_> {
     fn show(&mut self) {
         if self.log_stderr {
             self.logs.follow(|line| self.progress.print_always(&line));
+        } else if !self.has_shown_self_waking
+            && let Some(warning) = self.logs.find_self_waking()
+        {
+            self.has_shown_self_waking = true;
+            self.progress.print_always(&warning);
         }
         if self.progress.is_live() {
             let status = self.engine.status(self.clock.elapsed());

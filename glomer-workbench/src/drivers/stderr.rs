@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
+use glomer_runtime::internal::is_self_waking;
+
 /// Returns the last lines of a file, at most 16 KiB.
 pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
     const READ: u64 = 16 << 10;
@@ -28,15 +30,32 @@ const LINE_LIMIT: usize = 64 << 10;
 /// Maximum number of bytes of a log that the terminal shows at once.
 pub(super) const FOLLOWED: u64 = 1 << 20;
 
-/// Drains the complete lines from a buffer, and prefixes each with its node's name.
-pub(super) fn take_lines(node: &str, text: &mut Vec<u8>) -> Vec<String> {
+fn drain_complete_lines(text: &mut Vec<u8>) -> Vec<u8> {
     let end = memchr::memrchr(b'\n', text).map_or(0, |end| end + 1);
     let end = if text.len() - end > LINE_LIMIT {
         text.len()
     } else {
         end
     };
-    let whole: Vec<u8> = text.drain(..end).collect();
+    text.drain(..end).collect()
+}
+
+/// Drains the complete lines from a buffer, and returns their first warning about a task that keeps
+/// waking itself.
+pub(super) fn take_self_waking(text: &mut Vec<u8>) -> Option<String> {
+    const MARK: &str = "glomer warn: ";
+    let whole = drain_complete_lines(text);
+    // Splitting a busy log into lines would delay messages in real time.
+    memchr::memmem::find_iter(&whole, MARK).find_map(|start| {
+        let rest = &whole[start + MARK.len()..];
+        let warning = String::from_utf8_lossy(&rest[..memchr::memchr(b'\n', rest)?]);
+        is_self_waking(&warning).then(|| warning.into_owned())
+    })
+}
+
+/// Drains the complete lines from a buffer, and prefixes each with its node's name.
+pub(super) fn take_lines(node: &str, text: &mut Vec<u8>) -> Vec<String> {
+    let whole = drain_complete_lines(text);
     let named = |line: &str| format!("{node}: {}", line.trim_end());
     String::from_utf8_lossy(&whole).lines().map(named).collect()
 }
