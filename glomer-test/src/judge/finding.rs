@@ -1,4 +1,4 @@
-//! What a check found in a run. The [judge](crate::judge) decides what it means for the verdict.
+//! What a check found in a run. The judge decides what it means for the verdict.
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;

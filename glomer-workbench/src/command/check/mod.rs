@@ -1,8 +1,8 @@
 //! `glomer check`: checks a recorded history of Glomer, Maelstrom, Jepsen or another tool.
 //!
-//! A run that Glomer stored is judged as a whole, with its nodes and probes ([`stored`]). Any other
+//! A run that Glomer stored is judged as a whole, with its nodes and probes (`stored`). Any other
 //! input, or a run with options that need another checker, is judged by its history file alone
-//! ([`check_file`]).
+//! (`check_file`).
 
 mod caveats;
 pub(super) mod checker;
