@@ -27,7 +27,9 @@ pub use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 #[doc(inline)]
 pub use glomer_engine::internal::engine::Hits;
 #[doc(inline)]
-pub use glomer_engine::internal::engine::epilogue::{Epilogue, Late, Stuck};
+pub use glomer_engine::internal::engine::epilogue::{
+    Epilogue, FailedRequests, Failover, Late, SentRequest, Stuck,
+};
 #[doc(inline)]
 pub use glomer_engine::internal::engine::journal::{
     Counts, CrashEvent, EventKind, Journal, MissingReply, NetEvent, TimerEvent,

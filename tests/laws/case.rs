@@ -309,7 +309,13 @@ impl Case {
                 Source::Planted | Source::Witness => self.maybe(rng, 0.3, "recovery-time", "8 15"),
             }
         }
-        if self.has("require-progress") {
+        let can_fail_over = self.node.survives_a_lost_node() && self.nodes.len() >= 3;
+        if self.node.needs_first_node()
+            || can_fail_over && Rng::named(self.seed, &["failover"]).chance(0.25)
+        {
+            self.set("require-failover", "true");
+        }
+        if self.has("require-progress") || self.has("require-failover") {
             self.give_each_node_a_client();
         } else if !must_catch_up || self.has("recovery-time") {
             self.maybe(later, 0.1, "probes", "true false false");

@@ -95,6 +95,7 @@ const WITNESSES: &[Row] = &[
     ("sends-once", "broadcast", Survives::Messages, "partition"),
     ("sends-once", "g-set", Survives::Messages, "loss"),
     ("sends-on-request", "broadcast", Survives::Messages, "partition"),
+    ("asks-first-node", "echo", Survives::Disk, ""),
     ("reads-its-copy", "lin-kv", Survives::Messages, ""),
     ("executes-copies", "lin-kv", Survives::Messages, "late-copy"),
 ];
@@ -179,6 +180,19 @@ impl Node {
     /// Returns whether all nodes but one refuse each request by design, so that they count as stuck.
     pub(crate) fn has_idle_backups(&self) -> bool {
         self.name.starts_with("primary-") || self.name == "raft-acknowledges-early"
+    }
+
+    /// Returns whether the correct version of the node serves while one of three nodes is cut off.
+    pub(crate) fn survives_a_lost_node(&self) -> bool {
+        let has_owners = self.name == "kafka_efficient"
+            || self.name.starts_with("two-phase-")
+            || self.source == Source::Witness && self.workload == "lin-kv";
+        !has_owners && !self.has_idle_backups()
+    }
+
+    /// Returns whether the bug is a single point of failure, which only a failover shows.
+    pub(crate) fn needs_first_node(&self) -> bool {
+        self.name == "asks-first-node"
     }
 
     /// Returns the path of the program.

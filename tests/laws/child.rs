@@ -145,6 +145,7 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "recovery-time" => test.recovery_time(seconds()),
         "require-progress" if value == "true" => test.require_progress(),
         "require-progress" => test,
+        "require-failover" => test.require_failover(),
         "probes" => test.probes(value == "true"),
         "init-timeout" => test.init_timeout(seconds()),
         "topology" => test.topology(topology(value)),

@@ -24,6 +24,7 @@ phrases! {
     ARE_STUCK = " are stuck" from ["\"{} are\"", "{} stuck{}"];
     NOT_SERVED = "that {} did not serve was the {} of {} s (operation {})"
         from ["that {} did not serve was the {}.", "`{}` of {} s (operation {})"];
+    CANNOT_DO_WITHOUT = "the cluster cannot do without ";
     NONE_SUCCEEDED = "no `{}` succeeded";
     NEVER_BEGAN = "fault `{}` never began";
     NO_EFFECT = "fault `{}` had no effect";

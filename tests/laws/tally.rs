@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 15] = [
+const LAWS: [&str; 16] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -18,6 +18,7 @@ const LAWS: [&str; 15] = [
     "A fault that cannot affect a node changes no verdict and no caveat.",
     "`Test` and the command agree for a seed, with any number of jobs.",
     "Two bugs give two kinds of failures.",
+    "A run tests what the cluster claims to survive.",
 ];
 
 macro_rules! checks {
@@ -55,6 +56,7 @@ checks! {
     12: HarmlessFaultChangesNothing;
     13: TestAgreesWithCommand JobsChangeNothing;
     14: TwoBugsAreTwoKinds;
+    15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss;
 }
 
 impl Check {

@@ -33,6 +33,7 @@ pub(crate) fn parse(line: &str) -> Test {
         "delivery" if code == "Delivery::InTurn" => test.delivery(Delivery::InTurn),
         "links" => test.links(string(code).parse().unwrap()),
         "require_progress" => test.require_progress(),
+        "require_failover" => test.require_failover(),
         "probes" => test.probes(code == "true"),
         "init_timeout" => test.init_timeout(duration(code)),
         "p_loss" => test.p_loss(code.parse().unwrap()),

@@ -55,6 +55,9 @@ async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) {
     if does("stalls-once") && is_first {
         cx.sleep(Duration::from_secs(6)).await;
     }
+    if does("loses-a-request") && is_first {
+        std::future::pending::<()>().await;
+    }
     if does("gossips-after-the-run") && cx.now() > Duration::from_secs(10) {
         state.with(|state| spread(state, cx));
     }

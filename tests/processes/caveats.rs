@@ -75,10 +75,15 @@ fn error_13_is_quoted_also_under_a_fault_but_a_refusal_is_not() {
 }
 
 #[test]
-fn the_warning_of_a_timeout_names_the_latency() {
+fn a_latency_does_not_excuse_a_missing_reply() {
     let mistake: &str = r#"if body["msg_id"] == 3 and not total: total = 1; continue"#;
     let options: &str = "-w echo --node-count 1 --time-limit 10 --latency 50";
-    assert_ends(mistake, options, 0, "rule out the mean latency of 50 ms");
+    assert_ends(
+        mistake,
+        options,
+        0,
+        "Valid, but 1 request never got a reply",
+    );
 }
 
 #[test]

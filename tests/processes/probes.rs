@@ -319,3 +319,53 @@ fn a_stored_warning_in_former_words_appears_once() {
         mentions
     );
 }
+
+#[test]
+fn replicas_that_exchange_no_write_get_a_caveat_if_progress_is_required() {
+    let command = "test -w txn-rw-register --node-count 2 --time-limit 2 --rate 20 --consistency-models read-uncommitted";
+    check(command, &[UNSTEADY], 0, GOOD);
+    let required = format!("{command} --require-progress");
+    let (_, text) = check(&required, &[UNSTEADY], 0, "'s write to key ");
+    assert!(
+        text.contains("Valid, but n") && text.contains(" never reached n"),
+        "{text}"
+    );
+    check(&required, &[SOLUTION, "txn_rw_register"], 0, GOOD);
+}
+
+#[test]
+fn a_challenge_names_a_request_that_never_got_a_reply() {
+    let caveat = "Challenge 3a is done, but 1 request never got a reply, starting with the `";
+    check("challenge 3a", &[UNSTEADY, "loses-a-request"], 0, caveat);
+}
+
+#[test]
+fn the_reason_for_low_availability_counts_the_right_answers() {
+    let command =
+        "test -w lin-kv --node-count 1 --time-limit 2 --rate 20 --availability total --no-shrink";
+    check(
+        command,
+        &[SOLUTION, "lin_kv"],
+        1,
+        "errors 20 (no such key) and 22 (precondition failed) count as failures",
+    );
+}
+
+#[test]
+fn kills_that_spare_a_majority_end_without_a_power_loss() {
+    let command = "test -w g-set --node-count 3 --time-limit 1 --rate 0 --nemesis kill --no-shrink";
+    let (sandbox, _) = check(
+        command,
+        &[SOLUTION, "g_set"],
+        1,
+        "a power loss killed all nodes",
+    );
+    assert!(sandbox.kept("index.html").contains("power-loss"));
+    let (sandbox, _) = check(
+        &format!("{command} --nemesis-targets minority"),
+        &[SOLUTION, "g_set"],
+        2,
+        "",
+    );
+    assert!(!sandbox.kept("probes.edn").contains("power-loss"));
+}

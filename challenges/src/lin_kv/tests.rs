@@ -46,6 +46,7 @@ fn linearizable_on_a_bad_network() {
         storm(LinKv::default(), network())
             .always(invariants)
             .nodes(nodes)
+            .require_failover()
             .run::<State>()
             .assert_valid();
     }
@@ -63,6 +64,7 @@ fn linearizable_after_any_single_deviation() {
 #[test]
 fn linearizable_when_nodes_are_paused_and_restarted() {
     storm(LinKv::default(), all())
+        .require_failover()
         .tolerate_unknown()
         .run::<State>()
         .assert_valid();

@@ -30,6 +30,7 @@ fn a_transaction_reads_its_own_appends_and_those_before_it() {
 #[test]
 fn strictly_serializable_on_a_bad_network() {
     storm(TxnListAppend::default(), network())
+        .require_failover()
         .always(invariants)
         .run::<State>()
         .assert_valid();

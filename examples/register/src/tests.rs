@@ -7,7 +7,7 @@ use super::*;
 fn registers_are_linearizable_under_all_faults() {
     Test::new(workloads::LinKv::default())
         .nemesis(faults::all())
-        .require_progress()
+        .require_failover()
         .seeds(0..10)
         .run::<Node>()
         .assert_valid();

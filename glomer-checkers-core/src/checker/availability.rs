@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::edn::Edn;
-use crate::history::{History, OpType};
+use crate::history::{History, Op, OpType};
 
 use super::Verdict;
 use crate::verdict::Reason;
@@ -97,5 +97,27 @@ pub fn availability(history: &History, expected: Option<Availability>) -> Verdic
         "{oks} of {invocations} succeeded; at least {} % must.",
         100.0 * least
     );
-    verdict.because(Reason::new("too few operations succeeded").because(text, []))
+    let reason = Reason::new("too few operations succeeded").because(text, []);
+    verdict.because(match history.client_ops().filter(|op| found_no_data(op)).count() {
+        0 => reason,
+        count => {
+            let text = format!(
+                "As under Maelstrom, errors 20 (no such key) and 22 (precondition failed) count as failures, \
+                 even where they are the right answer. They account for {count} of the {} failures.",
+                invocations.saturating_sub(oks)
+            );
+            reason.because(text, [])
+        }
+    })
+}
+
+fn found_no_data(op: &Op) -> bool {
+    let name = op.error.as_ref().and_then(|error| {
+        error
+            .as_seq()
+            .and_then(<[Edn]>::first)
+            .unwrap_or(error)
+            .name()
+    });
+    matches!(name, Some("key-does-not-exist" | "precondition-failed"))
 }

@@ -76,15 +76,22 @@ impl fmt::Display for Mismatch {
     }
 }
 
+/// A request that has timed out.
+pub(super) struct Expired {
+    pub(super) client: Address,
+    pub(super) owner: Owner,
+    pub(super) msg_id: u64,
+    pub(super) node: usize,
+    /// The message type.
+    pub(super) request: String,
+}
+
 /// All clients on the network.
 #[derive(Default)]
 pub struct Clients {
     opened: u64,
     open: FxHashMap<Address, OpenClient>,
     deadlines: BTreeSet<(Duration, Address, u64)>,
-    /// The requests that timed out before the epilogue. A node may still work on them.
-    backlog: FxHashSet<(Address, u64)>,
-    pub(super) is_in_epilogue: bool,
 }
 
 impl fmt::Debug for Clients {
@@ -207,13 +214,16 @@ impl Clients {
     /// Ends the wait for the request that this message replies to, and returns its number. Returns
     /// `None` if no client waits for this reply.
     pub fn answered(&mut self, address: Address, body: &Edn) -> Option<u64> {
+        self.take_request(address, body).map(|(number, _)| number)
+    }
+
+    /// Like [`answered`](Self::answered), but also returns the request's type.
+    pub(super) fn take_request(&mut self, address: Address, body: &Edn) -> Option<(u64, String)> {
         let client = self.open.get_mut(&address)?;
         let id = body.get("in_reply_to")?.as_int()?.try_into().ok()?;
-        let PendingRequest {
-            number, deadline, ..
-        } = client.waiting.remove(&id)?;
-        self.deadlines.remove(&(deadline, address, id));
-        Some(number)
+        let request = client.waiting.remove(&id)?;
+        self.deadlines.remove(&(request.deadline, address, id));
+        Some((request.number, request.kind))
     }
 
     /// Notes a message from a node to a waiting client that replies to no request. A late reply does
@@ -241,6 +251,12 @@ impl Clients {
 
     /// Returns the next client whose timeout has expired.
     pub fn expired(&mut self, now: Duration) -> Option<(Address, Owner)> {
+        self.take_expired(now)
+            .map(|expired| (expired.client, expired.owner))
+    }
+
+    /// Like [`expired`](Self::expired), but also describes the request.
+    pub(super) fn take_expired(&mut self, now: Duration) -> Option<Expired> {
         let (deadline, address, id) = *self.deadlines.first()?;
         if deadline > now {
             return None;
@@ -248,32 +264,20 @@ impl Clients {
         self.deadlines.pop_first();
         let client = self.open.get_mut(&address)?;
         client.given_up.insert(id);
-        if !self.is_in_epilogue {
-            self.backlog.insert((address, id));
-        }
-        client.mismatch = client.waiting.remove(&id).and_then(|request| {
-            Some(Mismatch {
-                node: request.node,
-                body: request.mismatch?,
-                request: request.kind,
-                msg_id: id,
-            })
+        let request = client.waiting.remove(&id)?;
+        client.mismatch = request.mismatch.map(|body| Mismatch {
+            node: request.node,
+            request: request.kind.clone(),
+            msg_id: id,
+            body,
         });
-        Some((address, client.owner))
-    }
-
-    /// Returns whether a message is the first reply to a request that timed out before the
-    /// epilogue.
-    pub(super) fn shortens_backlog(&mut self, address: Address, body: &str) -> bool {
-        let id = || {
-            Edn::from_json(body)
-                .ok()?
-                .get("in_reply_to")?
-                .as_int()?
-                .try_into()
-                .ok()
-        };
-        !self.backlog.is_empty() && id().is_some_and(|id| self.backlog.remove(&(address, id)))
+        Some(Expired {
+            client: address,
+            owner: client.owner,
+            msg_id: id,
+            node: request.node,
+            request: request.kind,
+        })
     }
 
     /// Returns when the next timeout expires.

@@ -5,7 +5,8 @@ use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
 /// What happened after the main phase and its final reads, where a run's history and figures end.
-/// On a healed network, clients retry the incomplete final reads, and then probe each node.
+/// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
+/// may then test failover, and a power loss.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -22,6 +23,18 @@ pub struct Epilogue {
     pub stuck: Vec<Stuck>,
     /// The node whose final read lacked something for the longest time, and then returned it.
     pub late: Option<Late>,
+    /// Number of times that a node was cut off, and the others served their probes.
+    pub failovers: usize,
+    /// The last node that was cut off.
+    pub failover: Option<Failover>,
+    /// When the run killed all nodes after an acknowledged write, in ns on the history's clock.
+    pub power_loss: Option<i64>,
+    /// The requests that still lacked a reply at the deadline. A run waits for them only if no fault
+    /// affected a message or a process.
+    pub unanswered: Option<FailedRequests>,
+    /// For each request type that never succeeded: the main-phase requests that nodes did not
+    /// understand, or answered with a malformed reply.
+    pub unusable: Vec<FailedRequests>,
     /// The checker's warnings, if it accepts the history only with the retried final reads.
     #[doc(hidden)]
     pub accepted: Option<Vec<String>>,
@@ -33,13 +46,68 @@ pub struct Epilogue {
     /// guarantee that they do.
     #[doc(hidden)]
     pub isolated: usize,
+    /// The first of these nodes.
+    #[doc(hidden)]
+    pub first_isolated: Option<Stuck>,
     /// The liveness caveats, if the run was stored by a version without an epilogue.
     #[serde(skip)]
     #[doc(hidden)]
     pub former_doubts: Option<Vec<String>>,
 }
 
-/// A node that did not serve an operation on a healed network.
+impl Epilogue {
+    /// Returns whether the first probes passed, and the run then cut off a node or killed all nodes.
+    #[doc(hidden)]
+    pub fn had_outage(&self) -> bool {
+        self.failover.is_some() || self.power_loss.is_some()
+    }
+
+    /// Returns since when the nodes have had the conditions under which the run ended, in ns.
+    #[doc(hidden)]
+    pub fn last_change(&self) -> Option<i64> {
+        let failover = self.failover.as_ref();
+        let failover = failover.map(|failover| failover.healed.unwrap_or(failover.start));
+        self.power_loss.or(failover).or(self.cut)
+    }
+}
+
+/// A period in which one node was cut off from its peers. Times are in ns on the history's clock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Failover {
+    /// Name of the node.
+    pub node: String,
+    /// Whether the node could still send.
+    pub is_one_way: bool,
+    /// When the period began.
+    pub start: i64,
+    /// When the network healed. `None` if the run ended first.
+    pub healed: Option<i64>,
+}
+
+/// Client requests that failed in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FailedRequests {
+    /// Their number.
+    pub count: usize,
+    /// The earliest one.
+    pub first: SentRequest,
+}
+
+/// A client request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SentRequest {
+    /// The index of its operation's invocation.
+    pub operation: usize,
+    /// The node that it went to.
+    pub node: String,
+    /// Its message type.
+    pub kind: String,
+}
+
+/// A node that did not serve an operation of the epilogue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Stuck {

@@ -6,11 +6,11 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
-use super::{Action, Engine, NodeState, Phase, nanos};
+use super::{Action, Engine, NodeState, Phase};
 use crate::faults::effect::noted_value;
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
-use crate::faults::{Effect, NemesisOp};
+use crate::faults::{Effect, NemesisOp, Strike};
 
 /// The state of the links to a node.
 #[derive(Clone, Debug, PartialEq)]
@@ -75,6 +75,20 @@ impl Engine {
                 self.schedule.end_fault(&name, at);
             }
         }
+        self.apply_strike(now, name, f, begins, strike, Some(fault));
+    }
+
+    /// Begins or ends a fault, and records that as the operation `f`. `credited` is the fault's index in
+    /// the run's impact.
+    pub(super) fn apply_strike(
+        &mut self,
+        now: Duration,
+        name: String,
+        f: String,
+        begins: bool,
+        strike: Strike,
+        credited: Option<usize>,
+    ) {
         let done = strike.done;
         let done = done.or_else(|| noted_value(&strike.effects, &self.plan.setting.nodes));
         let op = Op::new(OpType::Info, Process::Nemesis, f, strike.value);
@@ -96,7 +110,10 @@ impl Engine {
                 }
                 None => changes.extend(Change::from_effect(&effect, &self.plan.setting.nodes)),
             }
-            self.count_effect(now, fault, effect, before);
+            match credited {
+                Some(fault) => self.count_effect(now, fault, effect, before),
+                None => self.hits = before,
+            }
         }
         let conditions = conditions
             .iter()
@@ -109,7 +126,7 @@ impl Engine {
         let noted = conditions.map(|(node, condition)| (node.into(), Edn::kw(condition.name())));
         let value = done.unwrap_or_else(|| Edn::Map(noted.collect()));
 
-        let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+        let time = self.history_time(now);
         let periods = self.journal.faults_mut();
         // A second beginning replaces the active period.
         let ended = stop_active(periods, &name, time).filter(|_| !begins);
@@ -134,7 +151,7 @@ impl Engine {
             return false;
         };
         if let Some(index) = ended {
-            let time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+            let time = self.history_time(now);
             self.journal.faults_mut()[index].stop = Some(time);
         }
         self.push(now, op);

@@ -403,7 +403,8 @@ impl Run {
     pub fn count_observed(&mut self, events: &[NetEvent]) {
         let node = |name: &str| self.schedule.nodes.iter().position(|node| node == name);
         let mut arrived: HashSet<u64> = HashSet::new();
-        for event in events {
+        let end = self.epilogue.cut.unwrap_or(i64::MAX);
+        for event in events.iter().filter(|event| event.time <= end) {
             let link = node(&event.src).zip(node(&event.dest));
             self.impact.nodes_talked |= link.is_some_and(|(src, dest)| src != dest);
             let is_copy = event.kind == EventKind::Recv && !arrived.insert(event.id);

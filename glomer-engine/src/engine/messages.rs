@@ -8,7 +8,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Fate, Passage, Role};
 use serde_json::json;
 
-use super::clients::{Mismatch, Owner};
+use super::clients::{Expired, Mismatch, Owner};
 use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
@@ -139,7 +139,6 @@ impl Engine {
     }
 
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
-        self.wait_for_backlog(now, dest, &body);
         let id = if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {
@@ -195,6 +194,9 @@ impl Engine {
             self.clients.set_deadline(passage.src, now + timeout);
         }
         if let Fate::Dropped(why) = passage.fate {
+            if self.network.role(passage.dest) == Role::Client {
+                self.note_stray_reply(now, passage.dest, &passage.message);
+            }
             return self.record_end(now, EventKind::Drop(why), &passage);
         }
         let (src, dest) = (passage.src, passage.dest);
@@ -204,7 +206,7 @@ impl Engine {
                 self.record_end(now, EventKind::Recv, &passage);
                 let body = passage.message;
                 let Some(owner) = self.clients.waiting(dest) else {
-                    return;
+                    return self.note_stray_reply(now, dest, &body);
                 };
                 if let Some(problem) = self.allowance.add_reply(&self.names[src.index()], &body) {
                     return self.stop(problem);
@@ -218,14 +220,15 @@ impl Engine {
                         return self.warn_of_malformed_reply(text);
                     }
                 };
-                if let Some(number) = self.clients.answered(dest, &read) {
+                if let Some(request) = self.clients.take_request(dest, &read) {
                     let reply = ReceivedReply {
                         from: self.names[src.index()].clone(),
                         text: body,
                         body: read,
                     };
-                    self.handle_reply(now, dest, owner, number, reply);
+                    self.handle_reply(now, dest, owner, request, reply);
                 } else {
+                    self.note_stray_reply(now, dest, &body);
                     self.clients.note_mismatch(dest, src.index(), &read);
                 }
             }
@@ -259,7 +262,7 @@ impl Engine {
         now: Duration,
         client: Address,
         owner: Owner,
-        number: u64,
+        (number, kind): (u64, String),
         reply: ReceivedReply,
     ) {
         match owner {
@@ -282,13 +285,14 @@ impl Engine {
                 let set_up = self.workload.continue_set_up(node, number, reply.clone());
                 self.handle_set_up(now, client, node, set_up, Some(&reply.body));
             }
-            Owner::Thread(thread) => self.continue_operation(now, thread, number, reply),
+            Owner::Thread(thread) => self.continue_operation(now, thread, number, kind, reply),
         }
     }
 
-    pub(super) fn expired(&mut self, now: Duration, client: Address, owner: Owner) {
+    pub(super) fn expired(&mut self, now: Duration, expired: Expired) {
+        let client = expired.client;
         let mismatch = self.clients.take_mismatch(client);
-        match owner {
+        match expired.owner {
             Owner::Init(node) => {
                 let instead = mismatch.map(|mismatch| json_text(&mismatch.body));
                 let problem = ProblemKind::NoInit {
@@ -309,6 +313,7 @@ impl Engine {
                 if let Some(mismatch) = mismatch {
                     self.explain_timeout(thread, mismatch);
                 }
+                self.note_timeout(thread, &expired);
                 self.time_out_operation(now, thread);
             }
         }

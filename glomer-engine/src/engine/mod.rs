@@ -17,10 +17,13 @@ pub mod limits;
 mod lines;
 mod messages;
 mod operations;
+mod outages;
 mod output;
 mod phases;
 mod probes;
 pub mod problem;
+mod replies;
+mod steps;
 mod storm;
 mod unread;
 pub mod wire;
@@ -53,8 +56,10 @@ use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
-use self::probes::{Probing, Step};
+use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
+use self::replies::Replies;
+use self::steps::Step;
 use self::storm::MessageCount;
 use self::unread::UnreadNodes;
 use crate::faults::grudge::Grudge;
@@ -197,6 +202,9 @@ pub struct Engine {
 
     history: History,
     epilogue: Epilogue,
+    /// Random numbers for the steps that repeat the probes.
+    outage_rng: Rng,
+    replies: Replies,
     /// The functions of which a node did not understand a request.
     rejected: BTreeSet<String>,
     /// Approximate size of the history's values in bytes.
@@ -311,6 +319,8 @@ impl Engine {
             grudges: Vec::new(),
             history: History::default(),
             epilogue: Epilogue::default(),
+            outage_rng: Rng::named(plan.seed, &["outages"]),
+            replies: Replies::default(),
             rejected: BTreeSet::new(),
             history_bytes: 0,
             journal: Journal::default(),
@@ -372,6 +382,11 @@ impl Engine {
     /// Returns the start of the main phase.
     pub fn origin(&self) -> Option<Duration> {
         self.origin
+    }
+
+    /// Converts a time to the history's clock, in ns.
+    fn history_time(&self, now: Duration) -> i64 {
+        nanos(now.saturating_sub(self.origin.unwrap_or_default()))
     }
 
     /// Returns the operations and faults of the run so far.
@@ -463,6 +478,7 @@ impl Engine {
 
     /// Takes the epilogue. Call this after the run.
     pub(crate) fn take_epilogue(&mut self) -> Epilogue {
+        self.epilogue.unusable = self.replies.unusable();
         std::mem::take(&mut self.epilogue)
     }
 
@@ -594,8 +610,8 @@ impl Engine {
                 }
                 self.arrived(now, event);
             }
-            while with_timeouts && let Some((address, owner)) = self.clients.expired(now) {
-                self.expired(now, address, owner);
+            while with_timeouts && let Some(request) = self.clients.take_expired(now) {
+                self.expired(now, request);
             }
             let progressed = self.advance(now);
             self.reconnect(now);
@@ -669,10 +685,8 @@ impl Engine {
             Phase::Healing(_) => ("healing", None),
             Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
             Phase::Final(_) => ("final operations", None),
-            Phase::Probing(probing) if probing.step == Step::Reread => {
-                ("repeating final reads", None)
-            }
-            Phase::BeforeEpilogue(_) | Phase::Probing(_) => ("probing", None),
+            Phase::BeforeEpilogue(_) => ("probing", None),
+            Phase::Probing(probing) => (probing.step.activity(), None),
             Phase::Over => ("over", None),
         };
         Status {

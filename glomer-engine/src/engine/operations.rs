@@ -5,13 +5,15 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{Op, OpType, Process};
+use glomer_runtime::Error;
 
 use super::clients::Owner;
+use super::epilogue::SentRequest;
 use super::problem::Problem;
-use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, nanos, shorten};
+use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, shorten};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
-use crate::workloads::received::{MalformedReply, ReceivedReply};
+use crate::workloads::received::{MalformedReply, ReceivedReply, is_error};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
 
 /// Maximum number of warnings about malformed replies. The history has all of them.
@@ -49,15 +51,43 @@ impl Engine {
         self.perform_action(now, thread, action);
     }
 
-    /// Continues the operation of a thread after a reply.
+    /// Continues the operation of a thread after the reply to a request of this type.
     pub(super) fn continue_operation(
         &mut self,
         now: Duration,
         thread: usize,
         number: u64,
+        kind: String,
         reply: ReceivedReply,
     ) {
+        let (node, has_failed) = (reply.from.clone(), is_error(&reply.body));
+        // A custom workload may provoke these errors on purpose.
+        let mut is_rejected =
+            has_failed && is_rejection(&reply.body) && !self.plan.workload.is_own();
         let action = self.workload.continue_operation(thread, number, reply);
+        if let Ok(ClientAction::End(end)) = &action
+            && let Some(MalformedReply {
+                from,
+                problem,
+                body,
+            }) = &end.malformed_reply
+        {
+            is_rejected = true;
+            self.warn_of_malformed_reply(format!(
+                "{from} replied to {kind} with {body}, but {problem}"
+            ));
+        }
+        match &self.invoked[thread] {
+            Some(operation) if is_rejected && self.epilogue.cut.is_none() => {
+                self.replies.note_rejection(SentRequest {
+                    operation: operation.invoked.index,
+                    node: node.to_string(),
+                    kind,
+                });
+            }
+            _ if is_rejected || has_failed => {}
+            _ => self.replies.note_success(kind),
+        }
         self.perform_action(now, thread, action);
     }
 
@@ -98,16 +128,6 @@ impl Engine {
         op.notation.extra.extend(end.extra);
         if let Some(client) = &self.thread_clients[thread] {
             self.clients.forget(client.address);
-        }
-        if let Some(reply) = end.malformed_reply {
-            let f = &op.notation.f;
-            let MalformedReply {
-                from,
-                problem,
-                body,
-            } = reply;
-            let text = format!("{from} replied to {f} with {body}, but {problem}");
-            self.warn_of_malformed_reply(text);
         }
         let process = self.threads.process(thread);
         let value = end.value.unwrap_or_else(|| op.notation.value.clone());
@@ -174,7 +194,7 @@ impl Engine {
 
     pub(super) fn push(&mut self, now: Duration, mut op: Op) {
         op.index = self.next_index();
-        op.time = nanos(now.saturating_sub(self.origin.unwrap_or_default()));
+        op.time = self.history_time(now);
         self.history_bytes += bytes(&op.value);
         if self.epilogue.cut.is_none() {
             return self.history.0.push(op);
@@ -185,4 +205,11 @@ impl Engine {
         }
         self.epilogue.history.0.push(op);
     }
+}
+
+/// Returns whether an error reply says that the node did not understand the request.
+fn is_rejection(error: &Edn) -> bool {
+    let code = error.get("code").and_then(Edn::as_int);
+    let code = code.and_then(|code| u32::try_from(code).ok());
+    matches!(code, Some(Error::NOT_SUPPORTED | Error::MALFORMED_REQUEST))
 }

@@ -74,7 +74,7 @@ impl Engine {
     }
 
     /// Returns whether the faults end before the epilogue.
-    fn recovers(&self) -> bool {
+    pub(super) fn recovers(&self) -> bool {
         self.workload.has_final_phase() || self.plan.setting.calms_down
     }
 

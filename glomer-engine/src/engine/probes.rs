@@ -1,39 +1,23 @@
-//! The liveness check at the end of a run: the *epilogue*.
-//!
-//! A silent node violates no safety property, and while faults are active it has an excuse. So
-//! after the main phase and its final reads, the engine ends all faults, heals the network, and
-//! asks the nodes to work, much like the liveness mode of TigerBeetle's simulator. There are three
-//! [steps](Step):
-//!
-//! 1. Retry the final reads that failed or were incomplete, to tell a late value from a lost one.
-//! 2. Perform the workload's probes on each node that has a client.
-//! 3. Read until the probes' writes are visible.
+//! Performs one [step](Step) of the epilogue.
 //!
 //! Gossip never ends, so the engine cannot wait for a quiet network. Instead, each step retries
 //! with randomized backoff until a deadline, which progress renews. A node is *stuck* if even an
 //! attempt that began after the deadline makes no progress, unless it only lacks writes whose
-//! visibility the workload does not guarantee. A stuck node ends the run after the current step.
+//! visibility the workload does not guarantee.
 //!
-//! # Invariants
-//!
-//! - The run's history and figures are closed first. Later operations go to the epilogue's history,
-//!   although the checker sees both and may still find a safety violation.
-//! - No probe writes before step 1 is over, because a write may repair what the run lost.
-//! - A node cannot renew the deadline forever. Progress is a probe that passes, a read that lacks
-//!   less than any earlier attempt, or the first reply to a main-phase request that had timed out.
+//! Invariant: a node cannot renew the deadline forever. Progress is a probe that passes, a read that
+//! lacks less than any earlier attempt, or the first reply to a main-phase request that had timed out.
 
 use std::time::Duration;
 
-use glomer_checkers_core::history::OpType;
-use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Address, Role};
 
 use super::epilogue::{Late, Stuck};
 use super::problem::Problem;
-use super::{Engine, Phase, nanos};
+use super::steps::Step;
+use super::{Engine, Phase};
+use crate::workloads::Unseen;
 use crate::workloads::answer::Answer;
-use crate::workloads::{Asks, Unseen};
 
 /// Time from the last success to the deadline, apart from a recovery time that the user set.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -43,19 +27,13 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_
 
 /// Time between two operations of a client, and before the epilogue. The gap lets an event's time
 /// tell whether it belongs to the epilogue, and advances virtual time even without any latency.
-const TICK: Duration = Duration::from_millis(1);
+pub(super) const TICK: Duration = Duration::from_millis(1);
 
-/// The steps, in their order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    /// Clients retry the final reads that failed or lack something. This comes first, because a
-    /// write may repair what the run lost.
-    Reread,
-    /// One client of each node performs the probes.
-    Probe,
-    /// These clients read until they see what the probes wrote.
-    ReadBack,
-}
+/// Time from the last acknowledgement to the power loss. It is too short for a disk to catch up.
+const INSTANT: Duration = Duration::from_micros(1);
+
+/// Duration of a power loss. It outlasts the messages in flight, which could restore a lost write.
+const DOWNTIME: Duration = Duration::from_secs(1);
 
 pub(super) struct Probing {
     pub(super) step: Step,
@@ -83,107 +61,70 @@ struct Prober {
     /// earlier operation is never the last.
     is_last_try: bool,
     has_given_up: bool,
+    /// Whether it must get a result for one read after its probes, whatever that read shows.
+    must_read: bool,
+    /// Whether its current operation is that read.
+    is_reading: bool,
 }
 
 impl Probing {
-    /// Returns when the next operation starts.
+    /// Returns when the next operation starts, or when the wait ends.
     pub(super) fn next_due(&self) -> Option<Duration> {
+        if self.step.waits() {
+            return Some(self.deadline);
+        }
         self.threads.iter().filter_map(|prober| prober.due).min()
     }
 }
 
 impl Engine {
-    /// Returns whether the user's checks of states see the current moment.
-    pub fn checks_states(&self) -> bool {
-        self.epilogue.cut.is_none() || self.plan.setting.requires_progress
-    }
-
-    /// Checks the history, and returns the next phase. The run continues only if there are reads to
-    /// retry or nodes to probe.
-    pub(super) fn close_history(&mut self, now: Duration) -> Phase {
-        if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
-            return Phase::Over;
-        }
-        let verdict = self.workload.check(Vec::new());
-        self.journal.judge(verdict);
-        let mut threads = 0..self.threads.count();
-        if !threads.any(|thread| self.workload.unseen(thread).is_some()) && !self.needs_probes() {
-            return Phase::Over;
-        }
-        for warning in self.unused_changes() {
-            self.actions.push(super::Action::Warn(warning));
-        }
-        self.network.drop_unused_changes();
-        let time = nanos(now - self.origin.unwrap_or_default());
-        self.epilogue.cut = Some(time);
-        self.clients.is_in_epilogue = true;
-        self.journal.cut_at(time);
-        Phase::BeforeEpilogue(now + TICK)
-    }
-
-    /// Returns whether nodes do not know a function. The run is then invalid, and waiting would not help.
-    fn lacks_a_function(&self) -> bool {
-        self.rejected.iter().any(|f| {
-            let mut ops = self.history.client_ops();
-            !ops.any(|op| op.kind == OpType::Ok && op.f == *f)
-        })
-    }
-
-    fn main_validity(&self) -> Option<Validity> {
-        self.journal.verdict().map(|verdict| verdict.validity())
-    }
-
-    /// Returns whether a safety property is violated. A rejection alone does not prove that,
-    /// because a checker may also reject a history in which nothing succeeded.
-    fn is_refuted(&self) -> bool {
-        let is_rejected = self.main_validity() == Some(Validity::False) && self.status.ok > 0;
-        self.epilogue.refuted.is_some() || is_rejected && self.epilogue.accepted.is_none()
-    }
-
-    fn needs_probes(&self) -> bool {
-        self.plan.has_probes() && !self.is_refuted()
-    }
-
     fn patience(&self) -> Duration {
         PATIENCE + self.plan.given_recovery_time().unwrap_or_default()
     }
 
-    /// Renews the deadline if a message shows that a node is still working through main-phase
-    /// requests.
-    pub(super) fn wait_for_backlog(&mut self, now: Duration, dest: Address, body: &str) {
-        if self.epilogue.cut.is_some()
-            && self.network.role(dest) == Role::Client
-            && self.clients.shortens_backlog(dest, body)
+    /// Gives a node more time, because it is still working through main-phase requests.
+    pub(super) fn renew_deadline(&mut self, now: Duration) {
+        let deadline = now + self.patience();
+        if let Phase::Probing(probing) = &mut self.phase
+            && !matches!(probing.step, Step::Settle | Step::PowerOff)
         {
-            let deadline = now + self.patience();
-            if let Phase::Probing(probing) = &mut self.phase {
-                probing.deadline = probing.deadline.max(deadline);
-            }
+            probing.deadline = probing.deadline.max(deadline);
         }
     }
 
     /// Returns the phase of a step that begins now.
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
+        self.prepare_step(now, step);
         let (threads, nodes) = (self.threads.count(), self.nodes.len());
         let (count, wait) = match step {
             Step::Reread => (threads, TICK),
-            Step::Probe => (threads.min(nodes), TICK),
             Step::ReadBack => (threads.min(nodes), PAUSE.0),
+            _ => (threads.min(nodes), TICK),
+        };
+        let takes_part = |node: usize| match step {
+            Step::Reread | Step::ReadBack => (node..count)
+                .step_by(nodes)
+                .any(|thread| self.workload.unseen(thread).is_some()),
+            Step::Probe | Step::ProbeAgain => true,
+            Step::Failover { lost } => node != lost,
+            Step::LastWrite { writer } => node == writer,
+            Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
         };
         let prober = |thread: usize| Prober {
-            due: (thread < nodes
-                && (step == Step::Probe
-                    || (thread..count)
-                        .step_by(nodes)
-                        .any(|thread| self.workload.unseen(thread).is_some())))
-            .then_some(now + wait),
+            due: (thread < nodes && takes_part(thread)).then_some(now + wait),
+            // The probes of such a workload only write.
+            must_read: matches!(step, Step::Failover { .. }) && self.workload.has_final_phase(),
             ..Prober::default()
         };
-        let threads: Vec<Prober> = (0..count).map(prober).collect();
-        self.epilogue.has_probed |= step == Step::Probe;
+        let threads = (0..count).map(prober).collect();
+        let duration = match step {
+            Step::Settle => self.plan.recovery_time,
+            Step::PowerOff => DOWNTIME,
+            _ => self.patience(),
+        };
         Phase::Probing(Probing {
             step,
-            deadline: self.heal_network(now) + self.patience(),
+            deadline: self.heal_network(now) + duration,
             rng: Rng::named(self.plan.seed, &["probes"]),
             threads,
             has_advanced: false,
@@ -192,16 +133,22 @@ impl Engine {
 
     /// Starts the operations that are due, or ends the step. Returns whether anything happened.
     pub(super) fn probe(&mut self, now: Duration) -> bool {
+        let awaits_replies = self.awaits_replies();
         let Phase::Probing(probing) = &mut self.phase else {
             return false;
         };
         let step = probing.step;
-        let is_idle = probing.next_due().is_none() && self.threads.all_free();
+        let is_idle = match step {
+            Step::AwaitReplies if !awaits_replies => true,
+            Step::PowerOn => self.nemesis_completion.is_none(),
+            _ if step.waits() => now >= probing.deadline,
+            _ => probing.next_due().is_none() && self.threads.all_free(),
+        };
         let mut threads = probing.threads.iter_mut().enumerate();
         let next = threads.find(|(thread, prober)| match prober.due {
             Some(due) => due <= now,
             // The read of another thread may have shown a value that this one lacks.
-            None if is_idle && step != Step::Probe && !prober.has_given_up => {
+            None if is_idle && step.reads() && !prober.has_given_up => {
                 self.workload.unseen(*thread).is_some()
             }
             None => false,
@@ -219,13 +166,16 @@ impl Engine {
         };
         prober.due = None;
         prober.is_last_try = now >= probing.deadline;
-        let chosen = match step {
-            Step::Probe => self.workload.probe(thread, prober.passed),
-            Step::Reread | Step::ReadBack => {
-                prober.unseen = self.workload.unseen(thread);
-                self.workload.read_unseen(thread)
-            }
+        let mut chosen = if step.reads() {
+            prober.unseen = self.workload.unseen(thread);
+            self.workload.read_unseen(thread)
+        } else {
+            self.workload.probe(thread, prober.passed)
         };
+        prober.is_reading = prober.must_read && matches!(chosen, Ok(None));
+        if prober.is_reading {
+            chosen = self.workload.read_unseen(thread);
+        }
         match chosen {
             Ok(Some(op)) => self.invoke(now, thread, op),
             // The threads of a node take turns, because their retries together could overload it.
@@ -248,7 +198,7 @@ impl Engine {
         index: usize,
         answer: Answer,
     ) {
-        let patience = self.patience();
+        let (patience, time) = (self.patience(), self.history_time(now));
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
@@ -265,10 +215,14 @@ impl Engine {
                 prober.least = unseen.as_ref().map(|_| least);
                 unseen.as_ref().is_none_or(|unseen| unseen.count < least)
             }
-            None => answer.is_result() || answer == Answer::NotAsked,
+            None => answer.is_result() || answer == Answer::NotAsked && !prober.is_reading,
         };
-        prober.due = Some(now + TICK);
+        prober.due = Some(match probing.step {
+            Step::LastWrite { .. } => now + INSTANT,
+            _ => now + TICK,
+        });
         if has_advanced {
+            prober.must_read &= !prober.is_reading;
             prober.passed += 1;
             prober.tries.clear();
             probing.has_advanced = true;
@@ -276,7 +230,7 @@ impl Engine {
             if let (Step::Reread, Some(lacked)) =
                 (probing.step, before.and_then(|before| before.example))
             {
-                let (node, time) = (node.clone(), nanos(now - self.origin.unwrap_or_default()));
+                let node = node.clone();
                 epilogue.late = Some(Late { node, lacked, time });
             }
         } else if answer != Answer::NotAsked {
@@ -289,14 +243,18 @@ impl Engine {
                 let tries_next = probing.step == Step::Probe && !self.plan.workload.is_own();
                 (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
                 prober.passed += 1;
-                match unseen.filter(|_| answer.is_result()) {
-                    Some(unseen) if !unseen.is_guaranteed => epilogue.isolated += 1,
-                    _ if epilogue.stuck.iter().any(|stuck| stuck.node == *node) => {}
-                    unseen => epilogue.stuck.push(Stuck {
-                        node: node.clone(),
-                        tries: std::mem::take(&mut prober.tries),
-                        lacks: unseen.and_then(|unseen| unseen.example),
-                    }),
+                let unseen = unseen.filter(|_| answer.is_result());
+                let is_allowed = unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);
+                let stuck = Stuck {
+                    node: node.clone(),
+                    tries: std::mem::take(&mut prober.tries),
+                    lacks: unseen.and_then(|unseen| unseen.example),
+                };
+                if is_allowed {
+                    epilogue.isolated += 1;
+                    epilogue.first_isolated.get_or_insert(stuck);
+                } else if epilogue.stuck.iter().all(|other| other.node != *node) {
+                    epilogue.stuck.push(stuck);
                 }
                 if !answer.is_result() {
                     let node_threads = probing.threads[thread..]
@@ -305,76 +263,6 @@ impl Engine {
                     node_threads.for_each(|prober| prober.has_given_up = true);
                 }
             }
-        }
-    }
-
-    /// Checks what a step added to the history, and returns the next phase. A stuck node ends the run, because
-    /// the others may depend on it.
-    fn end_step(&mut self, now: Duration, step: Step, has_advanced: bool) -> Phase {
-        if step == Step::Reread {
-            self.check_retried_reads(has_advanced);
-        }
-        let is_stuck = !self.epilogue.stuck.is_empty();
-        match step {
-            Step::Reread if is_stuck || !self.needs_probes() => Phase::Over,
-            Step::Reread => self.begin_step(now, Step::Probe),
-            Step::Probe if !is_stuck => self.begin_step(now, Step::ReadBack),
-            Step::Probe | Step::ReadBack => {
-                let can_check = if self.workload.has_final_phase() {
-                    // Such a checker expects reads of everything after the last write.
-                    step == Step::ReadBack && (has_advanced || is_stuck)
-                } else {
-                    !self.plan.workload.is_own() || self.plan.setting.requires_progress
-                };
-                if can_check
-                    && (self.main_validity() != Some(Validity::False)
-                        || self.epilogue.accepted.is_some())
-                {
-                    let verdict = self.workload.check(Vec::new());
-                    // A probe's write that never shows is a lack of progress. The loss of an older one is more.
-                    let counts = !is_stuck
-                        || !self.workload.has_final_phase()
-                        || self.has_lost_old_write(&verdict);
-                    self.epilogue.refuted = Some(verdict)
-                        .filter(|verdict| counts && verdict.validity() == Validity::False);
-                }
-                Phase::Over
-            }
-        }
-    }
-
-    /// Returns whether the last reads lack a write from before the epilogue.
-    fn has_lost_old_write(&self, verdict: &Verdict) -> bool {
-        let mut writes = verdict
-            .reasons()
-            .iter()
-            .filter_map(|reason| reason.operations().first());
-        let mut unseen =
-            (0..self.threads.count()).filter_map(|thread| self.workload.unseen(thread));
-        writes.any(|index| *index < self.history.0.len())
-            || unseen.any(|unseen| unseen.has_old_write)
-    }
-
-    /// Checks the history again, if the retried reads may change its verdict.
-    fn check_retried_reads(&mut self, has_advanced: bool) {
-        let main_validity = self.main_validity();
-        let still_lacks = self
-            .epilogue
-            .stuck
-            .iter()
-            .any(|stuck| stuck.lacks.is_some());
-        if has_advanced && main_validity != Some(Validity::True)
-            || still_lacks && main_validity != Some(Validity::False)
-        {
-            let verdict = self.workload.check(Vec::new());
-            match verdict.validity() {
-                Validity::True => self.epilogue.accepted = Some(verdict.warnings().to_vec()),
-                Validity::False => self.epilogue.refuted = Some(verdict),
-                Validity::Unknown => {}
-            }
-        }
-        if self.is_refuted() || main_validity != Some(Validity::False) {
-            self.epilogue.late = None;
         }
     }
 }

@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -6,7 +5,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::Host;
 
-use super::grudge::Grudge;
+use super::grudge::isolation;
 use super::plan::Plan;
 use super::schedule::HOLD_ONE;
 use super::{Effect, Fault, Hold, Kill, Needs, Partition, Pause, Strike};
@@ -155,15 +154,4 @@ impl Fault for Aimed {
             done: None,
         }
     }
-}
-
-/// Returns the partition between one node and all others.
-fn isolation(node: usize, nodes: usize) -> Grudge {
-    let others: BTreeSet<usize> = (0..nodes).filter(|other| *other != node).collect();
-    let mut grudge: Grudge = others
-        .iter()
-        .map(|other| (*other, BTreeSet::from([node])))
-        .collect();
-    grudge.insert(node, others);
-    grudge
 }

@@ -124,6 +124,17 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
     (0..nodes).map(|node| (node, drops(node))).collect()
 }
 
+/// Returns the partition between one node and all others.
+pub(crate) fn isolation(node: usize, nodes: usize) -> Grudge {
+    let others: BTreeSet<usize> = (0..nodes).filter(|other| *other != node).collect();
+    let mut grudge: Grudge = others
+        .iter()
+        .map(|other| (*other, BTreeSet::from([node])))
+        .collect();
+    grudge.insert(node, others);
+    grudge
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,6 +6,9 @@ use super::plan::Plan;
 use super::{Effect, Fault, Strike, Target};
 
 /// Kills nodes, and restarts them later with the data on their disks.
+///
+/// If the fault may kill all nodes at once, the run ends with a power loss: it kills all nodes right
+/// after an acknowledged write, restarts them, and reads.
 #[derive(Clone, Copy, Debug)]
 pub struct Kill;
 
@@ -20,6 +23,10 @@ impl Fault for Kill {
 
     fn functions(&self) -> (Cow<'_, str>, Cow<'_, str>) {
         ("kill".into(), "start".into())
+    }
+
+    fn may_kill_all(&self, plan: &Plan) -> bool {
+        !plan.spares_majority()
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

@@ -150,25 +150,41 @@ impl Plan {
         self.setting.asks == Asks::Probes && self.workload.has_probes(&self.setting)
     }
 
+    /// Returns whether node faults target at most a minority.
+    pub(super) fn spares_majority(&self) -> bool {
+        self.keeps_majority && self.setting.nodes.len() > 2
+    }
+
     /// Checks that the run can show progress, if the plan requires it.
     ///
     /// # Errors
-    /// If the run has no probes, or a node has no client.
+    /// If the run has no probes, a node has no client, or failover has no second node.
     pub fn check_progress(&self) -> Result<(), String> {
         let (workload, nodes) = (&self.workload, self.setting.nodes.len());
+        let goal = if self.setting.requires_failover {
+            "failover"
+        } else {
+            "progress"
+        };
+        if self.setting.requires_failover && nodes < 2 {
+            return Err(
+                "failover needs a node that takes over; add nodes, or do not require failover"
+                    .to_owned(),
+            );
+        }
         if self.setting.requires_progress && !workload.has_probes(&self.setting) {
             return Err(format!(
-                "{workload} cannot require progress, because it has no probes; implement `Workload::probe`"
+                "{workload} cannot require {goal}, because it has no probes; implement `Workload::probe`"
             ));
         }
         if self.setting.requires_progress && self.setting.asks == Asks::Nothing {
-            return Err(
-                "progress needs the probes; turn them on, or do not require progress".to_owned(),
-            );
+            return Err(format!(
+                "{goal} needs the probes; turn them on, or do not require {goal}"
+            ));
         }
         if self.setting.requires_progress && self.setting.concurrency < nodes {
             return Err(format!(
-                "progress needs a client for each node; raise the concurrency to {nodes}"
+                "{goal} needs a client for each node; raise the concurrency to {nodes}"
             ));
         }
         Ok(())
@@ -262,6 +278,12 @@ pub trait Fault: fmt::Debug + Send + Sync {
         false
     }
 
+    /// Returns whether the fault may kill all nodes at once, and spare their disks.
+    #[doc(hidden)]
+    fn may_kill_all(&self, _: &Plan) -> bool {
+        false
+    }
+
     /// Returns whether the user asked for the fault only through a set, such as [`all`](super::all).
     #[doc(hidden)]
     fn is_of_set(&self) -> bool {
@@ -289,7 +311,7 @@ impl Strike {
         effect: impl Fn(usize) -> Effect,
     ) -> Strike {
         let count = plan.setting.nodes.len();
-        let target = if plan.keeps_majority && count > 2 {
+        let target = if plan.spares_majority() {
             target.at_most_minority()
         } else {
             target

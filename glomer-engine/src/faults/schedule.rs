@@ -44,8 +44,13 @@
 //! Version 4 is that of a run with [`Delivery::InTurn`](glomer_runtime::sim::Delivery::InTurn). In its
 //! replay, a node handles messages with a latency in the order of their arrival. In the replay of an earlier
 //! version, the turn latency reorders the messages of different senders, as it did in the recorded run.
+//!
+//! Version 5 also has the power loss that follows the probes, whose `begin` has no meaning:
+//! `{"fault":"power-loss","value":":after-probes","begin":0.0,"effects":[]}`. The key `keeps-order` says
+//! whether messages are ordered as in version 4.
 
 pub(crate) mod edits;
+mod power_loss;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
@@ -67,10 +72,10 @@ use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 4;
+pub(super) const VERSION: u64 = 5;
 
 /// The last of the arguments of a schedule that [keeps the order](Schedule::keeps_order). A file has its
-/// version instead. Programs may name all fields of a schedule, so this cannot be a field.
+/// version or a key instead. Programs may name all fields of a schedule, so this cannot be a field.
 const KEEPS_ORDER: &str = "--keeps-order";
 
 /// Name of the faults that set an option of the nodes.
@@ -78,6 +83,10 @@ pub(super) const CHOICE: &str = "choice";
 
 /// Name of the faults that change a single message.
 pub(super) const MESSAGE: &str = "message";
+
+/// The name and the value of the power loss after the probes. A custom fault may have the same name.
+pub(crate) const POWER_LOSS: &str = "power-loss";
+const AFTER_PROBES: &str = "after-probes";
 
 /// The faults whose effects keep messages until the fault ends.
 pub(super) const HOLD: &str = "hold";
@@ -129,6 +138,7 @@ pub(super) struct ScheduleFile {
     #[serde(default)]
     arguments: Vec<String>,
     pub(super) shrunk: Option<bool>,
+    keeps_order: Option<bool>,
     operations: Vec<Planned>,
     faults: Vec<PlannedFault>,
 }
@@ -145,7 +155,7 @@ impl From<ScheduleFile> for Schedule {
             operations: file.operations,
             faults: file.faults,
         };
-        if file.version >= 4 {
+        if file.keeps_order.unwrap_or(file.version >= 4) {
             schedule.keep_order();
         }
         schedule
@@ -442,6 +452,9 @@ impl Schedule {
         if changes > 0 {
             size += &format!(", {}", counted(changes, "changed message"));
         }
+        if self.has_power_loss() {
+            size += ", a power loss";
+        }
         for (name, value) in self.choices() {
             size += &format!(", {name} = {value}");
         }
@@ -483,6 +496,8 @@ pub(super) enum Meaning {
     Choice,
     /// A change to a single message.
     Message,
+    /// The power loss after the probes.
+    PowerLoss,
 }
 
 impl PlannedFault {
@@ -491,6 +506,7 @@ impl PlannedFault {
         match (self.fault.as_str(), &self.value) {
             (CHOICE, _) => Meaning::Choice,
             (MESSAGE, _) => Meaning::Message,
+            (POWER_LOSS, Edn::Keyword(when)) if when == AFTER_PROBES => Meaning::PowerLoss,
             (LATE_COPY, _) => Meaning::LateCopy,
             (HOLD, _) => Meaning::Hold,
             (_, Edn::Keyword(target)) if target == HOLD_ONE => Meaning::Hold,
@@ -498,9 +514,13 @@ impl PlannedFault {
         }
     }
 
-    /// Returns whether this entry is a fault, as opposed to an option of the nodes or a change to a message.
+    /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
+    /// change to a message or the power loss after the probes.
     pub fn is_fault(&self) -> bool {
-        !matches!(self.meaning(), Meaning::Choice | Meaning::Message)
+        !matches!(
+            self.meaning(),
+            Meaning::Choice | Meaning::Message | Meaning::PowerLoss
+        )
     }
 
     /// Returns the effects with the numbers of nodes.

@@ -110,6 +110,10 @@ impl Fault for Member {
         self.0.ignores_targets()
     }
 
+    fn may_kill_all(&self, plan: &Plan) -> bool {
+        self.0.may_kill_all(plan)
+    }
+
     fn is_of_set(&self) -> bool {
         true
     }

@@ -191,6 +191,10 @@ impl<Op: Clone, Output: Clone, A, B> Readback<Either<Op, A>, Either<Output, B>>
         }
     }
 
+    fn repeat_probes(&mut self) {
+        self.0.repeat_probes();
+    }
+
     fn unseen(&self, thread: usize) -> Option<(Either<Op, A>, Unseen)> {
         let (op, unseen) = self.0.unseen(thread)?;
         Some((Either::Base(op), unseen))
@@ -271,6 +275,10 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
 
     fn probe(&mut self, node: usize, done: usize) -> Option<Self::Op> {
         self.base.probe(node, done).map(Either::Base)
+    }
+
+    fn repeat_probes(&mut self, rng: &Rng) {
+        self.base.repeat_probes(rng);
     }
 
     fn readback(setting: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Output>>> {

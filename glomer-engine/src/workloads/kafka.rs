@@ -256,6 +256,10 @@ impl Workload for Kafka {
         })
     }
 
+    fn repeat_probes(&mut self, rng: &Rng) {
+        self.probes.repeat(rng);
+    }
+
     fn readback(setting: &Setting) -> Option<Box<dyn Readback<Op, Output>>> {
         Some(Box::new(LogReads::new(setting)))
     }

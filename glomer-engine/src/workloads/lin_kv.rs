@@ -54,6 +54,8 @@ pub struct LinKv {
     next_key: u64,
     timeout: Duration,
     probes: ProbeKeys<Access>,
+    /// Whether a repeated round of probes ends with `cas` instead of `write`. Either may forget the disk.
+    ends_with_cas: bool,
 }
 
 /// The kinds of operations. A read comes first, because a write may repair what a key lost.
@@ -82,6 +84,19 @@ impl LinKv {
             key: self.next_key - 1,
             ..Key::default()
         }
+    }
+
+    /// Returns a probe of a repeated round, which begins with a read of `previous` and ends with a change.
+    fn repeated_probe(&self, node: usize, done: usize, previous: u64) -> Option<Op> {
+        let new = self.probes.new_key(node);
+        let (key, f) = match done {
+            0 => (previous, Function::Read),
+            1 => (new, Function::Write(Edn::Int(1))),
+            2 => (new, Function::Cas(Edn::Int(1), Edn::Int(2))),
+            3 if !self.ends_with_cas => (new, Function::Write(Edn::Int(3))),
+            _ => return None,
+        };
+        Some(Op { key: key.into(), f })
     }
 
     /// Returns the next free thread of a group.
@@ -217,6 +232,9 @@ impl Workload for LinKv {
 
     /// The first `cas` keeps the value, so it must succeed even if it is retried.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
+        if let Some(previous) = self.probes.previous() {
+            return self.repeated_probe(node, done, previous);
+        }
         let first = [Access::Write, Access::Cas, Access::Cas, Access::Read];
         let (key, access) = self.probes.next(node, done, &first)?;
         let f = match access {
@@ -226,6 +244,11 @@ impl Workload for LinKv {
             Access::Write => Function::Write(Edn::Int(1)),
         };
         Some(Op { key: key.into(), f })
+    }
+
+    fn repeat_probes(&mut self, rng: &Rng) {
+        self.probes.repeat(rng);
+        self.ends_with_cas = rng.chance(0.5);
     }
 
     fn examines_error(op: &Op, code: u32) -> bool {

@@ -241,9 +241,17 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     ///
     /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the
     /// workload has no final phase, a second call also gets the probes, marked as final.
+    ///
+    /// A test that requires progress may repeat the probes, with `done` starting at 0 again: for each failover,
+    /// and before and after a [power loss](crate::faults::Kill). To expose lost data, begin with a read, and
+    /// end with a write.
     fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
         None
     }
+
+    /// Prepares another round of probes.
+    #[doc(hidden)]
+    fn repeat_probes(&mut self, _: &Rng) {}
 
     /// Returns what retries the final reads, and reads what the probes wrote.
     #[doc(hidden)]
@@ -365,16 +373,14 @@ pub struct Setting {
     pub calms_down: bool,
     /// Whether a node that fails its [probes](Workload::probe) makes the run invalid.
     pub requires_progress: bool,
+    /// Whether the other nodes must also pass their probes while each node in turn is cut off.
+    pub requires_failover: bool,
     /// What the run asks the nodes after the main phase and its final reads.
     #[doc(hidden)]
     pub asks: Asks,
     /// Whether the user set the recovery time, even if to its default.
     #[doc(hidden)]
     pub limits_recovery: bool,
-    /// Whether each node reads what the probes wrote at the others, even if the workload does not
-    /// guarantee that these writes become visible.
-    #[doc(hidden)]
-    pub examines_replication: bool,
     /// Timeout for the reply to `init`.
     pub init_timeout: Duration,
     /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
@@ -402,9 +408,9 @@ impl Setting {
             links: LinkKind::Unordered,
             calms_down: false,
             requires_progress: false,
+            requires_failover: false,
             asks: Asks::Probes,
             limits_recovery: false,
-            examines_replication: false,
             init_timeout: Duration::from_secs(10),
             choices: BTreeMap::new(),
             draws_choices: false,

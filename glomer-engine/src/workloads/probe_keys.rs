@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::Rng;
 
 use super::Setting;
 use super::unique_numbers::UniqueNumbers;
 
-/// Follows the operations of a run until its first probe. `F` is a kind of operation.
+/// Follows the operations of a run. `F` is a kind of operation.
 #[derive(Clone, Debug)]
 pub(super) struct ProbeKeys<F> {
     threads: usize,
@@ -16,6 +17,9 @@ pub(super) struct ProbeKeys<F> {
     /// The first key above all others.
     new: u64,
     is_probing: bool,
+    /// The new key on which a probe last passed, in this round and in the one before it.
+    last: Option<u64>,
+    previous: Option<u64>,
     values: UniqueNumbers,
 }
 
@@ -26,6 +30,8 @@ impl<F> Default for ProbeKeys<F> {
             failed: Vec::new(),
             new: 0,
             is_probing: false,
+            last: None,
+            previous: None,
             values: UniqueNumbers::default(),
         }
     }
@@ -58,14 +64,34 @@ impl<F: Copy + Ord> ProbeKeys<F> {
             } else {
                 self.failed[node].insert(access)
             };
+        } else if has_result && access.0 >= self.new {
+            self.last = Some(access.0);
         }
+    }
+
+    /// Begins another round, with new keys. It skips some, so that a node of a sharded store does not
+    /// always get a key that it owns.
+    pub(super) fn repeat(&mut self, rng: &Rng) {
+        let nodes = self.failed.len() as u64;
+        self.new = self.new.wrapping_add(nodes + rng.below(nodes));
+        self.previous = self.last;
+        self.failed.iter_mut().for_each(BTreeSet::clear);
+    }
+
+    /// Returns the key that the previous round wrote last. An outage is most likely to lose that write.
+    pub(super) fn previous(&self) -> Option<u64> {
+        self.previous
+    }
+
+    pub(super) fn new_key(&self, node: usize) -> u64 {
+        self.new.wrapping_add(node as u64)
     }
 
     /// Returns the key and the kind of a node's next probe. The kinds of `first` go to its new key.
     pub(super) fn next(&mut self, node: usize, done: usize, first: &[F]) -> Option<(u64, F)> {
         self.is_probing = true;
         match first.get(done) {
-            Some(f) => Some((self.new.wrapping_add(node as u64), *f)),
+            Some(f) => Some((self.new_key(node), *f)),
             None => self
                 .failed
                 .get(node)?

@@ -34,6 +34,9 @@ pub trait Readback<Op, Output> {
     /// Notes an operation that ended.
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Output>);
 
+    /// Prepares another round of probes, which belongs to an outage.
+    fn repeat_probes(&mut self) {}
+
     /// Returns the next read of a thread and what it should show, or `None` if the thread has seen all.
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)>;
 }

@@ -97,6 +97,12 @@ pub(crate) trait WorkloadRun {
     /// Chooses the next probe of a thread, after `done` of them have passed.
     fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String>;
 
+    /// Prepares another round of probes.
+    fn repeat_probes(&mut self, rng: &Rng);
+
+    /// Returns whether the workload can read what its probes wrote.
+    fn reads_back(&self) -> bool;
+
     /// Returns what the final reads of a thread have not shown yet.
     fn unseen(&self, thread: usize) -> Option<Unseen>;
 
@@ -374,6 +380,17 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let op = self.workload.probe(self.node(thread), done);
         op.map(|op| self.choose(thread, op, Stage::Probe))
             .transpose()
+    }
+
+    fn repeat_probes(&mut self, rng: &Rng) {
+        self.workload.repeat_probes(rng);
+        if let Some(readback) = &mut self.readback {
+            readback.repeat_probes();
+        }
+    }
+
+    fn reads_back(&self) -> bool {
+        self.readback.is_some()
     }
 
     fn unseen(&self, thread: usize) -> Option<Unseen> {

@@ -195,7 +195,12 @@ impl Transactions {
     }
 
     fn probe<Mop: FromMicroOp>(&mut self, node: usize, done: usize) -> Option<Txn<Mop>> {
-        let op = match self.probes.next(node, done, &[true])? {
+        let access = match self.probes.previous() {
+            Some(key) if done == 0 => (key, false),
+            Some(_) => self.probes.next(node, done - 1, &[true])?,
+            None => self.probes.next(node, done, &[true])?,
+        };
+        let op = match access {
             (key, true) => MicroOp::Write {
                 key,
                 value: number(&self.probes.new_value())?,
@@ -265,6 +270,10 @@ macro_rules! transactions {
 
             fn probe(&mut self, node: usize, done: usize) -> Option<Self::Op> {
                 self.0.probe(node, done)
+            }
+
+            fn repeat_probes(&mut self, rng: &Rng) {
+                self.0.probes.repeat(rng);
             }
 
             fn readback(setting: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Op>>> {

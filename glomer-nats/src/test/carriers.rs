@@ -5,7 +5,7 @@ use std::time::Duration;
 use async_nats::{Message, Request as Ask, RequestError, RequestErrorKind};
 use glomer_engine::internal::engine::problem::ProblemKind;
 use serde::Serialize;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep};
 
 use crate::carrier::testing::{NodeRecord, Step, TestReply, TestRequest};
@@ -253,6 +253,8 @@ pub(super) enum Order {
     Ask(Request),
     /// Extend the reservation.
     Reserve,
+    /// Signal that the earlier orders are done.
+    Confirm(oneshot::Sender<()>),
     /// Let the carrier send the run's first failure to this subject.
     Watch(String),
     /// Make sure that the node runs, and report it to this client as the answer to `msg_id`.
@@ -288,6 +290,11 @@ pub(super) async fn execute(
         let done = match order {
             Order::Watch(reply) => carriers.watch(&node, reply).await.map(|()| None),
             Order::Ask(request) => carriers.ask(&node, &request).await.map(|_| None),
+            Order::Confirm(done) => {
+                // The run may have ended.
+                let _ = done.send(());
+                continue;
+            }
             Order::Reserve => carriers.renew(&node).await.map(|_| None),
             Order::Start {
                 client,

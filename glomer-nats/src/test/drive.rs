@@ -20,7 +20,7 @@ use glomer_workbench::internal::drivers::progress::Progress;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::runtime::Handle;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 
@@ -412,6 +412,12 @@ impl LiveDriver {
                 self.requested[node].links = Some(links);
                 if let Some(faults) = self.requested[node].faults() {
                     self.order(node, Order::Ask(faults));
+                }
+                // A probe that overtook the cut would pass without a failover.
+                if self.engine.has_cut_off_node() {
+                    let (confirm, confirmed) = oneshot::channel();
+                    self.order(node, Order::Confirm(confirm));
+                    confirmed.await?;
                 }
             }
         }

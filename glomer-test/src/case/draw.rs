@@ -15,6 +15,7 @@ use super::{
     Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
     seconds,
 };
+use crate::judge::rules::Rules;
 
 impl Case {
     /// Completes the case: the seed draws each setting that the user did not give.
@@ -56,6 +57,10 @@ impl Case {
             p_loss: self.p_loss.filter(|_| keeps(Loss.name())),
             p_duplicate: self.p_duplicate.filter(|_| keeps(Duplicate.name())),
             node_count: self.node_count.filter(|_| !self.swarm),
+            rules: Rules {
+                drew_latency: drawn.latency.is_some(),
+                ..self.rules
+            },
             swarm: false,
             draws_choices: true,
             drawn: drawn.in_few_words(),
@@ -95,7 +100,13 @@ impl Case {
         let rng = |name: &str| Rng::named(plan.seed, &["swarm", name]);
         let mut setting = plan.setting.clone();
         let max = setting.nodes.len();
-        let count = 1 + rng("nodes").below(max as u64) as usize;
+        // A majority of fewer than three nodes cannot spare one.
+        let min = if setting.requires_failover {
+            max.min(3)
+        } else {
+            1
+        };
+        let count = min + rng("nodes").below((max + 1 - min) as u64) as usize;
         setting.nodes.truncate(count);
         setting.concurrency = (setting.concurrency * count).div_ceil(max);
         // A workload may need a certain number of nodes.

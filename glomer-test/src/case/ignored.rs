@@ -44,7 +44,7 @@ impl Case {
         let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
-        let rules: [Rule; 7] = [
+        let rules: [Rule; 8] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 !has_faults && !is_replay,
@@ -74,6 +74,14 @@ impl Case {
                 given!(self: recovery_time),
                 !has_recovery(plan),
                 on_workload(),
+            ),
+            (
+                given!(self: require_progress),
+                self.require_progress == Some(false) && plan.setting.requires_failover,
+                format!(
+                    "with {}, which implies progress",
+                    style.name("require_failover")
+                ),
             ),
             (given!(self: latency_dist), !has_latency, without("latency")),
         ];
@@ -178,6 +186,7 @@ impl Case {
     pub fn lacking(&self, recorded: &Case, has_invariant: bool, style: Style) -> Vec<String> {
         let links = recorded.links.filter(|links| *links != LinkKind::Unordered);
         let progress = recorded.require_progress.filter(|is_required| *is_required);
+        let failover = recorded.require_failover.filter(|is_required| *is_required);
         let all = [
             ("always", recorded.always.clone(), has_invariant),
             (
@@ -194,6 +203,11 @@ impl Case {
                 "require_progress",
                 progress.map(|required| required.to_string()),
                 self.require_progress.is_some(),
+            ),
+            (
+                "require_failover",
+                failover.map(|required| required.to_string()),
+                self.require_failover.is_some(),
             ),
         ];
         let warning = |(field, value, has_it): (&str, Option<String>, bool)| {

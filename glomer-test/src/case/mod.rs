@@ -47,8 +47,6 @@ table! {
         pub eventually: Option<String>,
         /// Whether a test checks the states after the recovery time.
         pub calms_down: bool,
-        /// Whether each node reads what the probes wrote at the others, for the target of a challenge.
-        pub examines_replication: bool,
         /// Changes to single messages.
         pub what_if: Vec<MessageChange>,
         /// Values of the node options.
@@ -100,6 +98,7 @@ table! {
     init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
     recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
     require_progress: bool, FLAG, Applies, |plan, value| plan.setting.requires_progress = value;
+    require_failover: bool, FLAG, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_progress |= value };
     consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, value| plan.setting.consistency_models = value;
     availability: Availability, parsed(), Applies;
 
@@ -117,6 +116,11 @@ impl Case {
         let all = [("always", &self.always), ("eventually", &self.eventually)];
         all.into_iter()
             .filter_map(|(name, program)| Some((name, program.as_ref()?)))
+    }
+
+    /// Returns whether the user requires progress, or failover, which implies it.
+    pub(crate) fn requires_progress(&self) -> bool {
+        self.require_progress == Some(true) || self.require_failover == Some(true)
     }
 
     fn has_fault(&self, name: &str) -> bool {

@@ -58,7 +58,6 @@ impl Case {
         setting.choices.clone_from(&self.choices);
         setting.draws_choices = self.draws_choices;
         setting.calms_down = self.calms_down || self.eventually.is_some();
-        setting.examines_replication = self.examines_replication;
         setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
         self.apply_to(&mut plan);
         plan.faults = self

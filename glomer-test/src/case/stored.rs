@@ -90,9 +90,10 @@ impl Case {
         recorded
             .require_progress
             .take_if(|_| self.probes == Some(false));
+        recorded.probes.take_if(|_| self.requires_progress());
         recorded
-            .probes
-            .take_if(|_| self.require_progress == Some(true));
+            .require_failover
+            .take_if(|_| self.probes == Some(false) || self.require_progress == Some(false));
         // A fault that never begins would turn off a probability that applied during the whole recorded run.
         for (fault, given, then) in [
             (Loss.name(), self.p_loss, recorded.p_loss),

@@ -33,6 +33,8 @@ pub struct Answers {
     pub has_faults: bool,
     /// What the probes say of the functions that never succeeded.
     pub probes: Probes,
+    /// Whether the checker rejects the history only together with the probes.
+    pub is_refuted_by_probes: bool,
     /// What the workload's checker says of a history that it neither accepts nor rejects.
     pub lack: Option<Lack>,
 }
@@ -93,6 +95,7 @@ impl Answers {
             .client_ops()
             .filter(|op| op.kind == OpType::Ok);
         let later: BTreeSet<&str> = later.map(|op| &*op.f).collect();
+        answers.is_refuted_by_probes = run.epilogue.refuted.is_some() && !later.is_empty();
         let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), later.clone());
         for (invoked, completed) in run.history.pairs() {
             let answer = plan.workload.answer(invoked, completed);
@@ -141,6 +144,11 @@ impl Answers {
         answers
     }
 
+    /// Returns whether the checker saw no operation that succeeded. It may reject a history for that alone.
+    pub(crate) fn checked_no_success(&self) -> bool {
+        self.succeeded.is_empty() && !self.is_refuted_by_probes
+    }
+
     /// Returns whether nodes do not know a function.
     pub(crate) fn is_rejected(&self) -> bool {
         self.missing == Some(Missing::Rejected)
@@ -164,7 +172,8 @@ impl Probes {
                 .any(|stuck| stuck.tries.contains(&op.index))
         };
         // The probes of a node end with the first that misses its deadline.
-        let are_all_stuck = epilogue.stuck.len() >= plan.setting.nodes.len();
+        let are_all_stuck =
+            epilogue.stuck.len() >= plan.setting.nodes.len() && !epilogue.had_outage();
         let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));
         let has_failed = !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
         match unserved {

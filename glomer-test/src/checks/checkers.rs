@@ -73,7 +73,8 @@ pub(super) fn findings(
                         .place()
                         .filter(|_| is_custom)
                         .map(ToString::to_string),
-                    all_dead: !faults.is_empty() && all_dead(span(run, reason)),
+                    all_dead: !faults.is_empty() && all_dead(span(run, reason))
+                        || follows_power_loss(run, plan, reason),
                     reason: Box::new(reason.clone()),
                 }
             })),
@@ -130,6 +131,18 @@ fn failed_figures(verdict: &Verdict) -> Vec<String> {
         }
     }
     names
+}
+
+/// Returns whether the checker's reason rests on operations after the power loss that ended the run.
+pub(crate) fn follows_power_loss(run: &Run, plan: &Plan, reason: &Reason) -> bool {
+    let time = run
+        .epilogue
+        .power_loss
+        .filter(|_| run.epilogue.refuted.is_some());
+    // The checker of a final phase accepted everything before it, and may cite only the lost write.
+    time.is_some_and(|time| {
+        plan.workload.has_final_phase(&plan.setting) || time < span(run, reason).1
+    })
 }
 
 /// Returns the time from the first to the last operation of a reason, in ns.

@@ -13,6 +13,7 @@ use glomer_engine::internal::drivers::run::Run;
 use serde::{Deserialize, Serialize};
 
 use self::answers::Answers;
+pub(crate) use self::checkers::follows_power_loss;
 use self::expectations::Expectations;
 pub(crate) use self::progress::Scope;
 pub use self::progress::Symptom;

@@ -21,6 +21,10 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> 
     [
         unsettled,
         stuck_nodes(run, plan),
+        run.epilogue
+            .first_isolated
+            .clone()
+            .map(Finding::NotReplicated),
         tolerated.cloned().map(Finding::Late),
     ]
     .into_iter()
@@ -56,7 +60,7 @@ pub struct Symptom {
     pub(crate) scope: Scope,
     /// The first request that the node did not serve.
     pub(crate) first: Op,
-    /// Number of tries on a healed network, and the time of the first one in ns.
+    /// Number of tries in the epilogue, and the time of the first one in ns.
     pub(crate) tries: usize,
     pub(crate) first_try: i64,
     /// The last try, and its error unless it timed out.
@@ -112,7 +116,7 @@ impl Symptom {
                 .last()
                 .map_or(begun, |request| request.invoked)
         };
-        let is_probe = |op: &Op| run.epilogue.cut < Some(op.time);
+        let is_probe = |op: &Op| run.epilogue.last_change() < Some(op.time);
         let serves = |is_meant: &dyn Fn(&Op) -> bool| {
             requests
                 .iter()
@@ -155,8 +159,14 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     let symptoms: Vec<Symptom> = in_order
         .filter_map(|stuck| Symptom::new(stuck, run, plan))
         .collect();
-    (!symptoms.is_empty()).then_some(Finding::Stuck {
-        symptoms,
-        requires_progress: plan.setting.requires_progress,
-    })
+    match run.epilogue.failover.clone() {
+        _ if symptoms.is_empty() => None,
+        Some(failover) if failover.healed.is_none() => {
+            Some(Finding::NoFailover { failover, symptoms })
+        }
+        _ => Some(Finding::Stuck {
+            symptoms,
+            requires_progress: plan.setting.requires_progress,
+        }),
+    }
 }

@@ -1,6 +1,4 @@
-//! Finds requests that failed for no reason, although the nodes work in the end.
-
-use std::time::Duration;
+//! Finds requests that failed although no fault explains it.
 
 use glomer_checkers_core::history::Process;
 use glomer_engine::faults::plan::Plan;
@@ -10,13 +8,9 @@ use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
 use super::answers::Answers;
 use crate::judge::finding::{Finding, Requests};
 
-/// A correct node may need this many mean latencies for an operation.
-const LATENCIES: u32 = 20;
-
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
     let (fault_free_until, is_custom) = (first_fault(run), plan.workload.is_own());
-    let explained = plan.latency.mean().saturating_mul(LATENCIES);
     // The reason of a stuck node, or of a run without any answer, says more.
     let reports_timeouts =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
@@ -28,15 +22,14 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
             && let Some(node) = cast.node(process)
         {
-            let waited = Duration::from_nanos(end.time.abs_diff(invoked.time));
             let alike = match Answer::new(invoked, completed) {
-                Answer::Timeout
-                    if reports_timeouts && end.time < fault_free_until && waited > explained =>
-                {
-                    &mut timeouts
-                }
+                Answer::Timeout if reports_timeouts && end.time < fault_free_until => &mut timeouts,
                 Answer::Crash if reports_crashes => &mut crashes,
-                Answer::Rejected if !is_custom && answers.succeeded.contains(&invoked.f) => {
+                Answer::Rejected
+                    if !is_custom
+                        && run.epilogue.unusable.is_empty()
+                        && answers.succeeded.contains(&invoked.f) =>
+                {
                     &mut rejections
                 }
                 _ => continue,
@@ -50,12 +43,29 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             requests.count += 1;
         }
     }
+    // Whether a disk fault took effect is known only after the run.
+    let unanswered = run
+        .epilogue
+        .unanswered
+        .clone()
+        .filter(|_| !answers.has_faults);
+    let has_latency = !plan.latency.mean().is_zero();
+    let timeouts = timeouts.map(|requests| Finding::TimedOut {
+        requests,
+        has_latency,
+    });
     let caveats = [
-        timeouts.map(Finding::TimedOut),
+        unanswered.map(Finding::Unanswered).or(timeouts),
         crashes.map(Finding::CrashReplies),
         rejections.map(Finding::Unsupported),
     ];
-    caveats.into_iter().flatten().collect()
+    // An operation that never succeeded has a finding of its own.
+    let unusable = run.epilogue.unusable.iter().filter(|requests| {
+        let invoked = run.history.0.get(requests.first.operation);
+        invoked.is_some_and(|op| answers.succeeded.contains(&op.f))
+    });
+    let unusable = unusable.cloned().map(Finding::Unusable);
+    unusable.chain(caveats.into_iter().flatten()).collect()
 }
 
 /// Returns the time from which a fault may explain a timeout.

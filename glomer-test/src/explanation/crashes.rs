@@ -41,6 +41,8 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
         .journal
         .crashes()
         .iter()
+        // A power loss has its own sentence.
+        .filter(|event| run.violation.is_some() || run.epilogue.power_loss != Some(event.time))
         .rfind(|event| times.contains(&event.time) && is_concerned(&event.node))
     {
         Some(CrashEvent {

@@ -1,20 +1,22 @@
 //! Puts findings into words, after the judge has decided.
 
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, counted, listed};
+use glomer_checkers_core::internal::{Excerpt, ReasonExt, counted, listed, shortened};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::epilogue::Late;
+use glomer_engine::internal::engine::epilogue::{FailedRequests, Late, SentRequest, Stuck};
 use glomer_runtime::Error;
 
-use super::incident;
 use super::states::with_states;
+use super::{incident, outages, seconds};
 use crate::checks::{FailedCheck, Scope, Symptom};
-use crate::judge::finding::{Finding, Requests};
+use crate::judge::finding::{Finding, NO_FAILOVER, Requests};
 
 /// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
+/// Maximum number of characters of the error for a malformed reply, which quotes that reply.
+const ERROR: usize = 400;
 
 impl Finding {
     /// Returns the sentences, and their subjects.
@@ -29,11 +31,28 @@ impl Finding {
                 requires_progress,
             } => {
                 if *requires_progress {
-                    with_states(stuck(symptoms), &run.last_states, nodes)
+                    with_states(stuck(symptoms, run, Reason::new), &run.last_states, nodes)
                 } else {
-                    stuck(symptoms)
+                    stuck(symptoms, run, Reason::new)
                 }
             }
+            Finding::NoFailover { failover, symptoms } => {
+                let reason = stuck(symptoms, run, |stuck| {
+                    outages::no_failover(failover, &stuck)
+                });
+                let last_try = symptoms.iter().map(|symptom| symptom.last.time).min();
+                let reason = outages::with_waits(
+                    reason,
+                    failover,
+                    last_try.unwrap_or(failover.start),
+                    run,
+                    plan,
+                );
+                with_states(reason.of_kind(NO_FAILOVER), &run.last_states, nodes)
+            }
+            Finding::NotReplicated(node) => not_replicated(node),
+            Finding::Unanswered(requests) => unanswered(requests, run),
+            Finding::Unusable(requests) => unusable(requests, run),
             Finding::Unsettled(check) if run.explains_itself() => {
                 incident::assertion_reason(&check.message, "")
             }
@@ -53,7 +72,7 @@ impl Finding {
                 Reason::new("clients performed no operation, so the run is inconclusive")
             }
             Finding::Late(value) => late(value),
-            Finding::TimedOut(requests) => {
+            Finding::TimedOut { requests, .. } => {
                 let reason = failed(requests, "timed out without a fault");
                 match plan.latency.mean().as_millis() {
                     0 => reason,
@@ -155,7 +174,70 @@ fn failed(requests: &Requests, how: &str) -> Reason {
     Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
 }
 
-fn stuck(symptoms: &[Symptom]) -> Reason {
+fn not_replicated(
+    Stuck {
+        node, tries, lacks, ..
+    }: &Stuck,
+) -> Reason {
+    let lacks = lacks.as_deref().unwrap_or("another node's write");
+    let text = format!(
+        "On a healed network, {} lacked it.",
+        counted(tries.len(), "read")
+    );
+    Reason::new(format!("{lacks} never reached {node}"))
+        .because(text, tries.last().copied())
+        .because(
+            "The consistency model allows that, but replication seems to have stopped.",
+            [],
+        )
+}
+
+fn unanswered(FailedRequests { count, first, .. }: &FailedRequests, run: &Run) -> Reason {
+    let headline = format!(
+        "{} never got a reply, starting with {}",
+        counted(*count, "request"),
+        request(first, run)
+    );
+    let text = format!(
+        "No fault took effect, and operation {} was still unanswered at the end of the run.",
+        first.operation
+    );
+    Reason::new(headline).because(text, [first.operation])
+}
+
+fn unusable(FailedRequests { count, first, .. }: &FailedRequests, run: &Run) -> Reason {
+    let text = format!(
+        "{} failed as malformed or not supported, starting with {} (operation {}).",
+        counted(*count, "request"),
+        request(first, run),
+        first.operation
+    );
+    let reason =
+        Reason::new(format!("no `{}` request worked", first.kind)).because(text, [first.operation]);
+    let mut pairs = run.history.pairs().into_iter();
+    let operation = pairs.find(|(invoked, _)| invoked.index == first.operation);
+    match operation.and_then(|(_, completed)| completed?.error.as_ref()) {
+        Some(error) => reason.because(
+            format!("It ended with {}.", shortened(&error.to_string(), ERROR)),
+            [],
+        ),
+        None => reason,
+    }
+}
+
+/// Describes a request: ``the `add` of 1.204 s at n0``.
+fn request(request: &SentRequest, run: &Run) -> String {
+    let time = run.history.0.get(request.operation).map_or(0, |op| op.time);
+    format!(
+        "the `{}` of {} at {}",
+        request.kind,
+        seconds(time),
+        request.node
+    )
+}
+
+/// `begin` turns "n1 is stuck" into the start of the reason.
+fn stuck(symptoms: &[Symptom], run: &Run, begin: impl FnOnce(String) -> Reason) -> Reason {
     // The others may only wait for the node that stopped first.
     let earliest = symptoms
         .iter()
@@ -199,10 +281,11 @@ fn stuck(symptoms: &[Symptom]) -> Reason {
     };
     let seconds = (last.time - earliest.first_try) as f64 / 1e9;
     let tried = format!(
-        "On a healed network, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
+        "{}, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
+        outages::conditions(&run.epilogue),
         cited(last)
     );
-    let mut reason = Reason::new(format!("{who} stuck{}", on(&earliest.scope)))
+    let mut reason = begin(format!("{who} stuck{}", on(&earliest.scope)))
         .of_kind(Symptom::name_of_all(symptoms))
         .because(start, [first.index])
         .because(tried, [last.index]);

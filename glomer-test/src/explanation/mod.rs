@@ -12,6 +12,7 @@ pub mod incident;
 pub mod journal_body;
 mod messages;
 mod neighbours;
+pub(crate) mod outages;
 mod replies;
 mod stale_reads;
 pub(crate) mod states;

@@ -4,11 +4,13 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::internal::drivers::run::Unsettled;
-use glomer_engine::internal::engine::epilogue::Late;
+use glomer_engine::internal::engine::epilogue::{FailedRequests, Failover, Late, Stuck};
 use glomer_engine::internal::engine::problem::Problem;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{FailedCheck, Symptom};
+
+pub(crate) const NO_FAILOVER: &str = "the cluster cannot do without one node";
 
 /// Something that is wrong in a run, or that the run fails to show. [`reason`](Finding::reason) puts it into words.
 #[derive(Clone, Debug)]
@@ -36,6 +38,13 @@ pub enum Finding {
         symptoms: Vec<Symptom>,
         requires_progress: bool,
     },
+    /// Nodes failed their probes while another node was cut off.
+    NoFailover {
+        failover: Failover,
+        symptoms: Vec<Symptom>,
+    },
+    /// A node never returned another node's write, which the consistency model allows.
+    NotReplicated(Stuck),
     /// A check of `eventually` failed.
     Unsettled(Unsettled),
     /// A check of a `Test` failed.
@@ -46,8 +55,15 @@ pub enum Finding {
     NoOperation,
     /// A value arrived only after the final reads.
     Late(Late),
-    /// Requests timed out without a fault.
-    TimedOut(Requests),
+    /// Requests never got a reply, in a run without faults.
+    Unanswered(FailedRequests),
+    /// Requests timed out before any fault. Their replies may only have been late.
+    TimedOut {
+        requests: Requests,
+        has_latency: bool,
+    },
+    /// Nodes rejected a request type or gave malformed replies, and it never succeeded. Its operation did, without it.
+    Unusable(FailedRequests),
     /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
     CrashReplies(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
@@ -100,6 +116,8 @@ pub enum Kind {
     NodeError,
     /// A node refused `init` or `topology` after an error. Its reply lacks the text of the error.
     RefusedStart,
+    /// Nodes do not implement a request type.
+    UnusableRequest,
     /// The workload's checker rejects the history.
     BrokenPromise,
     /// The nodes failed probes that the user requires, or a check of `eventually`.
@@ -120,6 +138,10 @@ pub enum Kind {
     NothingChecked,
     /// Clients performed no operation.
     NoOperation,
+    /// A request never got a reply, and no fault explains that.
+    Unanswered,
+    /// Requests timed out, and the latency may explain that.
+    SlowReplies,
     /// Something looks wrong, but violates no guarantee. It becomes a caveat.
     Doubt,
     /// The user set an option that no node offered.
@@ -146,14 +168,22 @@ impl Finding {
             Finding::Stuck {
                 requires_progress, ..
             } if !requires_progress => Kind::Stuck,
-            Finding::Stuck { .. } | Finding::Unsettled(_) => Kind::NoProgress,
+            Finding::Stuck { .. } | Finding::NoFailover { .. } | Finding::Unsettled(_) => {
+                Kind::NoProgress
+            }
+            Finding::Unusable(_) => Kind::UnusableRequest,
+            Finding::Unanswered(_) => Kind::Unanswered,
+            Finding::TimedOut {
+                has_latency: true, ..
+            } => Kind::SlowReplies,
             Finding::FailedCheck(_) | Finding::Stored(Validity::False) => Kind::FailedCheck,
             Finding::Stored(_) => Kind::Unreadable,
             Finding::IdleInvariant(_) => Kind::IdleInvariant,
             Finding::NoOperation => Kind::NoOperation,
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
-            | Finding::TimedOut(_)
+            | Finding::NotReplicated(_)
+            | Finding::TimedOut { .. }
             | Finding::CrashReplies(_)
             | Finding::Unsupported(_)
             | Finding::RefusedMessage(_)
@@ -174,7 +204,11 @@ impl Finding {
             Finding::IdleInvariant(_) => "an invariant checked no state",
             Finding::NoOperation => "no operation",
             Finding::Late(_) => "late",
-            Finding::TimedOut(_) => "timed out",
+            Finding::NoFailover { .. } => NO_FAILOVER,
+            Finding::NotReplicated(_) => "not replicated",
+            Finding::Unanswered(_) => "unanswered",
+            Finding::Unusable(_) => "a request type never worked",
+            Finding::TimedOut { .. } => "timed out",
             Finding::CrashReplies(_) => "crashed",
             Finding::Unsupported(_) => "unsupported",
             Finding::RefusedMessage(_) => "refused message",

@@ -153,7 +153,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
 
 fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
     match kind {
-        Kind::BrokenPromise => answers.succeeded.is_empty(),
+        Kind::BrokenPromise => answers.checked_no_success(),
         Kind::FailedCheck | Kind::Doubt | Kind::UnusedOption => false,
         _ => kind > Kind::RefusedStart,
     }
@@ -168,6 +168,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
     match kind {
         Kind::BrokenInvariant
         | Kind::BrokenProtocol
+        | Kind::UnusableRequest
         | Kind::NoProgress
         | Kind::TooFewSucceeded
         | Kind::FailedCheck => Weight::Invalid,
@@ -180,7 +181,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             ErrorRule::Tolerate => Weight::Nothing,
         },
         // Checkers may reject a history only because nothing succeeded in it.
-        Kind::BrokenPromise if !is_alone && answers.succeeded.is_empty() => inconclusive,
+        Kind::BrokenPromise if !is_alone && answers.checked_no_success() => inconclusive,
         Kind::BrokenPromise => Weight::Invalid,
         Kind::Stuck if answers.probes == Probes::Failed && !rules.tolerates_unknown => {
             Weight::Invalid
@@ -195,7 +196,11 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
         }
         Kind::NoOperation if is_alone => Weight::Caveat,
         Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => inconclusive,
-        Kind::Stuck | Kind::Doubt | Kind::UnusedOption => Weight::Caveat,
+        // A replay cannot tell whether a seed chose its latency.
+        Kind::SlowReplies if rules.drew_latency || rules.role == Role::Replay => Weight::Nothing,
+        Kind::Stuck | Kind::Unanswered | Kind::SlowReplies | Kind::Doubt | Kind::UnusedOption => {
+            Weight::Caveat
+        }
     }
 }
 

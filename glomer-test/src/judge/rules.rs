@@ -16,6 +16,8 @@ pub struct Rules {
     pub is_shrunk: bool,
     /// Whether the user accepts runs in which a function never succeeds.
     pub tolerates_unknown: bool,
+    /// Whether the seed chose the latency, so that the user expects no reply in time.
+    pub drew_latency: bool,
 }
 
 /// The purpose of a run, which decides its verdict if the checks had too little to examine.

@@ -14,7 +14,7 @@ use crate::checks;
 use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::Explanation;
+use crate::explanation::{Explanation, outages};
 use crate::judge::finding::{Finding, Kind};
 use crate::judge::rules::{ErrorRule, Rules};
 use crate::judge::{Inconclusive, Judgement, judge};
@@ -106,7 +106,12 @@ impl Judged {
         };
         let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
         let mut why = Explanation::from_findings(others, run, plan);
-        if others
+        if let (Some(time), Some(Finding::Rejected { reason, .. })) =
+            (run.epilogue.power_loss, others.first())
+            && checks::follows_power_loss(run, plan, reason)
+        {
+            why.explain(&outages::power_loss(time), None);
+        } else if others
             .first()
             .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
             && run.schedule.nodes.len() > 1
@@ -145,7 +150,13 @@ impl Judged {
         let caveats = caveats.filter_map(|finding| match finding.kind() {
             // The run has its own warnings for these.
             Kind::NodeError | Kind::UnusedOption => None,
-            Kind::Stuck | Kind::Doubt | Kind::NoOperation => Some(finding.warning(run, plan)),
+            // The probes alone can expose a bug.
+            Kind::NoOperation if self.judgement.validity == Validity::False => None,
+            Kind::Stuck
+            | Kind::Unanswered
+            | Kind::SlowReplies
+            | Kind::Doubt
+            | Kind::NoOperation => Some(finding.warning(run, plan)),
             _ => (self.judgement.validity == Validity::True).then(|| {
                 let what = finding.reason(run, plan).headline().to_owned();
                 format!("{what}; in a replay, that can happen to correct nodes")

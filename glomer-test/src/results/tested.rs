@@ -207,7 +207,7 @@ impl Tested {
             .next()
             .filter(|finding| match finding.kind() {
                 _ if answers.is_rejected() => true,
-                Kind::BrokenPromise => !answers.succeeded.is_empty(),
+                Kind::BrokenPromise => !answers.checked_no_success(),
                 kind => kind < Kind::NeverSucceeded,
             })
     }

@@ -43,6 +43,8 @@ pub struct Summary {
     operations: u64,
     /// Number of operations with a result.
     results: u64,
+    failovers: u64,
+    power_losses: u64,
     invariants: usize,
     states: u64,
     coverage: Coverage,
@@ -144,6 +146,8 @@ impl Summary {
         self.operations += answers.operations;
         self.lacks_probes = !tested.plan.has_probes();
         self.results += answers.results;
+        self.failovers += run.epilogue.failovers as u64;
+        self.power_losses += u64::from(run.epilogue.power_loss.is_some());
         self.invariants = run.checked_states.len();
         self.states += tested.checked_states();
         self.coverage.add(&tested.run);
@@ -277,6 +281,16 @@ impl Summary {
                 counted(self.invariants, "invariant"),
             );
             let _ = write!(line, ", {states} checked by {invariants}");
+        }
+        if self.failovers > 0 {
+            let _ = write!(line, "; {}", amount(self.failovers, "failover"));
+        }
+        if self.power_losses > 0 {
+            let _ = write!(
+                line,
+                "; {} ended with a power loss",
+                amount(self.power_losses, "run")
+            );
         }
         if self.inconclusive_runs() > 0 {
             let _ = write!(
@@ -428,14 +442,40 @@ impl Summary {
             .map(|cases| Shortfall::Unreached(cases).to_string())
     }
 
-    /// Returns what the verdict would hide if it is valid.
-    pub fn caveat(&self) -> Option<String> {
-        // No other caveat may hide a stuck node.
-        let stuck = self
+    /// Returns the caveat about requests that never got a reply.
+    pub fn unanswered(&self) -> Option<String> {
+        self.first_caveat(Kind::Unanswered)
+            .map(|group| self.describe(group))
+    }
+
+    fn first_caveat(&self, kind: Kind) -> Option<&Repeated> {
+        let groups = self
             .caveats
             .iter()
-            .filter(|(identity, _)| identity.kind == Kind::Stuck);
-        let stuck = stuck.map(|(_, group)| group).min_by_key(|group| group.seed);
+            .filter(|(identity, _)| identity.kind == kind);
+        groups
+            .map(|(_, group)| group)
+            .min_by_key(|group| group.seed)
+    }
+
+    fn describe(
+        &self,
+        Repeated {
+            runs, seed, text, ..
+        }: &Repeated,
+    ) -> String {
+        match self.total() {
+            1 => text.clone(),
+            total => format!("{text} (seed {seed}; {runs} of {total} runs are like it)"),
+        }
+    }
+
+    /// Returns what the verdict would hide if it is valid.
+    pub fn caveat(&self) -> Option<String> {
+        // No other caveat may hide a stuck node or request.
+        let stuck = self
+            .first_caveat(Kind::Stuck)
+            .or(self.first_caveat(Kind::Unanswered));
         if stuck.is_none() && self.many_inconclusive().is_some() {
             return Some(format!(
                 "{} of {} runs were inconclusive",
@@ -444,10 +484,7 @@ impl Summary {
             ));
         }
         let most_frequent = by_frequency(&self.caveats).first().copied();
-        let Some(Repeated {
-            runs, seed, text, ..
-        }) = stuck.or(most_frequent)
-        else {
+        let Some(group) = stuck.or(most_frequent) else {
             let unrepeatable = self
                 .unrepeatable
                 .as_ref()
@@ -457,10 +494,7 @@ impl Summary {
                 .or(unrepeatable
                     .map(|group| format!("seed {} may not reproduce its run", group.seed)));
         };
-        Some(match self.total() {
-            1 => text.clone(),
-            total => format!("{text} (seed {seed}; {runs} of {total} runs are like it)"),
-        })
+        Some(self.describe(group))
     }
 
     /// Shows the number of runs with each ending.

@@ -159,8 +159,7 @@ impl Test {
         (case.nemesis, case.swarm) = (None, false);
         // The few operations need not include all functions, as in a replay.
         case.rules.role = Role::Replay;
-        case.probes
-            .get_or_insert(case.require_progress == Some(true));
+        case.probes = case.probes.or(Some(case.requires_progress()));
         case.concurrency = case
             .concurrency
             .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));

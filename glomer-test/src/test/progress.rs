@@ -26,6 +26,18 @@ impl Test {
         self
     }
 
+    /// Fails the test unless the cluster keeps serving without any one of its nodes. This implies
+    /// [`require_progress`](Test::require_progress). Default: off, because a single owner is a legitimate design.
+    ///
+    /// After the probes, each node in turn stops receiving from its peers. Then each in turn is cut off in both
+    /// directions. Each time, the other nodes must serve the probes, and then the network heals.
+    ///
+    /// With a single node, the test fails. A protocol that needs a majority needs at least three.
+    pub fn require_failover(mut self) -> Test {
+        self.case.require_failover = Some(true);
+        self
+    }
+
     /// Adds a liveness check, which must hold after the faults have ended and the nodes have had
     /// their [recovery time](Test::recovery_time) on a healed network. It runs before the final
     /// operations.

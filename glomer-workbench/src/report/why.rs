@@ -102,7 +102,7 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             @for (kind, times) in faults.iter().take(MAX_KINDS) { li { (printable(kind)) ": " (counted(*times, "fault")) } }
             @if faults.is_empty() { li { "no faults" } }
             @if sent > 0 { li { (counted(sent as usize, "message")) ", " (count(run.journal.dropped() as usize)) " dropped" } }
-            @if !probes.is_empty() { li { (counted(probes.len(), "probe")) " on a healed network" } }
+            @if !probes.is_empty() { li { (counted(probes.len(), "probe")) " after the main phase" } }
         }
     }
 }

@@ -11,6 +11,7 @@ mod progress;
 mod record;
 mod searches;
 mod subjects;
+mod survival;
 mod words;
 
 use glomer_runtime::Rng;
@@ -75,6 +76,7 @@ pub(crate) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
     words::check(trial, tally);
     clocks::check(trial, tally);
     progress::check(trial, tally);
+    survival::check(trial, tally);
     searches::check(trial, tally);
     agreement::check(trial, tally);
     // This law also applies to the commands of the others.

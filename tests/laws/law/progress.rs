@@ -19,6 +19,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let dropped = [
         "probes",
         "require-progress",
+        "require-failover",
         "recovery-time",
         "traced",
         "json",

@@ -141,7 +141,7 @@ impl Witness {
         }
         match kind {
             _ if self.behaviour == "ignores" => return None,
-            "echo" => reply["echo"] = body["echo"].clone(),
+            "echo" if self.behaviour != "asks-first-node" => return Some(self.execute(body)),
             "broadcast" | "add" => {
                 let value = body["message"].as_u64().or(body["element"].as_u64());
                 self.values.extend(value);
@@ -176,10 +176,11 @@ impl Witness {
         self.replies[&id].clone()
     }
 
-    /// Executes an operation of `lin-kv`.
+    /// Executes an operation of `lin-kv` or `echo`.
     fn execute(&mut self, body: &Value) -> Value {
         let (kind, key) = (text(&body["type"]), body["key"].to_string());
         let value = match (kind, self.registers.get(&key)) {
+            ("echo", _) => return json!({"type": "echo_ok", "echo": body["echo"]}),
             ("write", _) => &body["value"],
             (_, None) => return self.error(20),
             ("read", Some(value)) => return json!({"type": "read_ok", "value": value}),

@@ -157,7 +157,7 @@ impl ScheduleExt for Schedule {
         });
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
-            if fault.meaning() == Meaning::Choice {
+            if matches!(fault.meaning(), Meaning::Choice | Meaning::PowerLoss) {
                 return Some(fault.clone());
             }
             if fault.meaning() == Meaning::Message {
@@ -219,12 +219,16 @@ impl ScheduleExt for Schedule {
         })?;
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            Meaning::PowerLoss => 5,
             Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
             Meaning::Message => 2,
             Meaning::Plain => 1,
         });
         let version = versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max);
         writeln!(output, "{{\n  \"version\": {version},")?;
+        if version >= 5 {
+            writeln!(output, "  \"keeps-order\": {},", self.keeps_order())?;
+        }
         if is_shrunk {
             writeln!(output, "  \"shrunk\": true,")?;
         }

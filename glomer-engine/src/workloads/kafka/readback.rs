@@ -91,6 +91,12 @@ impl Readback<Op, Output> for LogReads {
         }
     }
 
+    fn repeat_probes(&mut self) {
+        for reader in &mut self.threads {
+            reader.probed = None;
+        }
+    }
+
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
         let reader = &self.threads[thread];
         let mut lacking = self.lacking(reader);

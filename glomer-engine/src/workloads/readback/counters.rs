@@ -20,8 +20,11 @@ pub(crate) struct CounterReads {
     possible_without_probes: OnceCell<Option<Vec<(i128, i128)>>>,
     /// The ranges of correct sums; `None` if they are too many.
     possible: OnceCell<Option<Vec<(i128, i128)>>>,
-    /// Whether a node may still lack a negative addition. Otherwise, waiting repairs no sum that is too high.
-    may_fall: bool,
+    has_negative: bool,
+    /// Whether the probes have begun, so each node has had all additions of the main phase.
+    is_probing: bool,
+    /// Whether nodes may have to recover these additions again.
+    had_outage: bool,
     /// The last read of each thread since the last addition.
     reads: FxHashMap<usize, Edn>,
 }
@@ -48,7 +51,8 @@ impl Readback<AddOrRead, Edn> for CounterReads {
                 if stage == Stage::Probe && operation.output().is_some() {
                     self.probes.push((*delta).into());
                 }
-                self.may_fall = stage == Stage::Main && (self.may_fall || *delta < 0);
+                self.has_negative |= *delta < 0;
+                self.is_probing = stage != Stage::Main;
                 self.possible.take();
                 self.possible_without_probes.take();
                 self.reads.clear();
@@ -58,6 +62,10 @@ impl Readback<AddOrRead, Edn> for CounterReads {
             }
             _ => {}
         }
+    }
+
+    fn repeat_probes(&mut self) {
+        self.had_outage = true;
     }
 
     fn unseen(&self, thread: usize) -> Option<(AddOrRead, Unseen)> {
@@ -70,7 +78,8 @@ impl Readback<AddOrRead, Edn> for CounterReads {
             .get_or_init(|| possible_sums(sum, &self.indeterminate));
         let lags = match possible.as_ref()?.iter().find(|(_, max)| read <= *max) {
             Some((min, _)) => read < *min,
-            None => self.may_fall,
+            // Waiting repairs a sum that is too high only if the node may lack a negative addition.
+            None => self.has_negative && (!self.is_probing || self.had_outage),
         };
         let distance = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
         Some((

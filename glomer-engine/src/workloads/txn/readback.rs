@@ -16,7 +16,8 @@ pub(super) struct TxnReads {
     seen: BTreeSet<(usize, u64)>,
     /// Whether a write must reach the other nodes. Weaker models allow reads that lag behind for ever.
     is_strict: bool,
-    examines_replication: bool,
+    requires_progress: bool,
+    nodes: Vec<String>,
     max_length: usize,
 }
 
@@ -28,7 +29,8 @@ impl TxnReads {
             is_strict: setting
                 .consistency_models
                 .contains(&ConsistencyModel::STRICT_SERIALIZABLE),
-            examines_replication: setting.examines_replication,
+            requires_progress: setting.requires_progress,
+            nodes: setting.nodes.clone(),
             max_length: setting.max_txn_length,
         }
     }
@@ -53,7 +55,7 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
 
     fn unseen(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
         let own = *self.written.get(&thread)?;
-        let reads_others = self.is_strict || self.examines_replication;
+        let reads_others = self.is_strict || self.requires_progress;
         let others = self
             .written
             .values()
@@ -61,9 +63,16 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
         let mut keys: Vec<u64> = [own].into_iter().chain(others.copied()).collect();
         keys.retain(|key| !self.seen.contains(&(thread, *key)));
         let first = *keys.first()?;
+        let (writer, _) = self.written.iter().find(|(_, key)| **key == first)?;
+        let is_guaranteed = self.is_strict || first == own;
+        let example = if is_guaranteed {
+            format!("the write to key {first}")
+        } else {
+            format!("{}'s write to key {first}", self.nodes[*writer])
+        };
         let unseen = Unseen {
-            is_guaranteed: self.is_strict || first == own,
-            ..Unseen::new(keys.len() as u64, format!("the write to key {first}"))
+            is_guaranteed,
+            ..Unseen::new(keys.len() as u64, example)
         };
         let reads = keys.into_iter().take(self.max_length.max(1));
         Some((

@@ -226,8 +226,9 @@ impl<'a> Replays<'a> {
     ) -> io::Result<(u64, Option<Tested>)> {
         // Correct nodes may make no progress in a smaller cluster, and a check of `eventually` may count them.
         let whole = &self.whole.run;
-        let keeps_nodes =
-            whole.unsettled.is_some() || matches!(self.failure, Finding::Stuck { .. });
+        let keeps_nodes = whole.unsettled.is_some()
+            || self.whole.plan.setting.requires_failover
+            || matches!(self.failure, Finding::Stuck { .. });
         if keeps_nodes && schedule.nodes != whole.schedule.nodes {
             return Ok((0, None));
         }

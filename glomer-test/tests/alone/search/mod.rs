@@ -4,10 +4,13 @@ mod aimed;
 mod cases;
 mod choices;
 mod extended;
+mod failover;
 mod foreign;
 mod links;
+mod power_loss;
 mod progress;
 mod repeats;
+mod replies;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

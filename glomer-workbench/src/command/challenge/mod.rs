@@ -175,6 +175,9 @@ struct ChallengeResult {
     /// What looks wrong and does not decide the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    /// The requests that never got a reply. Maelstrom allows them, so the challenge is still done.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    caveat: Option<String>,
     /// What the runs examined.
     #[serde(default)]
     evidence: String,
@@ -286,7 +289,6 @@ impl Challenge {
             // reproduces it.
             require_progress: Some(true),
             recovery_time: Some(Duration::from_secs(10)),
-            examines_replication: true,
             rules: Rules {
                 errors: ErrorRule::Fail,
                 ..Rules::default()
@@ -418,6 +420,7 @@ impl Challenge {
                 .map(str::to_owned)
                 .collect(),
             warnings,
+            caveat: summary.unanswered(),
             command: saver.job.command(tested, &saver.dir),
             results: saver.dir.join("index.html").display().to_string(),
         }
@@ -511,7 +514,10 @@ impl ChallengeResult {
         lines.push(format!("To repeat {whole}:\n  {}", self.command));
         lines.extend(advice);
         let state = if self.done { "done" } else { "not done yet" };
-        lines.push(format!("Challenge {} is {state}.", self.challenge));
+        lines.push(match self.caveat.as_ref().filter(|_| self.done) {
+            Some(caveat) => format!("Challenge {} is done, but {caveat}.", self.challenge),
+            None => format!("Challenge {} is {state}.", self.challenge),
+        });
         lines.join("\n")
     }
 
@@ -542,6 +548,7 @@ impl ChallengeResult {
         let mut parts = vec![self.verdict.clone()];
         parts.extend(self.passed());
         parts.extend(self.targets.iter().map(TargetResult::in_words));
+        parts.extend(self.caveat.clone());
         if !self.done {
             parts.extend(self.why.first().cloned());
         }

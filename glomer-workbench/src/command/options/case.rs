@@ -155,6 +155,12 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub require_progress: Option<bool>,
 
+    /// Require progress, and fail the run unless the other nodes serve while each node in turn is cut off
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub require_failover: Option<bool>,
+
     /// Consistency models that transactions must satisfy, separated by commas
     #[arg(
         long,
@@ -330,6 +336,7 @@ impl CaseOptions {
             init_timeout: self.init_timeout,
             recovery_time: self.recovery_time,
             require_progress: self.require_progress,
+            require_failover: self.require_failover,
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
             what_if: self.what_if.clone(),

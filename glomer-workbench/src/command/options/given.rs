@@ -107,7 +107,7 @@ mod tests {
     fn a_stored_case_and_its_command_give_the_same_plan_and_the_same_case() {
         let all = "test -w txn-list-append --bin=-node --clock virtual --traced --turn-latency 7.5 \
             --latency 0.3 --latency-dist uniform --delivery on-time --links tcp --nemesis kill,loss \
-            --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --p-loss 0.1 --p-duplicate 0.25 \
+            --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --require-failover --p-loss 0.1 --p-duplicate 0.25 \
             --rate 33.3 --topology line --key-count 3 --max-txn-length 7 --max-writes-per-key 9 \
             --consistency-models serializable --availability total --always check.sh \
             --probes false --init-timeout 12 --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";

@@ -1,0 +1,112 @@
+//! The failures that the epilogue injects: the loss of one node, and a power loss.
+//!
+//! They appear in the journal and in the epilogue's history like any other fault, but not in the
+//! run's figures.
+
+use std::time::Duration;
+
+use glomer_checkers_core::edn::Edn;
+
+use super::Engine;
+use super::epilogue::Failover;
+use crate::faults::grudge::isolation;
+use crate::faults::schedule::POWER_LOSS;
+use crate::faults::{Effect, Strike};
+
+const FAILOVER: &str = "failover";
+
+impl Engine {
+    /// Returns whether the run is testing failover, and a node is cut off.
+    pub fn has_cut_off_node(&self) -> bool {
+        let failover = self.epilogue.failover.as_ref();
+        failover.is_some_and(|failover| failover.healed.is_none())
+    }
+
+    /// Returns the node that the next failover cuts off, if one remains. Each node has two turns.
+    pub(super) fn next_failover(&self) -> Option<usize> {
+        let (done, nodes) = (self.epilogue.failovers, self.nodes.len());
+        (self.plan.setting.requires_failover && done < 2 * nodes).then_some(done % nodes)
+    }
+
+    pub(super) fn cut_off(&mut self, now: Duration, node: usize) {
+        // The one-way cuts come first. After a full cut, leadership could move to a node that has had
+        // its turn, and a leader that never notices its deafness would pass.
+        let is_one_way = self.epilogue.failovers < self.nodes.len();
+        let mut grudge = isolation(node, self.nodes.len());
+        grudge.retain(|receiver, _| !is_one_way || *receiver == node);
+        self.epilogue.failover = Some(Failover {
+            node: self.names[node].to_string(),
+            is_one_way,
+            start: self.history_time(now),
+            healed: None,
+        });
+        let strike = Strike {
+            value: Edn::kw(if is_one_way { "deaf" } else { "one" }),
+            effects: vec![Effect::Partition(grudge)],
+            done: None,
+        };
+        self.begin_outage(now, FAILOVER, strike);
+    }
+
+    pub(super) fn end_cut_off(&mut self, now: Duration) {
+        let time = self.history_time(now);
+        if let Some(failover) = &mut self.epilogue.failover {
+            failover.healed = Some(time);
+        }
+        self.epilogue.failovers += 1;
+        self.end_outage(now, FAILOVER, Strike::network_healed([Effect::Heal]));
+    }
+
+    /// Returns whether the run's faults may kill all nodes at once. In a replay, only the schedule
+    /// counts, so that shrinking can remove the power loss.
+    pub(super) fn may_lose_power(&self) -> bool {
+        let is_planned = match &self.plan.schedule {
+            Some(schedule) => schedule.has_power_loss(),
+            None => self
+                .plan
+                .faults
+                .iter()
+                .any(|fault| fault.may_kill_all(&self.plan)),
+        };
+        is_planned || self.schedule.kills_all()
+    }
+
+    pub(super) fn power_off(&mut self, now: Duration) {
+        self.epilogue.power_loss = Some(self.history_time(now));
+        self.begin_outage(
+            now,
+            POWER_LOSS,
+            Strike::of_all_nodes(&self.plan, Effect::Kill),
+        );
+    }
+
+    pub(super) fn power_on(&mut self, now: Duration) {
+        self.end_outage(
+            now,
+            POWER_LOSS,
+            Strike::of_all_nodes(&self.plan, Effect::Start),
+        );
+    }
+
+    fn begin_outage(&mut self, now: Duration, name: &str, strike: Strike) {
+        self.apply_strike(
+            now,
+            name.to_owned(),
+            format!("start-{name}"),
+            true,
+            strike,
+            None,
+        );
+    }
+
+    fn end_outage(&mut self, now: Duration, name: &str, strike: Strike) {
+        self.apply_strike(
+            now,
+            name.to_owned(),
+            format!("stop-{name}"),
+            false,
+            strike,
+            None,
+        );
+    }
+}

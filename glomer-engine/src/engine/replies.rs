@@ -1,0 +1,95 @@
+//! Tracks which client requests never got a reply, and which request types never got a usable one.
+//!
+//! The history cannot show either. It has no late replies, and one operation may send requests of
+//! several types.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_runtime::sim::Address;
+use rustc_hash::FxHashMap;
+
+use super::Engine;
+use super::clients::Expired;
+use super::epilogue::{FailedRequests, SentRequest};
+use crate::faults::schedule::edits::ScheduleExt;
+
+#[derive(Default)]
+pub(super) struct Replies {
+    /// The requests that timed out before the epilogue and still lack a reply, by client and `msg_id`.
+    overdue: FxHashMap<(Address, u64), SentRequest>,
+    /// The request types that have succeeded.
+    working: BTreeSet<String>,
+    /// The requests before the epilogue that a node did not understand or answered with a malformed
+    /// reply, by type.
+    rejected: BTreeMap<String, FailedRequests>,
+}
+
+impl Replies {
+    pub(super) fn note_success(&mut self, kind: String) {
+        self.working.insert(kind);
+    }
+
+    pub(super) fn note_rejection(&mut self, first: SentRequest) {
+        let alike = self.rejected.entry(first.kind.clone());
+        alike.or_insert(FailedRequests { count: 0, first }).count += 1;
+    }
+
+    pub(super) fn unanswered(&self) -> Option<FailedRequests> {
+        let first = self
+            .overdue
+            .values()
+            .min_by_key(|request| request.operation)?;
+        Some(FailedRequests {
+            count: self.overdue.len(),
+            first: first.clone(),
+        })
+    }
+
+    /// Returns the rejected requests of each type that never succeeded.
+    pub(super) fn unusable(&self) -> Vec<FailedRequests> {
+        let rejected = self.rejected.values();
+        let unusable = rejected.filter(|requests| !self.working.contains(&requests.first.kind));
+        unusable.cloned().collect()
+    }
+}
+
+impl Engine {
+    pub(super) fn note_timeout(&mut self, thread: usize, expired: &Expired) {
+        if let (None, Some(operation)) = (self.epilogue.cut, &self.invoked[thread]) {
+            let request = SentRequest {
+                operation: operation.invoked.index,
+                node: self.names[expired.node].to_string(),
+                kind: expired.request.clone(),
+            };
+            self.replies
+                .overdue
+                .insert((expired.client, expired.msg_id), request);
+        }
+    }
+
+    /// Notes a message for which its client does not wait. It may be a late reply.
+    pub(super) fn note_stray_reply(&mut self, now: Duration, client: Address, body: &str) {
+        let overdue = &mut self.replies.overdue;
+        if !overdue.is_empty()
+            && let Some(id) = in_reply_to(body)
+            && overdue.remove(&(client, id)).is_some()
+        {
+            self.renew_deadline(now);
+        }
+    }
+
+    /// Returns whether a request lacks its reply, and no fault explains that. Even a fault after the
+    /// timeout may have destroyed a late reply.
+    pub(super) fn awaits_replies(&self) -> bool {
+        !self.replies.overdue.is_empty()
+            && !self.schedule.changes_messages()
+            && !self.impact.faults.iter().any(|fault| fault.disturbs())
+    }
+}
+
+fn in_reply_to(body: &str) -> Option<u64> {
+    let body = Edn::from_json(body).ok()?;
+    body.get("in_reply_to")?.as_int()?.try_into().ok()
+}

@@ -1,0 +1,271 @@
+//! The order of the experiments at the end of a run: the *epilogue*.
+//!
+//! A silent node violates no safety property, and while faults are active it has an excuse. So
+//! after the main phase and its final reads, the engine ends all faults, heals the network, and
+//! asks the nodes to work, much like the liveness mode of TigerBeetle's simulator:
+//!
+//! 1. Retry the final reads that failed or were incomplete, to tell a late value from a lost one.
+//! 2. Perform the workload's probes on each node, and read until their writes are visible.
+//! 3. Wait for the replies to requests that timed out without a fault.
+//! 4. If failover is required, cut off each node in turn, and probe the others.
+//! 5. If the faults may kill all nodes at once, write, kill all nodes, restart them, and read.
+//!
+//! # Invariants
+//!
+//! - The run's history and figures are closed first. Later operations go to the epilogue's history,
+//!   although the checker sees both and may still find a safety violation.
+//! - No probe writes before step 1 is over, because a write may repair what the run lost.
+//! - A stuck node ends the run after the current step, because the others may depend on it.
+
+use std::time::Duration;
+
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::verdict::{Validity, Verdict};
+
+use super::probes::TICK;
+use super::{Engine, Phase};
+use crate::workloads::Asks;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    /// Clients retry the final reads that failed or lack something.
+    Reread,
+    /// One client of each node performs the probes.
+    Probe,
+    /// These clients read until they see what the probes wrote.
+    ReadBack,
+    /// The run waits for late replies.
+    AwaitReplies,
+    /// The nodes get their recovery time. A cluster may serve before it can spare a node, for example
+    /// while it admits a member that lost its disk.
+    Settle,
+    /// One node is cut off, and the others perform the probes. They need not see each other's writes,
+    /// because the lost node may be their hub.
+    Failover { lost: usize },
+    /// All nodes perform the probes after a failover or the power loss.
+    ProbeAgain,
+    /// One node performs the probes alone, so that no later write stores what its last one did not.
+    LastWrite { writer: usize },
+    /// All nodes are dead.
+    PowerOff,
+    /// The nodes restart.
+    PowerOn,
+}
+
+impl Step {
+    /// Returns whether clients read until they have seen all writes.
+    pub(super) fn reads(self) -> bool {
+        matches!(self, Step::Reread | Step::ReadBack)
+    }
+
+    /// Returns whether the step only waits for its deadline.
+    pub(super) fn waits(self) -> bool {
+        matches!(self, Step::AwaitReplies | Step::Settle | Step::PowerOff)
+    }
+
+    /// Describes the step for the progress line.
+    pub(super) fn activity(self) -> &'static str {
+        match self {
+            Step::Reread => "repeating final reads",
+            Step::AwaitReplies => "waiting for late replies",
+            Step::Settle => "recovering",
+            _ => "probing",
+        }
+    }
+}
+
+impl Engine {
+    /// Returns whether the user's checks of states see the current moment.
+    pub fn checks_states(&self) -> bool {
+        self.epilogue.cut.is_none() || self.plan.setting.requires_progress
+    }
+
+    /// Checks the history, and returns the next phase. The run continues only if there are reads to
+    /// retry, nodes to probe or replies to wait for.
+    pub(super) fn close_history(&mut self, now: Duration) -> Phase {
+        if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
+            return Phase::Over;
+        }
+        let verdict = self.workload.check(Vec::new());
+        self.journal.judge(verdict);
+        let mut threads = 0..self.threads.count();
+        if !threads.any(|thread| self.workload.unseen(thread).is_some())
+            && !self.needs_probes()
+            && !self.needs_replies()
+        {
+            return Phase::Over;
+        }
+        for warning in self.unused_changes() {
+            self.actions.push(super::Action::Warn(warning));
+        }
+        self.network.drop_unused_changes();
+        let time = self.history_time(now);
+        self.epilogue.cut = Some(time);
+        self.journal.cut_at(time);
+        Phase::BeforeEpilogue(now + TICK)
+    }
+
+    /// Returns whether nodes do not know a function. The run is then invalid, and waiting would not help.
+    fn lacks_a_function(&self) -> bool {
+        self.rejected.iter().any(|f| {
+            let mut ops = self.history.client_ops();
+            !ops.any(|op| op.kind == OpType::Ok && op.f == *f)
+        })
+    }
+
+    fn main_validity(&self) -> Option<Validity> {
+        self.journal.verdict().map(|verdict| verdict.validity())
+    }
+
+    /// Returns whether a safety property is violated. A rejection alone does not prove that,
+    /// because a checker may also reject a history in which nothing succeeded.
+    pub(super) fn is_refuted(&self) -> bool {
+        let is_rejected = self.main_validity() == Some(Validity::False) && self.status.ok > 0;
+        self.epilogue.refuted.is_some() || is_rejected && self.epilogue.accepted.is_none()
+    }
+
+    fn needs_probes(&self) -> bool {
+        self.plan.has_probes() && !self.is_refuted()
+    }
+
+    fn needs_replies(&self) -> bool {
+        self.plan.setting.asks == Asks::Probes
+            && self.status.ok > 0
+            && !self.is_refuted()
+            && self.awaits_replies()
+    }
+
+    /// Returns whether the workload's checker gets the probes. A custom checker may not expect them.
+    fn checks_probes(&self) -> bool {
+        if self.workload.has_final_phase() {
+            self.workload.reads_back()
+        } else {
+            !self.plan.workload.is_own() || self.plan.setting.requires_progress
+        }
+    }
+
+    /// Injects or ends the failure that a step needs.
+    pub(super) fn prepare_step(&mut self, now: Duration, step: Step) {
+        match step {
+            Step::Probe => self.epilogue.has_probed = true,
+            Step::Failover { lost } => self.cut_off(now, lost),
+            Step::ProbeAgain if self.has_cut_off_node() => self.end_cut_off(now),
+            Step::LastWrite { .. } => self.schedule.add_power_loss(),
+            Step::PowerOff => self.power_off(now),
+            Step::PowerOn => self.power_on(now),
+            _ => {}
+        }
+        if matches!(
+            step,
+            Step::Failover { .. } | Step::ProbeAgain | Step::LastWrite { .. }
+        ) {
+            self.workload.repeat_probes(&self.outage_rng);
+        }
+    }
+
+    /// Checks what a step added to the history, and returns the next phase.
+    pub(super) fn end_step(&mut self, now: Duration, step: Step, has_advanced: bool) -> Phase {
+        let is_stuck = !self.epilogue.stuck.is_empty();
+        // The checker of a final phase expects reads of everything after the last write. Any other
+        // checker needs to run only once, at the end.
+        let has_final_phase = self.workload.has_final_phase();
+        match step {
+            Step::Reread => self.check_retried_reads(has_advanced),
+            Step::ReadBack if has_final_phase && (has_advanced || is_stuck) => self.check_probes(),
+            Step::AwaitReplies => self.epilogue.unanswered = self.replies.unanswered(),
+            _ => {}
+        }
+        if !is_stuck
+            && !self.is_refuted()
+            && let Some(next) = self.step_after(step)
+        {
+            return self.begin_step(now, next);
+        }
+        if self.epilogue.has_probed && !has_final_phase && self.checks_probes() {
+            self.check_probes();
+        }
+        Phase::Over
+    }
+
+    fn step_after(&self, step: Step) -> Option<Step> {
+        let reads_back = self.workload.has_final_phase();
+        let failover = self.next_failover().map(|lost| Step::Failover { lost });
+        match step {
+            Step::Reread if self.needs_probes() => Some(Step::Probe),
+            Step::Probe => Some(Step::ReadBack),
+            Step::Failover { .. } => Some(Step::ProbeAgain),
+            Step::LastWrite { .. } => Some(Step::PowerOff),
+            Step::PowerOff => Some(Step::PowerOn),
+            Step::PowerOn if reads_back => Some(Step::ReadBack),
+            Step::PowerOn => Some(Step::ProbeAgain),
+            _ if self.epilogue.power_loss.is_some() => None,
+            Step::Settle | Step::ProbeAgain if failover.is_some() => failover,
+            Step::ProbeAgain if reads_back => Some(Step::ReadBack),
+            _ if self.needs_replies() && self.epilogue.unanswered.is_none() => {
+                Some(Step::AwaitReplies)
+            }
+            _ if !self.epilogue.has_probed => None,
+            _ if failover.is_some() && !self.recovers() => Some(Step::Settle),
+            _ => failover.or_else(|| self.last_write()),
+        }
+    }
+
+    /// Returns the first step of the power loss, if the run has one.
+    fn last_write(&self) -> Option<Step> {
+        let nodes_with_clients = self.threads.count().min(self.nodes.len());
+        (self.may_lose_power() && self.checks_probes()).then(|| Step::LastWrite {
+            writer: self.outage_rng.below(nodes_with_clients as u64) as usize,
+        })
+    }
+
+    fn check_probes(&mut self) {
+        if self.main_validity() == Some(Validity::False) && self.epilogue.accepted.is_none() {
+            return;
+        }
+        let verdict = self.workload.check(Vec::new());
+        // A probe's write that never shows is a lack of progress. An older write is lost, and so is
+        // one that did not survive an outage.
+        let stuck = &self.epilogue.stuck;
+        let counts = stuck.is_empty()
+            || !self.workload.has_final_phase()
+            || self.has_lost_old_write(&verdict)
+            || self.epilogue.had_outage() && stuck.iter().any(|stuck| stuck.lacks.is_some());
+        self.epilogue.refuted =
+            Some(verdict).filter(|verdict| counts && verdict.validity() == Validity::False);
+    }
+
+    /// Returns whether the last reads lack a write from before the epilogue.
+    fn has_lost_old_write(&self, verdict: &Verdict) -> bool {
+        let mut writes = verdict
+            .reasons()
+            .iter()
+            .filter_map(|reason| reason.operations().first());
+        let mut unseen =
+            (0..self.threads.count()).filter_map(|thread| self.workload.unseen(thread));
+        writes.any(|index| *index < self.history.0.len())
+            || unseen.any(|unseen| unseen.has_old_write)
+    }
+
+    /// Checks the history again, if the retried reads may change its verdict.
+    fn check_retried_reads(&mut self, has_advanced: bool) {
+        let main_validity = self.main_validity();
+        let still_lacks = self
+            .epilogue
+            .stuck
+            .iter()
+            .any(|stuck| stuck.lacks.is_some());
+        if has_advanced && main_validity != Some(Validity::True)
+            || still_lacks && main_validity != Some(Validity::False)
+        {
+            let verdict = self.workload.check(Vec::new());
+            match verdict.validity() {
+                Validity::True => self.epilogue.accepted = Some(verdict.warnings().to_vec()),
+                Validity::False => self.epilogue.refuted = Some(verdict),
+                Validity::Unknown => {}
+            }
+        }
+        if self.is_refuted() || main_validity != Some(Validity::False) {
+            self.epilogue.late = None;
+        }
+    }
+}

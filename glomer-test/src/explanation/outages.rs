@@ -1,0 +1,107 @@
+//! Explains failures during and after the outages that end a run: failovers and the power loss.
+
+use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::epilogue::{Epilogue, Failover};
+use glomer_engine::internal::engine::journal::involves_client;
+
+use super::seconds;
+use super::traffic::{Message, Traffic};
+use glomer_engine::faults::plan::Plan;
+
+pub(crate) fn power_loss(time: i64) -> String {
+    format!(
+        "At {}, a power loss killed all nodes right after an acknowledged write, so only data on their disks could survive.",
+        seconds(time)
+    )
+}
+
+/// Describes the conditions under which the run ended, as the start of a sentence.
+pub(super) fn conditions(epilogue: &Epilogue) -> String {
+    match (epilogue.power_loss, &epilogue.failover) {
+        (Some(time), _) => format!(
+            "After all nodes lost power at {} and restarted",
+            seconds(time)
+        ),
+        (
+            None,
+            Some(Failover {
+                node,
+                healed: Some(time),
+                ..
+            }),
+        ) => {
+            format!(
+                "After {node} was cut off and the network healed at {}",
+                seconds(*time)
+            )
+        }
+        (None, Some(Failover { node, .. })) => format!("Without {node}"),
+        (None, None) => "On a healed network".to_owned(),
+    }
+}
+
+/// Begins the reason of a failed failover. `stuck` says which nodes are stuck on what.
+pub(super) fn no_failover(failover: &Failover, stuck: &str) -> Reason {
+    let (node, start) = (&failover.node, seconds(failover.start));
+    let cut = if failover.is_one_way {
+        "could send to its peers, but received nothing from them"
+    } else {
+        "was cut off from its peers in both directions"
+    };
+    let mut reason = Reason::new(format!("the cluster cannot do without {node}: {stuck}"))
+        .because(format!("From {start}, {node} {cut}."), []);
+    reason.name_nodes([node.as_str()]);
+    reason
+}
+
+/// Adds what the other nodes sent to the lost one since `since`, and what it still sent them.
+pub(super) fn with_waits(
+    mut reason: Reason,
+    failover: &Failover,
+    since: i64,
+    run: &Run,
+    plan: &Plan,
+) -> Reason {
+    let lost = &*failover.node;
+    let traffic = Traffic::new(run, plan, |event| {
+        event.time >= since && event.src != event.dest && !involves_client(&event.src, &event.dest)
+    });
+    let requests = traffic
+        .messages
+        .iter()
+        .filter(|message| message.request.is_none());
+    let is_peer = |name: &str| plan.setting.nodes.iter().any(|node| node == name);
+    let awaited = requests
+        .clone()
+        .find(|message| *message.sent.dest == *lost && message.is_dropped());
+    if let Some(Message { sent, kind, .. }) = awaited {
+        let text = format!(
+            "{} still turned to {lost}: its `{kind}` of {} was dropped.",
+            sent.src,
+            seconds(sent.time)
+        );
+        reason = reason.because(text, []).about([Subject::Sent(sent.id)]);
+    }
+    let heard = requests.clone().find(|message| {
+        *message.sent.src == *lost
+            && is_peer(&message.sent.dest)
+            && message.arrivals().next().is_some()
+    });
+    if let Some(Message { sent, kind, .. }) = heard {
+        let text = format!(
+            "{lost} still looked alive: {} got its `{kind}` of {}.",
+            sent.dest,
+            seconds(sent.time)
+        );
+        reason = reason.because(text, []).about([Subject::Sent(sent.id)]);
+    }
+    match plan.setting.nodes.len() {
+        2 => reason.because(
+            "One of two nodes is no majority. If the protocol needs one, test three nodes.",
+            [],
+        ),
+        _ => reason,
+    }
+}

@@ -1,0 +1,135 @@
+//! Requests that get a late reply, none, or never a usable one.
+
+use std::collections::BTreeMap;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_test::Test;
+use glomer_test::faults::Kill;
+use glomer_test::workloads::Kafka;
+use serde_json::{Value, json};
+
+use super::{echoes, failure};
+
+/// Delays its first reply in the main phase by this many seconds.
+#[derive(Debug)]
+struct Slow(u64);
+
+const FOR_EVER: u64 = 100_000;
+
+#[handler("init")]
+fn init(node: &mut Slow, cx: &Context) {
+    node.0 = cx.choose("delay", [20, FOR_EVER]);
+}
+
+#[handler("echo", reply = "echo")]
+async fn echo(node: &Shared<Slow>, cx: &Context, echo: String) -> String {
+    cx.sleep(secs(node.with(|node| std::mem::take(&mut node.0))))
+        .await;
+    echo
+}
+
+fn warnings(test: Test, delay: u64) -> String {
+    let tests = test
+        .nodes(1)
+        .concurrency(2)
+        .rate(10.0)
+        .choose("delay", delay)
+        .run_with(|_| Slow(0));
+    let warnings = tests.warnings().join("\n");
+    tests.assert_valid();
+    warnings
+}
+
+#[test]
+fn a_request_without_a_reply_is_named_at_any_latency() {
+    for test in [echoes(), echoes().latency(Latency::constant(ms(900)))] {
+        let text = warnings(test, FOR_EVER);
+        let expected = "in 8 runs, first with seed 0: 1 request never got a reply, starting with the `echo` of 0.000 s at n0";
+        assert!(text.contains(expected), "{text}");
+    }
+}
+
+#[test]
+fn a_late_reply_is_a_caveat_only_at_a_latency_that_the_user_chose() {
+    // The reply comes long after the probes have passed.
+    let drawn = echoes()
+        .seeds([1])
+        .judge(|tested| assert!(tested.plan.latency.mean() > ms(0)));
+    assert_eq!(warnings(drawn, 20), "");
+    let text = warnings(echoes().latency(Latency::constant(ms(50))), 20);
+    assert!(
+        text.contains("1 operation timed out without a fault"),
+        "{text}"
+    );
+    assert!(
+        text.contains("rule out the mean latency of 50 ms"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_kill_excuses_a_missing_reply() {
+    let text = warnings(echoes().nemesis(Kill), FOR_EVER);
+    assert!(!text.contains("never got a reply"), "{text}");
+}
+
+/// Logs in memory. An `assign` or a `poll` can succeed without the broken request.
+#[derive(Debug, Default)]
+struct Logs {
+    logs: BTreeMap<String, Vec<(usize, u64)>>,
+}
+
+fn broken(cx: &Context) -> &'static str {
+    cx.choose("broken", ["commit_offsets", "list_committed_offsets"])
+}
+
+#[handler("send", reply = "offset")]
+fn send(node: &mut Logs, key: String, msg: u64) -> usize {
+    let log = node.logs.entry(key).or_default();
+    log.push((log.len(), msg));
+    log.len() - 1
+}
+
+#[handler("poll", reply = "msgs")]
+fn poll(node: &Logs, offsets: BTreeMap<String, usize>) -> Value {
+    let known = offsets
+        .iter()
+        .filter_map(|(key, from)| Some((key, json!(node.logs.get(key)?.get(*from..)?))));
+    known.collect()
+}
+
+#[handler("commit_offsets")]
+fn commit_offsets(_: &Logs, cx: &Context) -> Result<(), Error> {
+    match broken(cx) {
+        "commit_offsets" => Err(Error::not_supported("not yet")),
+        _ => Ok(()),
+    }
+}
+
+#[handler("list_committed_offsets")]
+fn list_committed_offsets(_: &Logs, cx: &Context) -> Value {
+    match broken(cx) {
+        "list_committed_offsets" => json!({}),
+        _ => json!({"offsets": {}}),
+    }
+}
+
+#[test]
+fn a_request_type_that_never_works_fails_although_its_operation_can_succeed() {
+    for (broken, error) in [
+        ("list_committed_offsets", "Malformed"),
+        ("commit_offsets", "not yet"),
+    ] {
+        let test = Test::new(Kafka::default())
+            .nodes(1)
+            .time_limit(secs(5))
+            .rate(20.0)
+            .seeds([1]);
+        let text = failure(test.shrink(ms(0)).choose("broken", broken).run::<Logs>());
+        assert!(
+            text.contains(&format!("Why: no `{broken}` request worked")) && text.contains(error),
+            "{text}"
+        );
+    }
+}
