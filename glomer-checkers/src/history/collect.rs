@@ -7,7 +7,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::{Clock, time_text};
 use super::entry::{self, Op, OpType, Process};
-use super::order::{CLIENT, in_order};
+use super::order::{CLIENT, in_order, ties};
 use super::origins::{Location, Origins};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 
@@ -128,7 +128,8 @@ impl Collector {
         let (operations, others) = paired(entries, back.is_some())
             .map_err(|(origin, message)| self.origins.location(origin).error(message))?;
         let warning = back.map(|origin| ordered_by_time(self.origins.location(origin)));
-        let mut ops = in_order(operations, others);
+        let ties = ties(&operations);
+        let mut ops = in_order(operations, &ties, others);
         self.origins.renumber(&mut ops);
         Ok((ops, self.origins, warning.into_iter().collect()))
     }

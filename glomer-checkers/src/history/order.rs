@@ -49,9 +49,8 @@ impl Whole {
 ///
 /// A process has one operation at a time. So if the requests of a client overlap, some get a process
 /// of their own, and [`CLIENT`] names the client.
-pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Vec<Op> {
+pub(super) fn in_order(mut operations: Vec<Whole>, ties: &Ties, others: Vec<(i64, Op)>) -> Vec<Op> {
     operations.sort_by_key(|operation| operation.start);
-    let ties = ties(&operations);
     let mut events: Vec<(i64, bool, usize)> = Vec::with_capacity(2 * operations.len());
     for (number, operation) in operations.iter().enumerate() {
         events.push((operation.start, false, number));
@@ -126,12 +125,14 @@ pub(super) fn in_order(mut operations: Vec<Whole>, others: Vec<(i64, Op)>) -> Ve
     ops
 }
 
-/// Returns the times at which a client ends one operation and starts its next, with those clients.
-/// Leaves out clients that ever have several requests at once.
-fn ties(operations: &[Whole]) -> FxHashMap<i64, BTreeSet<u64>> {
+/// The times at which a client ends one operation and starts its next, with those clients.
+type Ties = FxHashMap<i64, BTreeSet<u64>>;
+
+/// Returns the ties of all clients that never have several requests at once.
+pub(super) fn ties(operations: &[Whole]) -> Ties {
     let mut operations: Vec<&Whole> = operations.iter().collect();
     operations.sort_by_key(|operation| (operation.process(), operation.start));
-    let mut ties: FxHashMap<i64, BTreeSet<u64>> = FxHashMap::default();
+    let mut ties = Ties::default();
     for own in operations.chunk_by(|one, other| one.process() == other.process()) {
         if own.windows(2).all(|pair| pair[0].end <= pair[1].start) {
             for pair in own.windows(2).filter(|pair| pair[0].end == pair[1].start) {
@@ -145,7 +146,7 @@ fn ties(operations: &[Whole]) -> FxHashMap<i64, BTreeSet<u64>> {
 }
 
 /// Returns a warning if the times are too coarse to show the order of operations.
-pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
+pub(super) fn lack_of_order(operations: &[Whole], ties: &Ties) -> Option<String> {
     let last_start = operations.iter().map(|operation| operation.start).max()?;
     let warning = if operations.len() > 2
         && operations
@@ -153,7 +154,7 @@ pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
             .all(|operation| operation.end >= last_start)
     {
         "all operations start at the same time or overlap, so their times show no order"
-    } else if ties(operations).values().any(|clients| clients.len() > 1) {
+    } else if ties.values().any(|clients| clients.len() > 1) {
         "several clients end an operation and start their next at the same time, and the check keeps \
          that order for only one of them. Log finer times"
     } else {

@@ -24,7 +24,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
-use crate::history::order::{CLIENT, Whole, in_order, lack_of_order};
+use crate::history::order::{CLIENT, Whole, in_order, lack_of_order, ties};
 use crate::history::origins::{Location, Origins};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 
@@ -377,7 +377,8 @@ impl<'a> Operations<'a> {
         }
         guesses.retain(Guess::is_open);
         let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
-        caveats.extend(lack_of_order(&self.whole).filter(|_| mapping.form != Form::Ends));
+        let ties = ties(&self.whole);
+        caveats.extend(lack_of_order(&self.whole, &ties).filter(|_| mapping.form != Form::Ends));
         warnings.extend_from_slice(&caveats);
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),
@@ -400,7 +401,7 @@ impl<'a> Operations<'a> {
                 .into_iter()
                 .flat_map(|operation| operation.completion)
                 .collect(),
-            Form::Whole | Form::StartsAndEnds => in_order(self.whole, Vec::new()),
+            Form::Whole | Form::StartsAndEnds => in_order(self.whole, &ties, Vec::new()),
         };
         name_gets(&mut ops);
         // Dates become times since the start.

@@ -16,7 +16,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     CLIENT, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, Op, OpType, Process, REFUSED,
 };
-use crate::history::order::{Whole, in_order, lack_of_order};
+use crate::history::order::{Whole, in_order, lack_of_order, ties};
 use crate::history::origins::{Location, Origins};
 
 const KEYS: &str = "process f key value expected result outcome start end final?";
@@ -55,13 +55,14 @@ impl Strict {
             }
             operations.push(operation);
         }
+        let ties = ties(&operations);
         let log = Log {
             has_clients: true,
             has_unit: strict.range.has_stamps,
-            caveats: Vec::from_iter(lack_of_order(&operations)),
+            caveats: Vec::from_iter(lack_of_order(&operations, &ties)),
             ..Log::default()
         };
-        let mut ops = in_order(operations, Vec::new());
+        let mut ops = in_order(operations, &ties, Vec::new());
         origins.unit = Some(1);
         origins.renumber(&mut ops);
         Ok(((ops, origins, log.caveats.clone()), log))
