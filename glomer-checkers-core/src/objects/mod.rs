@@ -93,7 +93,7 @@ impl fmt::Debug for Object {
 /// Reads a recorded history in the types of its operations, and checks it.
 fn typed<Op: NotedOp, Output: NotedOutput>(
     record: &History,
-    check: impl Fn(&TypedHistory<Op, Output>) -> Verdict,
+    check: impl FnOnce(&TypedHistory<Op, Output>) -> Verdict,
 ) -> Verdict {
     match TypedHistory::read(record) {
         Ok(mut history) => {
@@ -104,11 +104,18 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
     }
 }
 
-fn rw_register(record: &History, models: &[ConsistencyModel]) -> Verdict {
-    typed(
+fn rw_register(record: &History, expected: &Expected, models: &[ConsistencyModel]) -> Verdict {
+    type Registers = Txn<RegisterOp<Edn, Edn>>;
+    with_initial_values(
         record,
-        |history: &TypedHistory<Txn<RegisterOp<Edn, Edn>>, _>| {
-            checker::rw_register(history, models)
+        expected,
+        models,
+        |record| match checker::txn::clean_registers(record, models) {
+            Some(Ok(verdict)) => verdict,
+            Some(Err(refutation)) => typed::<Registers, _>(record, |history| {
+                checker::txn::analyze_registers(history, models, Some(refutation))
+            }),
+            None => typed::<Registers, _>(record, |history| checker::rw_register(history, models)),
         },
     )
 }
@@ -146,24 +153,14 @@ const OBJECTS: [Object; 16] = [
         name: "txn-rw-register",
         others: &["rw-register"],
         about: "Transactions over registers",
-        check: |record, expected| {
-            with_initial_values(record, expected, |record| {
-                let models = &expected.consistency_models;
-                checker::txn::clean_registers(record, models)
-                    .unwrap_or_else(|| rw_register(record, models))
-            })
-        },
+        check: |record, expected| rw_register(record, expected, &expected.consistency_models),
         meaning: checker::txn::meaning,
     },
     Object {
         name: "long-fork",
         others: &[],
         about: "Transactions over registers; no two reads disagree about the order of writes",
-        check: |record, expected| {
-            with_initial_values(record, expected, |record| {
-                rw_register(record, &expected.long_fork_models())
-            })
-        },
+        check: |record, expected| rw_register(record, expected, &expected.long_fork_models()),
         meaning: checker::txn::meaning,
     },
     Object {

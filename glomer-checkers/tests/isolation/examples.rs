@@ -143,6 +143,13 @@ fn a_refutation_may_need_both_cases_of_a_guess() {
 }
 
 #[test]
+fn a_read_of_a_written_null_is_not_stale() {
+    let rounds: [&[&str]; 3] = [&["[:w :x 1]"], &["[:w :x nil]"], &["[:r :x nil]"]];
+    let verdict = check("rw-register", "strict-serializable", &rounds);
+    assert_eq!(verdict.validity(), Validity::Unknown);
+}
+
+#[test]
 fn an_inexact_model_warns_unless_a_stronger_one_has_a_witness() {
     let model = "parallel-snapshot-isolation";
     let long_fork = [

@@ -4,11 +4,12 @@ use glomer_checkers::history::{Reader, Recording};
 use glomer_checkers::objects::{Expected, Object};
 use glomer_checkers::verdict::{Validity, Verdict};
 
-/// Reads transactions of one operation, each as `PROCESS START END OUTCOME FUNCTION VALUE`.
+/// Reads transactions of one operation, each as `PROCESS START END OUTCOME FUNCTION [KEY=]VALUE`.
 fn log(txns: &str) -> Recording {
     let lines = txns.split("; ").map(|txn| {
         let [process, start, end, outcome, f, value] = txn.split(' ').collect::<Vec<_>>()[..] else { panic!("{txn}") };
-        format!(r#"{{"process": {process}, "start": {start}, "end": {end}, "outcome": "{outcome}", "f": "txn", "value": [["{f}", "x", {value}]]}}"#)
+        let (key, value) = value.split_once('=').unwrap_or(("x", value));
+        format!(r#"{{"process": {process}, "start": {start}, "end": {end}, "outcome": "{outcome}", "f": "txn", "value": [["{f}", "{key}", {value}]]}}"#)
     });
     Reader::strict()
         .read(&lines.collect::<Vec<_>>().join("\n"))
@@ -35,6 +36,11 @@ fn a_retried_write_is_no_anomaly() {
             1,
         ),
         (
+            "0 0 1 info w 1; 0 2 3 ok w 1; 1 4 5 ok r 1",
+            Validity::True,
+            0,
+        ),
+        (
             "0 0 1 fail w 1; 1 2 3 ok r 1; 0 4 5 ok w 1",
             Validity::False,
             0,
@@ -54,6 +60,36 @@ fn a_retried_write_is_no_anomaly() {
     }
 }
 
+/// Key `y` returns to an old value. Only the search finds that.
+const FLICKER: &str =
+    "2 10 19 ok w y=1; 3 10 19 ok w y=2; 4 11 12 ok r y=1; 4 13 14 ok r y=2; 4 15 16 ok r y=1";
+
+#[test]
+fn a_repeated_value_hides_no_other_anomaly() {
+    for (txns, validity) in [
+        ("0 0 1 info w 1; 0 2 3 ok w 1; 1 4 5 ok r 1", Validity::True),
+        (
+            "0 0 1 ok w 1; 0 2 3 ok w 1; 1 4 5 ok r 1",
+            Validity::Unknown,
+        ),
+    ] {
+        let expected = Expected::default();
+        assert_eq!(check(txns, &expected).validity(), validity, "{txns}");
+        let verdict = check(&format!("{txns}; {FLICKER}"), &expected);
+        assert_eq!(verdict.validity(), Validity::False, "{txns}");
+    }
+}
+
+#[test]
+fn a_reason_lists_the_read_of_a_retried_write() {
+    let verdict = check(
+        "0 0 1 fail w 1; 1 2 3 ok r 1; 0 4 5 ok w 1",
+        &Expected::default(),
+    );
+    let why = verdict.reasons()[0].to_string();
+    assert!(why.contains(r#": r "x" 1."#), "{why}");
+}
+
 #[test]
 fn a_given_initial_value_is_the_only_one() {
     let mut expected = Expected::default();
@@ -65,13 +101,34 @@ fn a_given_initial_value_is_the_only_one() {
 }
 
 #[test]
-fn an_unknown_initial_value_may_be_written_later() {
+fn a_written_initial_value_hides_no_other_anomaly() {
+    let (mut given, mut unknown) = (Expected::default(), Expected::default());
+    given.initial_value = 5.into();
+    unknown.unknown_initial_values = true;
+    let txns = "0 0 1 ok r 5; 0 2 3 ok w 5; 0 4 5 ok w y=0";
+    for expected in [given, unknown] {
+        assert_eq!(check(txns, &expected).validity(), Validity::Unknown);
+        let verdict = check(&format!("{txns}; {FLICKER}"), &expected);
+        assert_eq!(verdict.validity(), Validity::False);
+        let why = verdict.reasons()[0].to_string();
+        assert!(why.contains(r#"key "y""#), "{why}");
+    }
+}
+
+#[test]
+fn an_unknown_initial_value_excuses_only_reads_that_may_have_seen_it() {
     let mut expected = Expected::default();
     expected.unknown_initial_values = true;
-    assert_eq!(
-        check("0 0 1 ok r 5; 0 2 3 ok w 5", &expected).validity(),
-        Validity::Unknown
-    );
+    for txns in [
+        "0 0 1 ok r 5; 0 2 3 ok w 5; 0 4 5 ok w 6; 0 6 7 ok r 5",
+        "0 0 1 ok r null; 0 2 3 ok r 5; 0 4 5 ok w 5",
+        "0 0 1 ok w 1; 0 2 3 ok r 5; 0 4 5 ok w 5",
+    ] {
+        assert_eq!(check(txns, &expected).validity(), Validity::False, "{txns}");
+    }
+    let stale = "0 0 1 ok w 1; 1 2 3 ok r 5; 1 4 5 ok w 5";
+    expected.consistency_models = vec!["strong-session-serializable".parse().unwrap()];
+    assert_eq!(check(stale, &expected).validity(), Validity::Unknown);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 mod examples;
 mod logs;
 mod oracle;
+mod repeats;
 mod store;
 
 use glomer_checkers::verdict::Validity;
@@ -28,8 +29,12 @@ const EXACT: [&str; 14] = [
     "read-committed",
 ];
 
+fn history_count() -> u64 {
+    std::env::var("ORACLE_HISTORIES").map_or(300, |count| count.parse().unwrap())
+}
+
 fn compare(has_lists: bool, model: &str) {
-    let count = std::env::var("ORACLE_HISTORIES").map_or(300, |count| count.parse().unwrap());
+    let count = history_count();
     let (mut proved, mut refuted) = (0, 0);
     for seed in 0..count {
         let txns = store::small(&Rng::seeded(seed));

@@ -177,6 +177,19 @@ pub(super) fn small(rng: &Rng) -> Vec<Txn> {
     txns
 }
 
+/// Maps all values to `1..=count`, so that writes repeat. A correct history of registers stays correct.
+pub(super) fn repeat_values(txns: &mut [Txn], count: u64) {
+    for op in txns.iter_mut().flat_map(|txn| &mut txn.ops) {
+        let values = match op {
+            Op::Write(_, value) => std::slice::from_mut(value),
+            Op::Read(_, list) => list,
+        };
+        for value in values {
+            *value = 1 + *value % count;
+        }
+    }
+}
+
 /// Lets some reads see the future, or lose or swap elements.
 fn corrupt(rng: &Rng, txns: &mut [Txn]) {
     let all: Vec<Op> = txns.iter().flat_map(|txn| txn.ops.clone()).collect();

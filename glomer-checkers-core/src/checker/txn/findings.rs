@@ -8,14 +8,13 @@ use super::sessions::{self, Guarantee};
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
 use super::why::{self, Case, Dependency, Evidence};
-use super::witness::{self, CompactHistory, Refutation};
+use super::witness::Refutation;
 use super::{crossed, internal, recency};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::verdict::internal::VerdictExt;
-use crate::verdict::phrase::Phrase;
-use crate::verdict::{Lack, Validity, Verdict};
+use crate::verdict::{Lack, Reason, Validity, Verdict};
 use crate::words::{entry, entry_index};
 
 /// The time limit of the search for the most informative cycle among transactions that all depend
@@ -359,9 +358,9 @@ impl Findings {
         }
     }
 
-    /// Searches for an execution that explains the history, and adds the proof if none exists.
-    pub(super) fn add_witness(&mut self, history: &CompactHistory, models: &[ConsistencyModel]) {
-        match witness::prove(history, models) {
+    /// Adds the result of the search for an execution that explains the history.
+    pub(super) fn add_witness(&mut self, searched: Result<Vec<String>, Refutation>) {
+        match searched {
             Ok(unproved) => self.unproved = unproved,
             Err(Refutation { model, evidence }) => {
                 let kind = format!("{model}-violation");
@@ -394,7 +393,7 @@ impl Findings {
         &self,
         verdict: Verdict,
         txns: &TxnHistory<'_>,
-        who: &dyn Fn(u64) -> Phrase,
+        describe: &dyn Fn(&Case) -> Reason,
     ) -> Verdict {
         if verdict.validity() == Validity::True || verdict.error().is_some() {
             return verdict;
@@ -415,7 +414,7 @@ impl Findings {
         let mut kinds = self.anomalies.keys();
         let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(kind));
         let reasons = shown.map(|case| {
-            let reason = why::reason(case, txns, who);
+            let reason = describe(case);
             if is_accepted {
                 reason.accepted_by_maelstrom()
             } else {

@@ -51,9 +51,9 @@ use clean::{Lists, MopRef, Order};
 use clean_registers::Registers;
 use findings::{EMPTY, Findings, any_forbids, isolation_of, local_evidence};
 use sessions::Guarantee;
-use transactions::{Mop, Transaction, remove_ambiguous_reads, transactions};
+use transactions::{Mop, Transaction, transactions, without_ambiguous_reads};
 use txn_history::TxnHistory;
-use witness::CompactHistory;
+use witness::{CompactHistory, Refutation};
 
 pub use meaning::meaning;
 pub use transactions::{ListOp, RegisterOp};
@@ -179,14 +179,16 @@ where
     let unknown = txns.confused_lists().map(Verdict::unknown);
     let unknown = unknown.or_else(|| txns.without_writes().map(Verdict::inconclusive));
     if unknown.is_none() && findings.valid != Validity::False {
-        findings.add_witness(&compact::<Txn, ListOp<Key, Element>>(history, true), models);
+        let compact = compact::<Txn, ListOp<Key, Element>>(history, true);
+        findings.add_witness(witness::prove(&compact, models));
     }
     let verdict = match unknown {
         Some(unknown) if findings.valid != Validity::False => unknown,
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
         _ => findings.verdict(findings.valid),
     };
-    let verdict = findings.because(verdict, &txns, &|process| history.node_phrase(process));
+    let who = |process| history.node_phrase(process);
+    let verdict = findings.because(verdict, &txns, &|case| why::reason(case, &txns, &who));
     let warnings = findings.warnings().chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
 }
@@ -239,10 +241,15 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let verdict = are_clean_registers(history, models)
-        .then(|| compact::<Txn, RegisterOp<Key, Value>>(history, false))
-        .and_then(|compact| unless_refuted(&compact, models))
-        .unwrap_or_else(|| describe_registers(history, models));
+    let verdict = if are_clean_registers(history, models) {
+        let searched = unless_refuted(
+            &compact::<Txn, RegisterOp<Key, Value>>(history, false),
+            models,
+        );
+        searched.unwrap_or_else(|refutation| analyze_registers(history, models, Some(refutation)))
+    } else {
+        describe_registers(history, models)
+    };
     let is_read = |op: &RegisterOp<Key, Value>| matches!(op, RegisterOp::Read(..));
     with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
 }
@@ -257,36 +264,59 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let mut transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
-    let confusion = TxnHistory::new(&transactions, "w").confused_registers();
-    remove_ambiguous_reads(&mut transactions);
-    let txns = TxnHistory::new(&transactions, "w");
+    analyze_registers(history, models, None)
+}
+
+/// Like [`describe_registers`], but does not search again if a fast path found a `refutation`.
+pub(crate) fn analyze_registers<Txn, Key, Value>(
+    history: &TypedHistory<Txn, Txn>,
+    models: &[ConsistencyModel],
+    refutation: Option<Refutation>,
+) -> Verdict
+where
+    Txn: AsRef<[RegisterOp<Key, Value>]>,
+    Key: Clone + Into<Edn>,
+    Value: Clone + Into<Edn>,
+{
+    let transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
+    let whole = TxnHistory::new(&transactions, "w");
+    let confusion = whole.confused_registers();
+    let reduced = without_ambiguous_reads(&transactions);
+    let reduced = reduced.as_ref().map(|rest| TxnHistory::new(rest, "w"));
+    let txns = reduced.as_ref().unwrap_or(&whole);
     let (models, undecided) = &known_models(&transactions, models);
-    let mut findings = Findings::new(&txns, adya::Workload::RwRegister, models);
+    let mut findings = Findings::new(txns, adya::Workload::RwRegister, models);
     findings.anomalies.remove("cycle-search-timeout");
-    let mut after_null = internal::after_null(&txns);
+    let mut after_null = internal::after_null(txns);
     let is_new = any_forbids(models, "internal") && !findings.anomalies.contains_key("internal");
     after_null.retain(|_| is_new);
     if let Some(first) = after_null.first() {
-        let first = local_evidence(&txns, first);
+        let first = local_evidence(txns, first);
         findings.rule_out("read-atomic", "internal", after_null.into_iter(), first);
         findings.accepted_by_elle.push("internal".to_owned());
     }
     let is_accepted = findings.register_validity() != Validity::False;
     if is_accepted {
-        if any_forbids(models, "G-single-item-realtime") {
-            findings.add_stale_reads(&txns);
+        if forbids_stale_reads(models) {
+            findings.add_stale_reads(txns);
         }
-        findings.add_unwritten_reads(&txns, &txns.made_up_reads());
-        findings.add_impossible_reads(&txns, models);
-        findings.add_crossed_reads(&txns, models);
+        findings.add_unwritten_reads(txns, &txns.made_up_reads());
+        findings.add_impossible_reads(txns, models);
+        findings.add_crossed_reads(txns, models);
     }
-    findings.add_unrequested_results(&txns, is_accepted);
-    if confusion.is_none() && findings.register_validity() != Validity::False {
-        findings.add_witness(
-            &compact::<Txn, RegisterOp<Key, Value>>(history, false),
-            models,
-        );
+    findings.add_unrequested_results(txns, is_accepted);
+    if findings.register_validity() != Validity::False {
+        let searched = match refutation {
+            Some(refutation) => Err(refutation),
+            None => witness::prove(
+                &compact::<Txn, RegisterOp<Key, Value>>(history, false),
+                models,
+            ),
+        };
+        // Where Elle stops with an exception, the verdict is unknown at best.
+        if confusion.is_none() || searched.is_err() {
+            findings.add_witness(searched);
+        }
     }
     let verdict = match (confusion, txns.without_writes()) {
         (Some(confusion), _) if findings.valid != Validity::False => Verdict::unknown(confusion),
@@ -295,8 +325,9 @@ where
         }
         _ => findings.verdict(findings.register_validity()),
     };
-    let verdict = findings.because(verdict, &txns, &|process| history.node_phrase(process));
-    let warnings = findings.warnings().chain(unwritten_warning(&txns));
+    let who = |process| history.node_phrase(process);
+    let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
+    let warnings = findings.warnings().chain(unwritten_warning(txns));
     let warnings = warnings.chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
 }
@@ -397,9 +428,12 @@ pub(crate) fn are_clean_lists(record: &History, models: &[ConsistencyModel]) -> 
     added.is_some() && lists.are_clean(order)
 }
 
-/// Returns the verdict on a recorded history of registers if it certainly has no anomaly that these
+/// Searches a recorded history of registers if it certainly has none of Elle's anomalies that these
 /// models forbid. Does not copy the transactions.
-pub(crate) fn clean_registers(record: &History, models: &[ConsistencyModel]) -> Option<Verdict> {
+pub(crate) fn clean_registers(
+    record: &History,
+    models: &[ConsistencyModel],
+) -> Option<Result<Verdict, Refutation>> {
     let is_session = |model: &ConsistencyModel| Guarantee::named(model.name()).is_some();
     let order = needed_order(models).filter(|_| !models.iter().any(is_session))?;
     let mut registers = Registers::default();
@@ -412,14 +446,17 @@ pub(crate) fn clean_registers(record: &History, models: &[ConsistencyModel]) -> 
         compact.add(process, start, end, request, result);
         Some(())
     })?;
-    unless_refuted(&compact, models)
+    Some(unless_refuted(&compact, models))
 }
 
 /// Returns the verdict on registers in which Elle finds no anomaly, unless the search refutes a model.
-fn unless_refuted(history: &CompactHistory, models: &[ConsistencyModel]) -> Option<Verdict> {
-    let unproved = witness::prove(history, models).ok()?;
+fn unless_refuted(
+    history: &CompactHistory,
+    models: &[ConsistencyModel],
+) -> Result<Verdict, Refutation> {
+    let unproved = witness::prove(history, models)?;
     let verdict = Findings::default().verdict(Validity::True);
-    Some(unproved.into_iter().fold(verdict, Verdict::warn))
+    Ok(unproved.into_iter().fold(verdict, Verdict::warn))
 }
 
 fn compact<Txn, Op>(history: &TypedHistory<Txn, Txn>, has_lists: bool) -> CompactHistory
@@ -471,6 +508,11 @@ fn mops<'a>(value: &'a Edn, write: &str) -> Option<Vec<MopRef<'a>>> {
         })
     });
     mops.collect()
+}
+
+/// Returns whether a read must see each write that ended before its transaction began.
+pub(crate) fn forbids_stale_reads(models: &[ConsistencyModel]) -> bool {
+    any_forbids(models, "G-single-item-realtime")
 }
 
 /// Returns the order that models need besides dependencies, or `None` if one of them needs another

@@ -28,6 +28,7 @@ pub enum RegisterOp<Key, Value> {
 }
 
 /// A read or a write within a transaction.
+#[derive(Clone)]
 pub(super) struct Mop {
     pub(super) is_write: bool,
     pub(super) key: Edn,
@@ -79,6 +80,7 @@ impl<Key: Clone + Into<Edn>, Value: Clone + Into<Edn>> From<&RegisterOp<Key, Val
 }
 
 /// The start or the end of a transaction.
+#[derive(Clone)]
 pub(super) struct Entry {
     pub(super) at: Moment,
     pub(super) kind: OpType,
@@ -100,6 +102,7 @@ impl Entry {
 
 /// A request and its result; `None` if the run ended first. A transaction that ended without a
 /// result repeats the request.
+#[derive(Clone)]
 pub(super) struct Transaction {
     pub(super) invocation: Entry,
     pub(super) completion: Option<Entry>,
@@ -145,31 +148,36 @@ where
     operations.collect()
 }
 
-/// Removes the reads of each value that clients wrote to a register more than once, as a retry does.
-/// Elle assumes unique writes, and would match such a read with the wrong one.
-pub(super) fn remove_ambiguous_reads(transactions: &mut [Transaction]) {
+/// Returns a copy without the reads of each value that a register got more than once, as by a retry, or
+/// `None` if no value repeats. Elle assumes unique writes, and would match such a read with the wrong one.
+pub(super) fn without_ambiguous_reads(transactions: &[Transaction]) -> Option<Vec<Transaction>> {
     let mut written = FxHashSet::default();
-    let repeated: FxHashSet<(Edn, Edn)> = transactions
+    let repeated: FxHashSet<(&Edn, &Edn)> = transactions
         .iter()
         .flat_map(|transaction| transaction.invocation.writes())
-        .filter(|write| !written.insert(*write))
-        .map(|(key, value)| (key.clone(), value.clone()))
+        // A written null repeats the initial state.
+        .filter(|&(key, value)| value.is_nil() || !written.insert((key, value)))
         .collect();
+    if repeated.is_empty() {
+        return None;
+    }
+    let mut copy = transactions.to_vec();
     for Transaction {
         invocation,
         completion,
-    } in transactions
+    } in &mut copy
     {
         let Some(result) = completion else { continue };
         for index in (0..result.mops.len().min(invocation.mops.len())).rev() {
             let mop = &result.mops[index];
             if !mop.is_write
                 && invocation.mops[index].is_answered_by(mop)
-                && repeated.contains(&(mop.key.clone(), mop.value.clone()))
+                && repeated.contains(&(&mop.key, &mop.value))
             {
                 invocation.mops.remove(index);
                 result.mops.remove(index);
             }
         }
     }
+    Some(copy)
 }

@@ -30,7 +30,7 @@ use crate::checker::ConsistencyModel;
 use crate::words::not_proved;
 
 /// The proof that a history violates a model.
-pub(super) struct Refutation {
+pub(crate) struct Refutation {
     pub(super) model: &'static str,
     pub(super) evidence: Evidence,
 }
@@ -120,9 +120,18 @@ impl Prover<'_> {
         }
         let initial = versions.all[..history.keys.len()].iter();
         let initial: Vec<usize> = initial.map(|version| version.value).collect();
+        // For these models, the replay trusts `visibility`, which saw no skipped read. A serial
+        // execution satisfies them all.
+        let trusts_visibility =
+            isolation > Isolation::ReadCommitted && !isolation.reads_snapshots();
+        let replayed = if trusts_visibility && versions.skipped.is_some() {
+            Isolation::Serial
+        } else {
+            isolation
+        };
         // Even a store without real-time guarantees lags only so far. Assuming a bound keeps wrong
-        // guesses local: one history of a stale replica needs 3 reversals with it, and reaches the step
-        // limit after 21,000 without.
+        // guesses local. With it, a stale replica's history of 20,000 transactions needed 3 reversals.
+        // Without it, one of 10,000 reached the step limit after 21,000 reversals.
         let mut lag = (order == Order::RealTime || isolation.reads_snapshots()).then_some(0);
         loop {
             let outcome = match known_edges(history, versions, isolation, order, lag) {
@@ -152,14 +161,14 @@ impl Prover<'_> {
                     );
                 }
                 (Outcome::Found(events), _)
-                    if replay::explains(&events, history, &initial, isolation, order) =>
+                    if replay::explains(&events, history, &initial, replayed, order) =>
                 {
                     return Decision::Proved;
                 }
                 (Outcome::Found(_), _) => {
-                    return Decision::Open(
-                        "the execution that it found failed its replay".to_owned(),
-                    );
+                    let why = versions.skipped.as_deref();
+                    let why = why.unwrap_or("the execution that it found failed its replay");
+                    return Decision::Open(why.to_owned());
                 }
                 (Outcome::OutOfSteps, _) => return Decision::Open(
                     "the search reached its step limit. Try a shorter history, or fewer clients"

@@ -2,6 +2,9 @@
 //!
 //! A transaction of unknown outcome counts as committed if a client saw one of its writes. Otherwise
 //! it counts as aborted, which loses no execution: an unseen transaction only adds constraints.
+//!
+//! A read of a value that a register got more than once is skipped, and counts as seeing no write. That
+//! only removes constraints, so a refutation still holds.
 
 use rustc_hash::FxHashMap;
 
@@ -31,6 +34,8 @@ pub(super) struct Versions {
     /// The first read of another transaction's value after a write to the same register. Definitions of
     /// read committed disagree about that.
     pub(super) interleaved: Option<Mismatch>,
+    /// Why the first skipped read cannot be matched with a write.
+    pub(super) skipped: Option<String>,
 }
 
 /// Why reads cannot be matched with writes.
@@ -47,6 +52,7 @@ struct Origin {
     /// The transaction that wrote the value and did not fail.
     writer: Option<usize>,
     is_aborted: bool,
+    /// Whether a read of the value has several possible sources.
     is_repeated: bool,
     is_seen: bool,
     version: Option<usize>,
@@ -71,6 +77,7 @@ impl Versions {
             all: initial.collect(),
             reads: vec![Vec::new(); history.txns.len()],
             interleaved: None,
+            skipped: None,
             writes: vec![Vec::new(); history.txns.len()],
         };
         let mut origins = origins(history);
@@ -99,11 +106,7 @@ impl Versions {
             for &Access { key, value, .. } in txn.writes() {
                 let origin = &mut origins[value];
                 if origin.is_seen && origin.is_repeated {
-                    return Err(Mismatch::Ambiguous(format!(
-                        "key {} got the value {} more than once, so a read does not show which write it saw",
-                        Excerpt(&history.keys[key].name),
-                        Excerpt(&history.values[value])
-                    )));
+                    return Err(Mismatch::Ambiguous(repeated(history, key, value)));
                 }
                 let version = &mut self.all[newest[key]];
                 if version.writer == Some(id) {
@@ -191,7 +194,9 @@ impl Versions {
                 let version = match (written.get(&key), origin.version) {
                     (Some(&own), _) if own != value => {
                         let mismatch = impossible("instead of its own last write");
-                        if history.has_lists || origin.writer.is_none_or(|writer| writer == id) {
+                        let has_other_writer =
+                            origin.is_repeated || origin.writer.is_some_and(|writer| writer != id);
+                        if history.has_lists || !has_other_writer {
                             return mismatch;
                         }
                         self.interleaved = self.interleaved.take().or(mismatch.err());
@@ -200,6 +205,11 @@ impl Versions {
                     // The list also shows what came before the transaction's own appends.
                     (Some(_), Some(own)) if history.has_lists => self.all[own].previous,
                     (Some(_), _) => continue,
+                    (None, _) if origin.is_repeated => {
+                        self.skipped
+                            .get_or_insert_with(|| repeated(history, key, value));
+                        continue;
+                    }
                     (None, _) if origin.writer == Some(id) => {
                         return impossible("before it wrote that");
                     }
@@ -241,13 +251,26 @@ fn origins(history: &CompactHistory) -> Vec<Origin> {
     }
     for key in &history.keys {
         // A written null looks like the initial state.
-        origins[key.null].is_repeated = true;
+        origins[key.null].is_repeated = origins[key.null].writer.is_some();
         origins[key.null].is_aborted = false;
         for &element in &key.longest {
             origins[element].is_seen = true;
         }
     }
+    if !history.has_lists {
+        for origin in &mut origins {
+            origin.is_seen &= !origin.is_repeated;
+        }
+    }
     origins
+}
+
+fn repeated(history: &CompactHistory, key: usize, value: usize) -> String {
+    format!(
+        "key {} got the value {} more than once, so a read does not show which write it saw",
+        Excerpt(&history.keys[key].name),
+        Excerpt(&history.values[value])
+    )
 }
 
 /// Describes a list that stops being a sequence of whole transactions at this element.

@@ -1,0 +1,109 @@
+//! Registers that get a value more than once. The check is then not exact, but must never be wrong.
+
+use glomer_checkers::history::Reader;
+use glomer_checkers::history::typed::Outcome;
+use glomer_checkers::objects::{Expected, Object};
+use glomer_checkers::verdict::Validity;
+use glomer_runtime::Rng;
+use serde_json::json;
+
+use super::store::{self, Op, Txn, check};
+use super::{EXACT, history_count, oracle};
+
+fn without_ambiguous_reads(txns: &[Txn]) -> Vec<Txn> {
+    let mut rest = txns.to_vec();
+    for txn in &mut rest {
+        txn.ops.retain(|op| {
+            let Op::Read(key, list) = op else { return true };
+            let writers = txns.iter().filter(|other| {
+                other.outcome != Outcome::Fail
+                    && other.writes(*key).any(|value| list.last() == Some(&value))
+            });
+            writers.count() < 2
+        });
+    }
+    rest
+}
+
+#[test]
+fn repeated_values_agree_with_the_oracle() {
+    let count = history_count();
+    for model in EXACT {
+        let (mut proved, mut refuted) = (0, 0);
+        for seed in 0..count {
+            let rng = Rng::seeded(seed);
+            let mut txns = store::small(&rng);
+            store::repeat_values(&mut txns, 2 + rng.below(4));
+            let verdict = check(&txns, false, model);
+            let agrees = match verdict.validity() {
+                Validity::False => {
+                    refuted += 1;
+                    !oracle::holds(&txns, false, model)
+                }
+                Validity::True if verdict.warnings().is_empty() => {
+                    proved += 1;
+                    oracle::holds(&txns, false, model)
+                }
+                _ if model.ends_with("read-committed")
+                    && txns.iter().any(Txn::misses_own_write) =>
+                {
+                    true
+                }
+                _ => oracle::holds(&without_ambiguous_reads(&txns), false, model),
+            };
+            assert!(agrees, "seed {seed}, {model}\n{txns:?}\n{verdict:?}");
+        }
+        println!("{model}: {proved} proved and {refuted} refuted of {count}");
+        assert!(
+            proved > count / 5 && refuted > count / 20,
+            "the generator is one-sided"
+        );
+    }
+}
+
+/// Returns the log line of a transaction, from a store whose registers begin with `initial`.
+fn line(txn: &Txn, initial: u64) -> String {
+    let mops = txn.ops.iter().map(|op| match op {
+        Op::Write(key, value) => json!(["w", key, value]),
+        Op::Read(key, list) => json!(["r", key, list.last().unwrap_or(&initial)]),
+    });
+    let outcome = match txn.outcome {
+        Outcome::Ok(()) => "ok",
+        Outcome::Fail => "fail",
+        Outcome::Info => "info",
+    };
+    let line = json!({
+        "process": txn.process, "start": txn.start, "end": txn.end.unwrap_or(txn.start + 1),
+        "outcome": outcome, "f": "txn", "value": Vec::from_iter(mops),
+    });
+    format!("{line}\n")
+}
+
+#[test]
+fn a_written_initial_value_is_not_blamed_if_the_oracle_accepts_it() {
+    let object = Object::named("rw-register").unwrap();
+    for seed in 0..history_count() {
+        let rng = Rng::seeded(seed);
+        let (txns, initial) = (store::small(&rng), 1 + rng.below(4));
+        let log: String = txns.iter().map(|txn| line(txn, initial)).collect();
+        let history = Reader::strict().read(&log).unwrap().history;
+        for (model, is_known) in [
+            (EXACT[seed as usize % EXACT.len()], true),
+            ("strong-serializable", false),
+            ("strong-snapshot-isolation", false),
+        ] {
+            let mut expected = Expected::default();
+            expected.consistency_models = vec![model.parse().unwrap()];
+            if is_known {
+                expected.initial_value = initial.into();
+            } else {
+                expected.unknown_initial_values = true;
+            }
+            let verdict = object.check(&history, &expected);
+            assert!(
+                verdict.validity() != Validity::False || !oracle::holds(&txns, false, model),
+                "seed {seed}, {expected:?}\n{log}{verdict:?}"
+            );
+        }
+    }
+}
