@@ -360,7 +360,7 @@ impl Case {
         if self.node.source != Source::Witness {
             self.maybe(rng, 0.05, "traced", "true false");
         } else if !self.is_plain {
-            self.maybe(rng, 0.1, "choose", "period=300 period=700");
+            self.maybe(rng, 0.1, "choose", "period=300 period=700 unoffered=1");
             if rng.chance(0.1) {
                 self.set("always", ACCEPT);
             }

@@ -19,6 +19,7 @@ macro_rules! phrases {
 
 phrases! {
     ALL_CLEAR = "Everything looks good!";
+    CAVEAT = "Valid, but ";
     CHALLENGE_DONE = "Challenge {} is done." from ["Challenge {} is {}.", "{ \"done\" }"];
     IS_STUCK = " is stuck" from ["\"{} is\"", "{} stuck{}"];
     ARE_STUCK = " are stuck" from ["\"{} are\"", "{} stuck{}"];

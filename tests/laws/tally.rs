@@ -45,7 +45,7 @@ checks! {
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
        SeedOfTestPassesAfterFix CallsRepeat CallsPassAfterFix;
-    5: ReplayAgrees ExplainAgrees FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
+    5: ReplayAgrees ExplainAgrees ExplainClosesAlike FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
        ReplayHasSameCalls;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;

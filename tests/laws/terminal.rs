@@ -9,6 +9,12 @@ pub(crate) fn is_all_clear(text: &str) -> bool {
     text.contains(phrases::ALL_CLEAR) || text.lines().any(is_done)
 }
 
+/// Returns the closing line of a valid run.
+pub(crate) fn closing_line(text: &str) -> Option<&str> {
+    text.lines()
+        .rfind(|line| line.starts_with(phrases::ALL_CLEAR) || line.starts_with(phrases::CAVEAT))
+}
+
 /// Returns whether an output says that a node is stuck.
 pub(crate) fn calls_stuck(text: &str) -> bool {
     text.contains(phrases::IS_STUCK) || text.contains(phrases::ARE_STUCK)

@@ -512,27 +512,42 @@ fn why<Op, Output>(
         added,
         is_remote,
     );
-    if let Some((which, operations)) = missing {
-        let text = if is_certain(sum - read) {
-            format!("The difference is {which}.")
-        } else {
-            format!("The loss of {which} would fit. {OTHERS_MAY_FIT}")
-        };
-        return Some(reason.because(text, operations));
-    }
     let twice = come_to(
         history,
         |delta| contains(acceptable, read - delta),
         added,
         |_| true,
     );
-    let Some((which, operations)) = twice else {
-        return Some(reason);
-    };
-    let text = if is_certain(read - sum) {
-        format!("The difference is {which}. It may have been counted twice.")
-    } else {
-        format!("A double count of {which} would fit. {OTHERS_MAY_FIT}")
+    // With additions of both signs, a loss and a double count move the sum in the same direction.
+    let has_both_signs = [-1, 1]
+        .iter()
+        .all(|sign| added.iter().any(|(_, delta)| delta.signum() == *sign));
+    let (text, operations) = match (missing, twice) {
+        (None, None) => return Some(reason),
+        (Some((lost, of_lost)), Some((doubled, of_doubled))) if has_both_signs => (
+            format!("The loss of {lost} would fit. So would a double count of {doubled}."),
+            [of_lost, of_doubled].concat(),
+        ),
+        (Some((which, operations)), _) => {
+            let text = if has_both_signs {
+                format!("The loss of {which} would fit. A double count of others may fit, too.")
+            } else if is_certain(sum - read) {
+                format!("The difference is {which}.")
+            } else {
+                format!("The loss of {which} would fit. {OTHERS_MAY_FIT}")
+            };
+            (text, operations)
+        }
+        (None, Some((which, operations))) => {
+            let text = if has_both_signs {
+                format!("A double count of {which} would fit. The loss of others may fit, too.")
+            } else if is_certain(read - sum) {
+                format!("The difference is {which}. It may have been counted twice.")
+            } else {
+                format!("A double count of {which} would fit. {OTHERS_MAY_FIT}")
+            };
+            (text, operations)
+        }
     };
     Some(reason.because(text, operations))
 }

@@ -127,12 +127,15 @@ impl Engine {
         let value = done.unwrap_or_else(|| Edn::Map(noted.collect()));
 
         let time = self.history_time(now);
-        let periods = self.journal.faults_mut();
         // A second beginning replaces the active period.
-        let ended = stop_active(periods, &name, time).filter(|_| !begins);
-        if let Some(index) = ended {
-            periods[index].repair = Some((time, changes));
-        } else if begins {
+        let own = stop_active(self.journal.faults_mut(), &name, time).filter(|_| !begins);
+        let ended: Vec<usize> = own.into_iter().chain(self.undone_periods()).collect();
+        let periods = self.journal.faults_mut();
+        for index in &ended {
+            periods[*index].stop = Some(time);
+            periods[*index].repair = Some((time, changes.clone()));
+        }
+        if begins {
             periods.push(FaultPeriod {
                 kind: name,
                 start: time,
@@ -145,12 +148,30 @@ impl Engine {
         self.complete_nemesis_op(now);
     }
 
+    /// Returns the active periods that only stopped nodes, all of which run again. For example, the end of a wipe
+    /// also starts the nodes of a kill.
+    fn undone_periods(&self) -> impl Iterator<Item = usize> {
+        let is_undone = |change: &Change| match change {
+            Change::Node(name, Condition::Killed | Condition::Wiped | Condition::Paused) => {
+                let node = self.network.lookup(name);
+                node.is_some_and(|node| self.nodes[node.index()] == NodeState::Up)
+            }
+            _ => false,
+        };
+        let periods = self.journal.faults().iter().enumerate();
+        periods
+            .filter(|(_, period)| period.stop.is_none() && !period.changes.is_empty())
+            .filter_map(move |(index, period)| {
+                period.changes.iter().all(is_undone).then_some(index)
+            })
+    }
+
     /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
     pub(super) fn complete_nemesis_op(&mut self, now: Duration) -> bool {
         let Some((op, ended)) = self.nemesis_completion.take_if(|_| self.unready.is_empty()) else {
             return false;
         };
-        if let Some(index) = ended {
+        for index in ended {
             let time = self.history_time(now);
             self.journal.faults_mut()[index].stop = Some(time);
         }

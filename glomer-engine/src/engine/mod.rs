@@ -190,9 +190,9 @@ pub struct Engine {
     waits_after_recovery: bool,
 
     nemesis: Nemesis,
-    /// The completion of the nemesis's operation, while it waits for nodes to start, and the index
-    /// of the period that it ends.
-    nemesis_completion: Option<(Op, Option<usize>)>,
+    /// The completion of the nemesis's operation, while it waits for nodes to start, and the indices
+    /// of the periods that it ends.
+    nemesis_completion: Option<(Op, Vec<usize>)>,
     /// Time of the nemesis's last operation in the main phase.
     last_nemesis_op: Duration,
     /// Names of the active faults, in the order in which they began.

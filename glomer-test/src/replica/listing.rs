@@ -18,6 +18,9 @@ const COMMENTED: usize = 60;
 const VALUE: usize = 44;
 
 const TOO_EARLY: &str = "Not all updates have arrived yet; raise `recovery_time`.";
+
+const FORGETFUL_SAVE: &str = "Without `save` and `load`, the calls pass. These two must keep all that a replica has \
+                              received, including updates that wait for earlier ones.";
 const UNREPEATABLE: &str = "The same calls did not fail again. Does the library use a clock, random numbers or the order of a `HashMap`?";
 
 impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
@@ -127,7 +130,16 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
                 continue;
             }
             if Self::after(&calls).failure.is_none() {
-                results.push(format!("{how}, the calls pass. If the library needs that, set `Replica::ORDER` to `{setting:?}`."));
+                // Another `ORDER` would only hide a `save` that forgets early updates.
+                let is_reload = |call: &&Call| {
+                    matches!(call, Call::At(_, Method::Save { .. } | Method::Load { .. }))
+                };
+                let unsaved = Self::after(self.calls.iter().filter(|call| !is_reload(call)));
+                results.push(if unsaved.failure.is_none() && self.calls.iter().any(|call| is_reload(&call)) {
+                    FORGETFUL_SAVE.to_owned()
+                } else {
+                    format!("{how}, the calls pass. If the library needs that, set `Replica::ORDER` to `{setting:?}`.")
+                });
                 return results;
             }
             results.push(format!("{how}, the calls still fail."));

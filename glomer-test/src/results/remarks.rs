@@ -24,6 +24,8 @@ pub struct Remarks {
     pub results: Edn,
     /// The stored verdict, if today's checks cannot replace it. The run then keeps its stored results.
     pub verdict: Option<Verdict>,
+    /// The caveat of that verdict.
+    pub caveat: Option<String>,
     /// The name of the stored verdict and its reason, for a warning if today's verdict differs.
     pub earlier: Option<(String, Option<String>)>,
     /// Further warnings, such as the stored ones.
@@ -44,6 +46,8 @@ impl Remarks {
         found.retain(|finding| finding.kind().ends_the_run());
         let stored = Some(verdict.validity()).filter(|validity| *validity != Validity::True);
         found.extend(stored.map(Finding::Stored));
+        let caveat = self.caveat.clone();
+        found.extend(caveat.map(|what| Finding::Reported { what, remedy: None }));
         found
     }
 

@@ -284,7 +284,11 @@ impl Tested {
             .map(|finding| (finding, finding.location()))
         {
             None => "valid".to_owned(),
-            Some((Finding::Rejected { reason, .. }, _)) => reason.headline().to_owned(),
+            Some((Finding::Rejected { reason, .. }, _)) => self
+                .decisive_reason()
+                .unwrap_or(reason)
+                .headline()
+                .to_owned(),
             Some((finding, Some(location))) => {
                 format!("{}: {}", finding.name(), location.trim_end_matches(':'))
             }

@@ -1,5 +1,7 @@
 //! What the judge needs to know of a stored run, apart from its history and its messages.
 
+use std::collections::BTreeMap;
+
 use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_engine::internal::drivers::run::{Incident, Run, Unsettled};
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
@@ -9,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::checks::FailedCheck;
 use crate::judge::rules::Rules;
 use crate::results::tested::Tested;
+use crate::search::summary::Summary;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -26,6 +29,12 @@ pub struct Observations {
     last_states: Vec<(String, String)>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     doubts: Vec<String>,
+    /// The options that the user set and no node offered, with their values. The schedule has the others.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unused_options: BTreeMap<String, String>,
+    /// The caveat of the closing line, for a command that lacks the workload and so cannot find it again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caveat: Option<String>,
     violation: Option<Incident>,
     first_error: Option<Incident>,
     /// The node errors, which logs may have only in part.
@@ -52,7 +61,11 @@ pub struct StoredEpilogue {
 impl Observations {
     pub(crate) fn new(tested: &Tested) -> Observations {
         let run = &tested.run;
+        let mut unused_options = tested.plan.setting.choices.clone();
+        unused_options.retain(|name, _| !run.choices.contains_key(name));
         Observations {
+            unused_options,
+            caveat: Summary::from_run(tested).caveat(),
             rules: tested.rules(),
             epilogue: Some(StoredEpilogue {
                 found: run.epilogue.clone(),

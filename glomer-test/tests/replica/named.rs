@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_test::faults::schedule::Schedule;
-use glomer_test::replica::{Applied, Replica, ReplicaNode, Rng, replay};
+use glomer_test::replica::{Applied, Order, Replica, ReplicaNode, Rng, replay};
 use glomer_test::{Test, Tests};
 use glomer_test_support::crdts::{CAUSAL, CORRECT, Map, SAVE_LOSES_TOMBSTONES};
 use glomer_test_support::or_set::*;
@@ -314,4 +314,55 @@ impl Replica<u8> for Curious {
             edits.iter().filter(|applied| last.saw(applied)).count()
         );
     }
+}
+
+/// Counts the edits of each author up to the first gap. Its `save` omits those behind a gap.
+struct Gapless(u64, BTreeSet<(u64, usize)>);
+
+impl Replica for Gapless {
+    type Update = (u64, usize);
+    type Value = BTreeSet<(u64, usize)>;
+    const ORDER: Order = Order::Any;
+
+    fn new(id: u64) -> Self {
+        Gapless(id, BTreeSet::new())
+    }
+
+    fn edit(&mut self, _: &Rng) -> Self::Update {
+        let update = (
+            self.0,
+            self.1
+                .iter()
+                .filter(|(author, _)| *author == self.0)
+                .count(),
+        );
+        self.1.insert(update);
+        update
+    }
+
+    fn apply(&mut self, update: Self::Update) {
+        self.1.insert(update);
+    }
+
+    fn value(&self) -> Self::Value {
+        let is_ready = |(author, number): &Self::Update| {
+            (0..*number).all(|earlier| self.1.contains(&(*author, earlier)))
+        };
+        self.1.iter().copied().filter(is_ready).collect()
+    }
+
+    fn save(&self) -> Option<Vec<u8>> {
+        serde_json::to_vec(&self.value()).ok()
+    }
+
+    fn load(id: u64, saved: &[u8]) -> Self {
+        Gapless(id, serde_json::from_slice(saved).unwrap())
+    }
+}
+
+#[test]
+fn a_save_that_omits_waiting_updates_gets_no_advice_about_the_order() {
+    let text = failure::<Gapless>(Test::replicas().latency(Latency::exponential(ms(400))));
+    assert_has(&text, &["Without `save` and `load`, the calls pass."]);
+    assert!(!text.contains("ORDER"), "{text}");
 }

@@ -11,6 +11,7 @@ use crate::child;
 use crate::sandbox::quoted;
 use crate::stored::{Operation, Stored};
 use crate::tally::{Check, Tally};
+use crate::terminal::closing_line;
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Some(run) = trial.outcome.runs.first() else {
@@ -31,6 +32,15 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let is_same = results["valid?"] == run.results["valid?"]
         && results["why"][0]["what"] == run.why()["what"];
     tally.check(Check::ExplainAgrees, is_same, shown);
+    // Searches and challenges close with a line about all their runs.
+    if let (Way::Run, Some(closing)) = (trial.case.way, closing_line(&trial.outcome.text)) {
+        let in_words = trial.sandbox.run_on("explain", &run.folder, "");
+        tally.check(
+            Check::ExplainClosesAlike,
+            closing_line(&in_words.text) == Some(closing),
+            || [trial.outcome.shown(), in_words.shown()].join("\n"),
+        );
+    }
 
     let code = match run.results["valid?"].as_bool() {
         Some(true) => 0,

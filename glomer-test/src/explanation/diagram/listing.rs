@@ -7,7 +7,7 @@ use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_checkers_core::internal::{counted, shortened};
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::internal::SettingExt;
-use glomer_engine::internal::period::FaultPeriod;
+use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 
 use super::{Diagram, seconds, words};
 
@@ -36,7 +36,7 @@ impl Diagram<'_> {
             let effect = words::effect(fault).map(|effect| format!(": {effect}"));
             let effect = self.truncate(&effect.unwrap_or_default(), EFFECT);
             let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
-            (fault.start, text)
+            (fault.start, text + &self.early_starts(fault))
         });
         let changes = self.traffic.changed(&self.tested.run).into_iter();
         let of_changes = changes.map(|(change, fate, index)| {
@@ -83,6 +83,28 @@ impl Diagram<'_> {
             let _ = write!(text, "\n{:>10}  and {}", "", more.join(", "));
         }
         format!("Operations and faults:{text}")
+    }
+
+    /// Names the nodes that a fault stopped, and that the end of another fault started in the meantime.
+    fn early_starts(&self, fault: &FaultPeriod) -> String {
+        let end = fault.repair.as_ref().map_or(i64::MAX, |(time, _)| *time);
+        let starts = fault.changes.iter().filter_map(|change| {
+            let Change::Node(node, Condition::Killed | Condition::Wiped | Condition::Paused) =
+                change
+            else {
+                return None;
+            };
+            let started = Change::Node(node.clone(), Condition::Started);
+            let faults = self.tested.run.journal.faults().iter();
+            let repairs = faults.filter_map(|other| other.repair.as_ref());
+            let times =
+                repairs.filter_map(|(time, changes)| changes.contains(&started).then_some(*time));
+            let time = times
+                .filter(|time| fault.start < *time && *time < end)
+                .min()?;
+            Some(format!("; {node} runs again from {}", seconds(time)))
+        });
+        self.truncate(&starts.collect::<String>(), EFFECT)
     }
 
     /// Describes an operation: `operation 2 at n0: read → ok [7] at 0.514 s`.

@@ -176,7 +176,7 @@ impl Folder<'_> {
         if !is_known {
             workloads.add(stand_in::workload(&name, verdict.clone()));
         }
-        let (mut case, plan) = match &mut schedule {
+        let (mut case, mut plan) = match &mut schedule {
             Some(schedule) => plan_of_schedule(self.dir, schedule, self.given, &workloads)?,
             None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
         };
@@ -185,6 +185,7 @@ impl Folder<'_> {
 
         let seen = summary.findings.clone().unwrap_or_default();
         case.rules = seen.rules;
+        plan.setting.choices.extend(seen.unused_options);
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings = results::warnings(&recorded);
         if is_scheduled && !is_known && name != glomer_test::internal::REPLICA_WORKLOAD {
@@ -205,6 +206,7 @@ impl Folder<'_> {
             failed_checks,
             notes,
             verdict: (!is_scheduled || !is_known || is_refuted).then_some(verdict),
+            caveat: seen.caveat,
             results: recorded,
             warnings,
             ..Remarks::default()
