@@ -1,9 +1,10 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
+pub use crate::core::TraceEvent;
 pub use crate::log::self_waking::is_self_waking;
 pub use crate::message::error_fields::with_fields_of_body;
-pub use crate::node::{StateBudget, log_to_running_node, timed_out_request};
+pub use crate::node::{FiredTimer, StateBudget, log_to_running_node};
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;
 pub use crate::sim::check::{quoted, state_budget};

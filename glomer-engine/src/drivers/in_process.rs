@@ -1,5 +1,6 @@
 //! Glomer nodes in this process, in virtual time.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget, is_self_waking};
@@ -9,6 +10,7 @@ use glomer_runtime::sim::{
 };
 use glomer_runtime::{Action as NodeAction, Output};
 
+use super::causes::Tracer;
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
@@ -16,8 +18,12 @@ use super::timers::Timers;
 use super::unhandled::UnhandledErrors;
 use super::virtual_time::{VirtualNodes, drive};
 use crate::engine::Engine;
+use crate::engine::journal::Causes;
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::faults::plan::Plan;
+
+/// Number of messages after which a run records no more causes, to limit its memory.
+const MAX_TRACED: u64 = 200_000;
 
 /// Runs a plan with nodes in this process. Before a node handles a message, it waits for a random
 /// time of up to `turn_latency`. `program` returns the program of the node with a given number.
@@ -66,6 +72,9 @@ pub fn run_with(
         crashes: Vec::new(),
         output: Output::default(),
         timers: Timers::default(),
+        tracers: BTreeMap::new(),
+        causes: Causes::default(),
+        next_id: 0,
         unhandled: UnhandledErrors::default(),
         violation: None,
         first_error: None,
@@ -97,6 +106,7 @@ pub fn run_with(
         let name = nodes.host.names()[node].clone();
         run.journal.add_crash(run.time_of(now), name, crash);
     }
+    run.journal.causes = nodes.causes;
     nodes.timers.finish(&mut run);
     nodes.unhandled.finish(&mut run);
     run.cases = nodes.host.take_cases();
@@ -134,6 +144,11 @@ struct InProcess<'a> {
     panics: NodeErrors,
     output: Output,
     timers: Timers,
+    /// The tracer of each node, in a run with `records`.
+    tracers: BTreeMap<usize, Tracer>,
+    causes: Causes,
+    /// The number of the next message that a node sends.
+    next_id: u64,
     unhandled: UnhandledErrors,
     /// The incidents of the run, with times since its start.
     violation: Option<(Duration, Incident)>,
@@ -150,6 +165,10 @@ impl VirtualNodes for InProcess<'_> {
             let error = error.to_string();
             ProblemKind::NotStarted { error }
         })?;
+        if self.records.is_some() {
+            self.host.trace(node);
+            self.tracers.insert(node, Tracer::default());
+        }
         // A process has such a first turn, too, from which its time counts.
         self.host.tick(now, node);
         Ok(())
@@ -200,7 +219,17 @@ impl VirtualNodes for InProcess<'_> {
         std::mem::take(&mut self.stopped)
     }
 
-    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
+    fn number_messages_from(&mut self, id: u64) {
+        self.next_id = id;
+        if id > MAX_TRACED {
+            self.tracers.clear();
+        }
+    }
+
+    fn deliver(&mut self, node: usize, id: u64, mut line: Vec<u8>) {
+        if let Some(tracer) = self.tracers.get_mut(&node) {
+            tracer.lines.push(id);
+        }
         line.pop();
         self.turns.push((node, Some(line)));
     }
@@ -296,7 +325,11 @@ impl InProcess<'_> {
     fn forward_output(&mut self, now: Duration, node: usize, sent: &mut dyn FnMut(usize, &[u8])) {
         if self.records.is_some() {
             let timers = self.host.take_timers(node);
-            self.timers.add(now, &self.host.names()[node], timers);
+            let timers = self.timers.add(now, &self.host.names()[node], timers);
+            let events = self.host.take_trace(node);
+            if let Some(tracer) = self.tracers.get_mut(&node) {
+                self.causes.ignored.extend(tracer.read(events, timers));
+            }
         }
         let was_running = self.host.is_running(node);
         self.host.swap_output(now, node, &mut self.output);
@@ -346,6 +379,12 @@ impl InProcess<'_> {
                 NodeAction::Send(batch) => {
                     for message in batch.messages() {
                         sent(node, message.line);
+                        if let Some(tracer) = self.tracers.get_mut(&node)
+                            && let Some(cause) = tracer.leave(self.next_id)
+                        {
+                            self.causes.sent.insert(self.next_id, cause);
+                        }
+                        self.next_id += 1;
                     }
                 }
                 other => panic!("nodes in this process cannot do {other:?}"),

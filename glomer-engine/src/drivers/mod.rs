@@ -3,6 +3,7 @@
 //! The [`engine`](crate::engine::Engine) decides the actions of a run. A driver performs them, on a
 //! single thread. The drivers for processes are in `glomer-workbench`.
 
+mod causes;
 mod drawn;
 pub mod in_process;
 pub mod node_errors;

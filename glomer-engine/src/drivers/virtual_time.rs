@@ -54,8 +54,11 @@ pub trait VirtualNodes {
     /// Returns the nodes that stopped in the last round because their disks failed.
     fn stopped(&mut self) -> Vec<usize>;
 
-    /// Delivers a line, which ends with a line feed, in the next turn of a node.
-    fn deliver(&mut self, node: usize, line: Vec<u8>);
+    /// Delivers a line, which ends with a line feed, in the next turn of a node. `id` is the number of its message.
+    fn deliver(&mut self, node: usize, id: u64, line: Vec<u8>);
+
+    /// Says that the messages of the next round get consecutive numbers, from this one on.
+    fn number_messages_from(&mut self, _id: u64) {}
 
     /// Returns when the next node needs a turn, apart from deliveries.
     fn deadline(&self) -> Option<Duration>;
@@ -158,6 +161,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         for action in engine.actions() {
             perform(engine, *nodes, now, action);
         }
+        nodes.number_messages_from(engine.next_message_id());
         let mut has_sent = false;
         let done = nodes.round(now, &mut |node, line| {
             has_sent = true;
@@ -211,7 +215,7 @@ fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, ac
         } => {
             let mut line = Vec::new();
             wire::write(&mut line, id, &src, engine.node_name(node), &body);
-            nodes.deliver(node, line);
+            nodes.deliver(node, id, line);
         }
         Action::Kill(node) => nodes.kill(node),
         Action::Wipe(node) => {

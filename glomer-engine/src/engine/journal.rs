@@ -5,7 +5,7 @@
 //! whole until their total size reaches [`Journal::WHOLE_BYTES`].
 
 use std::borrow::Cow;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Debug;
 use std::io;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -13,6 +13,7 @@ use std::sync::{Arc, OnceLock};
 
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::driver::is_client;
+use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +58,27 @@ pub struct TimerEvent {
     pub node: String,
     /// The timer and the function that ran, in words.
     pub what: String,
+}
+
+/// Why a node sent a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cause {
+    /// The numbers of the messages that led to it. A request of the sender itself is one that timed out.
+    pub messages: Vec<u64>,
+    /// The index of the timer that the node was running.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timer: Option<usize>,
+}
+
+/// What nodes have told about their messages.
+#[derive(Debug, Default)]
+pub struct Causes {
+    /// The causes by the numbers of their messages. Only a `Test` has them, in a run that gets a page.
+    pub sent: BTreeMap<u64, Cause>,
+    /// Likewise, the replies that no RPC waited for.
+    pub ignored: BTreeSet<u64>,
+    /// The `msg_id` of each request that timed out, by the index of its timer.
+    pub timeouts: BTreeMap<usize, u64>,
 }
 
 /// The end of a simulated node.
@@ -154,6 +176,9 @@ pub struct Journal {
     missing_replies: Vec<MissingReply>,
     verdict: Option<Verdict>,
     timers: Vec<TimerEvent>,
+    /// What led to the messages.
+    #[doc(hidden)]
+    pub causes: Causes,
     crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.
@@ -292,6 +317,16 @@ impl Journal {
         if self.timers.len() < Journal::MOST_TIMERS {
             self.timers.push(timer);
         }
+    }
+
+    /// Adds a timer that may be the timeout of a request.
+    #[doc(hidden)]
+    pub fn add_fired_timer(&mut self, time: i64, node: String, timer: &FiredTimer) {
+        if let FiredTimer::Timeout(msg_id) = timer {
+            self.causes.timeouts.insert(self.timers.len(), *msg_id);
+        }
+        let what = timer.to_string();
+        self.add_timer(TimerEvent { time, node, what });
     }
 
     /// Returns the ends of nodes, in order. Only a run of nodes in this process has them.

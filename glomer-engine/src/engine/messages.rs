@@ -138,6 +138,11 @@ impl Engine {
         }
     }
 
+    /// Returns the number that the next message gets.
+    pub(crate) fn next_message_id(&self) -> u64 {
+        self.network.sent()
+    }
+
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
         let id = if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())

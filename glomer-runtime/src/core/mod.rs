@@ -20,6 +20,7 @@ mod service_keys;
 mod storage;
 mod tasks;
 mod timers;
+mod trace;
 mod unsealed;
 
 use std::borrow::Cow;
@@ -49,6 +50,8 @@ use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
+use self::trace::Trace;
+pub use self::trace::TraceEvent;
 pub(crate) use self::unsealed::FunctionLines;
 use crate::log::{Level, Record, UnhandledError, self_waking};
 use crate::message::write::{self, Header, Src};
@@ -95,6 +98,7 @@ pub(crate) struct Core {
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
+    pub(crate) trace: Trace,
     /// Empty outside of tests.
     pub(crate) cases: OnceCell<Rc<Cases>>,
     /// Empty outside of tests.
@@ -126,6 +130,7 @@ impl Core {
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
+            trace: Trace::default(),
             cases: OnceCell::new(),
             choices: OnceCell::new(),
         });
@@ -291,7 +296,9 @@ impl Core {
         if waits {
             return self.hold_or_send(dest, |output| output.message(dest, kind, write));
         }
-        self.output.borrow_mut().message(dest, kind, write)
+        self.output.borrow_mut().message(dest, kind, write)?;
+        self.trace.add(|| TraceEvent::Sent);
+        Ok(())
     }
 
     // Steps.
@@ -311,6 +318,8 @@ impl Core {
         drop(undo);
         self.timers.begin_step();
         self.tasks.begin_step();
+        self.trace
+            .add(|| TraceEvent::Step(self.tasks.spawned() as usize));
     }
 
     /// Undoes what the step, which has panicked, did outside of the state: its tasks, messages and
@@ -320,6 +329,7 @@ impl Core {
         if let Err(report) = self.catch(|| drop(self.tasks.abort_step())) {
             self.log(Level::Error, || format!("a destructor {report}"));
         }
+        self.trace.add(|| TraceEvent::Undone);
         self.timers.abort_step();
         self.output.borrow_mut().abort_step();
         self.held.borrow_mut().abort_step();
@@ -389,6 +399,7 @@ impl Core {
     ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
         self.send(dest, kind, message, Some(msg_id))?;
+        self.trace.add(|| TraceEvent::Called(msg_id));
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);
         Ok(msg_id)

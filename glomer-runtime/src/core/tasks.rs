@@ -233,8 +233,12 @@ impl Tasks {
         self.ready.lock().running = None;
     }
 
+    pub(super) fn spawned(&self) -> u64 {
+        self.waiting.borrow().spawned
+    }
+
     pub(super) fn begin_step(&self) {
-        self.step_start.set(self.waiting.borrow().spawned);
+        self.step_start.set(self.spawned());
     }
 
     /// Takes the tasks that the current step spawned.

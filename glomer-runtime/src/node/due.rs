@@ -6,7 +6,7 @@ use std::vec;
 
 use super::trigger::Trigger;
 use super::{MAX_POLLS, Node};
-use crate::core::{TimerAction, TimerKey};
+use crate::core::{TimerAction, TimerKey, TraceEvent};
 use crate::message::{Error, read};
 
 /// The timers that a node has yet to run in this turn.
@@ -62,7 +62,11 @@ impl<S: 'static> Node<S> {
     /// `None` if the timer was cancelled or runs no code of the user.
     pub(crate) fn run_next_timer(&mut self, due: &mut DueTimers) -> Option<Trigger> {
         let key = due.keys.next().filter(|_| !self.is_over())?;
-        let trigger = match self.core.timers.take(key)? {
+        let action = self.core.timers.take(key)?;
+        if let Some(recorded) = &self.recorded_timers {
+            self.core.trace.add(|| TraceEvent::Timer(recorded.len()));
+        }
+        let trigger = match action {
             TimerAction::RunEvery(index) => {
                 self.run_every(index, key.0);
                 self.core
@@ -105,6 +109,9 @@ impl<S: 'static> Node<S> {
         {
             *polls -= 1;
             self.core.begin_step();
+            self.core
+                .trace
+                .add(|| TraceEvent::Poll(running.number() as usize));
             let is_init = self.core.life.init_task.get() == Some(running.number());
             let step = || {
                 let progress = running.poll();

@@ -13,8 +13,8 @@ pub(crate) use self::due::DueTimers;
 pub use self::running::log_to_running_node;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
+pub use self::trigger::FiredTimer;
 pub(crate) use self::trigger::Trigger;
-pub use self::trigger::timed_out_request;
 
 use std::any::Any;
 use std::fmt;
@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use self::periodic::Schedule;
 use crate::context::{Context, Shared};
-use crate::core::{Contents, Core, Output, Storage};
+use crate::core::{Contents, Core, Output, Storage, TraceEvent};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
@@ -117,8 +117,8 @@ pub struct Node<S: 'static> {
     room: Room,
     /// The shared names of all nodes, which the node uses if `init` has the same ones.
     names: Option<Rc<[String]>>,
-    /// The timers that ran, in words; `None` unless the driver asked for them.
-    recorded_timers: Option<Vec<String>>,
+    /// The timers that ran; `None` unless the driver asked for them.
+    recorded_timers: Option<Vec<FiredTimer>>,
 }
 
 type MakeState = Box<dyn FnMut(&Init) -> Box<dyn AnyShared>>;
@@ -422,6 +422,7 @@ impl<S: 'static> Node<S> {
             return;
         }
         self.lines += 1;
+        self.core.trace.add(|| TraceEvent::Line(self.lines));
         let mut envelope = self.room.enter();
         match envelope.read(line) {
             Ok(()) => {

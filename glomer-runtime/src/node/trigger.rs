@@ -1,6 +1,9 @@
 //! What makes a node run in a turn: messages and timers. Explanations and diagrams name them.
 
+use std::fmt;
+
 use super::Node;
+use crate::core::TraceEvent;
 use crate::message::read;
 
 /// The maximum length of a body in the description of a trigger, in characters.
@@ -9,12 +12,24 @@ const BODY: usize = 120;
 /// The maximum number of timers that wait for the driver.
 const MAX_TIMERS: usize = 1_000;
 
-/// The start of the description of a timeout. Processes and stored runs give timers only as text, so it must stay.
-const TIMEOUT: &str = "the timeout of its request with msg_id ";
+/// A timer that a node ran.
+#[derive(Clone, Debug)]
+pub enum FiredTimer {
+    /// The timeout of the request with this `msg_id`.
+    Timeout(u64),
+    /// Any other timer, in words.
+    Other(String),
+}
 
-/// Returns the `msg_id` of the request that timed out, if a timer is such a timeout.
-pub fn timed_out_request(timer: &str) -> Option<u64> {
-    timer.strip_prefix(TIMEOUT)?.parse().ok()
+impl fmt::Display for FiredTimer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            FiredTimer::Timeout(msg_id) => {
+                write!(f, "the timeout of its request with msg_id {msg_id}")
+            }
+            FiredTimer::Other(what) => f.write_str(what),
+        }
+    }
 }
 
 /// A message or a timer that made a node run.
@@ -37,16 +52,27 @@ impl<S: 'static> Node<S> {
         self.recorded_timers.get_or_insert_default();
     }
 
-    /// Takes the descriptions of the timers that ran since the last call.
-    pub(crate) fn take_timers(&mut self) -> Vec<String> {
+    /// Takes the timers that ran since the last call.
+    pub(crate) fn take_timers(&mut self) -> Vec<FiredTimer> {
         let recorded = self.recorded_timers.as_mut();
         recorded.map(std::mem::take).unwrap_or_default()
+    }
+
+    pub(crate) fn turn_trace_on(&self) {
+        self.core.trace.turn_on();
+    }
+
+    pub(crate) fn take_trace(&self) -> Vec<TraceEvent> {
+        self.core.trace.take()
     }
 
     pub(super) fn record_timer(&mut self, trigger: &Trigger) {
         if let Some(mut recorded) = self.recorded_timers.take() {
             if recorded.len() < MAX_TIMERS {
-                recorded.push(self.describe(trigger));
+                recorded.push(match trigger {
+                    Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id),
+                    other => FiredTimer::Other(self.describe(other)),
+                });
             }
             self.recorded_timers = Some(recorded);
         }
@@ -61,7 +87,7 @@ impl<S: 'static> Node<S> {
                 "the periodic function {}",
                 self.registry.every[*index].function
             ),
-            Trigger::Timeout(msg_id) => format!("{TIMEOUT}{msg_id}"),
+            Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id).to_string(),
             Trigger::Sleep => "the end of a sleep".to_owned(),
         }
     }

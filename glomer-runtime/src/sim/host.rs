@@ -5,10 +5,10 @@ use super::crash::{Crash, CrashCause};
 use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
-use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output};
+use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output, TraceEvent};
 use crate::line_limit;
 use crate::log::{Level, Record};
-use crate::node::{AnyNode, DueTimers, OVER, StateBudget, StateChanges, Trigger};
+use crate::node::{AnyNode, DueTimers, FiredTimer, OVER, StateBudget, StateChanges, Trigger};
 use crate::registry::{StartError, StateType};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
@@ -684,8 +684,14 @@ pub trait HostExt {
     /// Takes the last end of a node.
     fn take_crash(&mut self, node: usize) -> Option<Crash>;
 
-    /// Takes the descriptions of the timers that a node has run, if the host follows states.
-    fn take_timers(&mut self, node: usize) -> Vec<String>;
+    /// Takes the timers that a node has run, if the host follows states.
+    fn take_timers(&mut self, node: usize) -> Vec<FiredTimer>;
+
+    /// Traces a node that has just started, until it ends.
+    fn trace(&mut self, node: usize);
+
+    /// Takes the new events of a traced node.
+    fn take_trace(&mut self, node: usize) -> Vec<TraceEvent>;
 
     /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
     /// state of `first` comes first. Of more nodes, those with different states take precedence.
@@ -710,7 +716,18 @@ impl HostExt for Host {
         self.members[node].crash.take()
     }
 
-    fn take_timers(&mut self, node: usize) -> Vec<String> {
+    fn trace(&mut self, node: usize) {
+        if let Some(running) = &self.members[node].node {
+            running.turn_trace_on();
+        }
+    }
+
+    fn take_trace(&mut self, node: usize) -> Vec<TraceEvent> {
+        let running = self.members[node].node.as_ref();
+        running.map(AnyNode::take_trace).unwrap_or_default()
+    }
+
+    fn take_timers(&mut self, node: usize) -> Vec<FiredTimer> {
         let running = self.members[node].node.as_mut();
         running.map(AnyNode::take_timers).unwrap_or_default()
     }

@@ -33,6 +33,7 @@ use crate::log::{Level, Record};
 use crate::message::decode::decode_error;
 use crate::message::read::Envelope;
 use crate::message::{Error, Init, Message};
+use crate::node::FiredTimer;
 use crate::rng::Rng;
 use crate::services::simulated::Service;
 use crate::sim::host::HostExt;
@@ -113,7 +114,7 @@ pub(super) struct Simulation {
     /// The last changes of states, with the indices of their nodes.
     changed_states: VecDeque<(Duration, usize, String)>,
     /// The last timers that nodes ran, with the indices of their nodes.
-    timers: VecDeque<(Duration, usize, String)>,
+    timers: VecDeque<(Duration, usize, FiredTimer)>,
     /// The last ends of nodes, with the indices of the nodes.
     crashes: VecDeque<(Duration, usize, Crash)>,
     violation: Option<Violation>,

@@ -16,7 +16,7 @@ use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::core::{Cases, Choices, Chooser, Chosen};
 use crate::log::excerpt;
 use crate::node::AnyNode;
-use crate::node::{StateBudget, StateChanges};
+use crate::node::{FiredTimer, StateBudget, StateChanges};
 
 /// The sender of turns.
 const CLOCK: &str = "clock";
@@ -99,6 +99,9 @@ struct DoneBody<'a> {
     /// The timers that ran in the turn, if the clock asked for the state.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     timers: Vec<String>,
+    /// Likewise, the `msg_id` of each request that timed out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    timeouts: Vec<u64>,
     /// The cases that the turn named, each with whether it was reached.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     sometimes: BTreeMap<&'static str, bool>,
@@ -169,6 +172,13 @@ pub(super) fn serve(
         stdout.gather(node, stderr, &mut lines)?;
         let mut chosen = choices.made();
         chosen.retain(|name, _| reported.insert(name.clone()));
+        let (mut timers, mut timeouts) = (Vec::new(), Vec::new());
+        for timer in node.take_timers() {
+            match timer {
+                FiredTimer::Timeout(msg_id) => timeouts.push(msg_id),
+                FiredTimer::Other(what) => timers.push(what),
+            }
+        }
         let done = Done {
             src: &greeting.name,
             dest: CLOCK,
@@ -181,7 +191,8 @@ pub(super) fn serve(
                     .map(|due| due.saturating_add(greeting.origin))
                     .and_then(|due| due.as_nanos().try_into().ok()),
                 state: states.as_mut().and_then(|states| states.change(node)),
-                timers: node.take_timers(),
+                timers,
+                timeouts,
                 sometimes: cases.take(),
                 chosen,
             },

@@ -14,6 +14,7 @@ mod messages;
 mod neighbours;
 pub(crate) mod outages;
 mod replies;
+mod slice;
 mod stale_reads;
 pub(crate) mod states;
 mod store_calls;
@@ -53,7 +54,7 @@ const HEADLINES: (usize, usize) = (3, 200);
 const MAX_REASONS: usize = 50;
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
-/// Of a journal with more events, only the subjects are read.
+/// Of a journal with more events, only the messages around the subjects are read.
 const MAX_EVENTS: usize = 50_000;
 
 /// The reasons why a run or a history is not valid, the most important first.
@@ -71,7 +72,7 @@ pub struct Explanation {
     /// The index of the first reason that gives the run its verdict. Tolerated errors come before it.
     #[doc(hidden)]
     pub decisive: usize,
-    /// The write that undid another one, if that reason names it.
+    /// The message that a newer one overtook, if that reason names it.
     #[doc(hidden)]
     pub race: Option<Subject>,
     /// A change to a message with which the run would have been valid.

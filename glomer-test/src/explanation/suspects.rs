@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, Sentence, Subject};
+use glomer_checkers_core::internal::{ReasonExt, Sentence, Subject};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -21,10 +21,7 @@ impl Explanation {
             return;
         };
         let suspects = Suspects::new(reason, run, plan);
-        let race = suspects
-            .lost_update()
-            .or_else(|| suspects.overtaken())
-            .or_else(|| suspects.outdated_answer(reason));
+        let race = suspects.overtaken();
         self.race = race.as_ref().map(|(_, subjects)| subjects[0]);
         for (text, subjects) in [suspects.timeout(), suspects.copy(), race]
             .into_iter()
@@ -132,14 +129,14 @@ impl<'a> Suspects<'a> {
         })?;
         let (dest, reply) = (&request.sent.dest, self.reply(index));
         let fate = match (request.arrivals().next().map(seconds), reply) {
-            (None, _) => "It never arrived".to_owned(),
+            (None, _) => format!("It {}", undelivered(request)),
             (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
             (Some(time), Some(reply)) => {
                 let late = reply
                     .arrivals()
                     .next()
                     .map(|time| format!("arrived only at {}", seconds(time)));
-                let fate = late.as_deref().unwrap_or("never arrived");
+                let fate = late.as_deref().unwrap_or(undelivered(reply));
                 format!(
                     "But {dest} handled it at {time}, and its {} #{} {fate}",
                     reply.kind, reply.sent.id
@@ -173,55 +170,6 @@ impl<'a> Suspects<'a> {
                 name(message)
             );
             Some((text, vec![sending(message)]))
-        })
-    }
-
-    /// Describes a `write` that followed from a `read` of its key, although the key had changed in between.
-    fn lost_update(&self) -> Option<Sentence> {
-        let messages = &self.traffic.messages;
-        let mut writes = self
-            .all()
-            .filter(|(_, message)| is_service(&message.sent.dest) && message.kind == "write");
-        writes.find_map(|(index, write)| {
-            let has_key = |message: &Message<'_>| message.sent.dest == write.sent.dest && key(message) == key(write);
-            let mut causes = self.traffic.causes(&[index]).into_iter();
-            let read = causes.find(|cause| has_key(&messages[*cause])).filter(|cause| messages[*cause].kind == "read")?;
-            let (answered, applied) = (self.reply(read)?, self.reply(index)?);
-            let between = messages.get(self.replies[&read]..self.replies[&index])?;
-            let changes = between.iter().filter(|message| matches!(&*message.kind, "write_ok" | "cas_ok"));
-            let lost = changes.filter_map(|message| Some(&messages[message.request?])).find(|message| has_key(message))?;
-            let text = format!(
-                "At {}, the {} overwrote the {} #{} of {}. {} had read key {} at {}, before that change.",
-                seconds(applied.sent.time), name(write), lost.kind, lost.sent.id, lost.sent.src,
-                write.sent.src, Excerpt(key(write)?), seconds(answered.sent.time),
-            );
-            Some((text, [write, lost, answered].map(sending).to_vec()))
-        })
-    }
-
-    /// Describes an answer to an older message, which reached a node after a value that the node never passed on.
-    fn outdated_answer(&self, reason: &Reason) -> Option<Sentence> {
-        let (traffic, messages) = (&self.traffic, &self.traffic.messages);
-        let carriers = traffic.indices(reason.messages());
-        if reason.missing().is_none()
-            || !carriers
-                .iter()
-                .all(|index| messages[*index].involves_client())
-        {
-            return None;
-        }
-        let request = &messages[*self.cited.first()?];
-        let (node, added) = (&request.sent.dest, request.arrivals().next()?);
-        let to_node =
-            traffic.select(|message| message.sent.dest == *node && !message.involves_client());
-        to_node.into_iter().find_map(|index| {
-            let (answer, older) = (&messages[index], &messages[*traffic.causes(&[index]).first()?]);
-            let arrived = answer.arrivals().find(|time| (added..self.finale).contains(time))?;
-            let text = format!(
-                "The {} arrived at {}, after the value. It answers #{}, which {node} had sent before it got the value.",
-                name(answer), seconds(arrived), older.sent.id
-            );
-            (older.sent.src == *node && older.sent.time < added).then(|| (text, [answer, older].map(sending).to_vec()))
         })
     }
 
@@ -259,6 +207,14 @@ impl<'a> Suspects<'a> {
 /// Names a message: `cas #5 from n0 to seq-kv`.
 fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
     format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
+}
+
+fn undelivered(message: &Message<'_>) -> &'static str {
+    if message.ends.is_empty() {
+        "was still in flight at the end"
+    } else {
+        "never arrived"
+    }
 }
 
 fn sending(message: &Message<'_>) -> Subject {

@@ -1,4 +1,7 @@
 //! The messages of a run, each with its fate, its causes and its operation.
+//!
+//! A `Test` records the causes. For a process, they are the deliveries and timeouts of the turn that sent the message,
+//! and the request that it replies to. In real time, turns are invisible, and their length is an estimate.
 
 use std::borrow::Cow;
 use std::collections::{BTreeSet, HashMap};
@@ -7,17 +10,19 @@ use std::sync::Arc;
 use glomer_checkers_core::edn::Edn;
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::foreign_kind;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent, involves_client};
 use glomer_runtime::driver::is_client;
-use glomer_runtime::internal::timed_out_request;
 
+use super::MAX_EVENTS;
 use super::journal_body::JournalBody;
 
-/// A message counts as a consequence of one that its sender received within this time before, in ns. The
-/// node may have waited for its disk.
-pub(crate) const SOON: i64 = 20_000_000;
+/// The estimated time from the start of a turn until its messages have left, in ns.
+const SOON: i64 = 20_000_000;
+
+/// Maximum number of messages between nodes that are read of a long journal, for each cited operation.
+const MAX_DURING: usize = 2_000;
 
 /// A message is late if it takes longer than this multiple of the usual latency, and than this time in ns.
 const LATE: (i64, i64) = (6, 50_000_000);
@@ -56,7 +61,47 @@ pub(crate) struct Message<'a> {
     /// The index of the message that this one replies to.
     pub(crate) request: Option<usize>,
     /// The indices of the messages that made the sender send this one.
-    causes: Vec<usize>,
+    pub(crate) causes: Vec<usize>,
+    /// The indices of the journal's timers that did so.
+    pub(crate) timers: Vec<usize>,
+    /// Whether the message is a reply that no RPC waited for.
+    pub(crate) is_ignored: bool,
+}
+
+/// What a node handled in its last turn.
+#[derive(Default)]
+struct Turn {
+    time: i64,
+    /// The delivered messages, and the requests that timed out.
+    messages: Vec<usize>,
+    timers: Vec<usize>,
+    has_delivery: bool,
+    has_sent: bool,
+}
+
+impl Turn {
+    /// Returns the turn that handles an input at this time. A turn has all its input before it sends.
+    fn at(&mut self, time: i64) -> &mut Turn {
+        if self.time != time || self.has_sent {
+            *self = Turn {
+                time,
+                ..Turn::default()
+            };
+        }
+        self
+    }
+
+    /// Returns the messages and the timers that led to a message of this turn, which may reply to a request.
+    fn send(&mut self, all: &[Message<'_>], request: Option<usize>) -> (Vec<usize>, Vec<usize>) {
+        self.has_sent = true;
+        let mut causes = self.messages.clone();
+        if let Some(request) = request {
+            let is_immediate = causes.contains(&request);
+            causes.retain(|cause| !is_immediate && !all[*cause].involves_client());
+        }
+        let timers = self.timers.iter().filter(|_| !self.has_delivery);
+        (causes, timers.copied().collect())
+    }
 }
 
 impl Message<'_> {
@@ -97,10 +142,35 @@ pub(crate) struct Traffic<'a> {
 
 impl<'a> Traffic<'a> {
     /// Reads the messages of a run whose sending `keep` selects.
-    pub(crate) fn new(run: &'a Run, plan: &Plan, keep: impl Fn(&NetEvent) -> bool) -> Self {
-        let mut traffic = Traffic::read(run, keep);
+    pub(crate) fn new(run: &'a Run, plan: &Plan, keep: impl FnMut(&NetEvent) -> bool) -> Self {
+        // Messages that wait for a simulated disk leave after their turn. A `Cluster` has no schedule, and does
+        // not store the latency of its disks.
+        let may_wait = !plan.disk_latency.mean().is_zero() || run.schedule.nodes.is_empty();
+        let is_exact = matches!(run.timing, Timing::Virtual { .. }) && !may_wait;
+        let mut traffic = Traffic::read(run, if is_exact { 0 } else { SOON }, keep);
         traffic.find_late_messages(run, plan);
         traffic
+    }
+
+    /// Reads the messages of a run. Of a long one, reads only those with the numbers `named`, and those during these
+    /// operations.
+    pub(crate) fn around(run: &'a Run, plan: &Plan, operations: &[usize], named: &[u64]) -> Self {
+        let pairs = run.pairs().into_iter();
+        let mut spans: Vec<_> = pairs
+            .filter(|(begun, _)| operations.contains(&begun.index))
+            .map(|(begun, ended)| (begun.time..=ended.map_or(i64::MAX, |op| op.time), 0))
+            .collect();
+        Traffic::new(run, plan, |event| {
+            run.journal.count() <= MAX_EVENTS
+                || named.contains(&event.id)
+                || spans
+                    .iter_mut()
+                    .filter(|(span, _)| span.contains(&event.time))
+                    .any(|(_, count)| {
+                        *count += 1;
+                        *count <= MAX_DURING || involves_client(&event.src, &event.dest)
+                    })
+        })
     }
 
     /// Returns the numbers of the requests and replies of these operations, by the index of each.
@@ -121,7 +191,7 @@ impl<'a> Traffic<'a> {
             involves_client(&event.src, &event.dest)
                 && spans.iter().any(|span| span.contains(&event.time))
         };
-        for message in Traffic::read(run, keep).messages {
+        for message in Traffic::read(run, 0, keep).messages {
             if let Some(index) = message.operation.filter(|index| indices.contains(index)) {
                 numbers.entry(index).or_default().push(message.sent.id);
             }
@@ -129,31 +199,33 @@ impl<'a> Traffic<'a> {
         numbers
     }
 
-    /// Like [`new`](Traffic::new), but no message counts as late.
-    fn read(run: &'a Run, keep: impl Fn(&NetEvent) -> bool) -> Self {
+    /// Like [`new`](Traffic::new), but no message counts as late. A turn lasts for `turn_length` ns.
+    fn read(run: &'a Run, turn_length: i64, mut keep: impl FnMut(&NetEvent) -> bool) -> Self {
         let mut traffic = Traffic {
             messages: Vec::new(),
             indices: HashMap::new(),
         };
-        let mut timers = run.journal.timers().iter().peekable();
-        // The messages of the last turn of each node, and its time.
-        let mut turns: HashMap<Arc<str>, (i64, Vec<usize>)> = HashMap::new();
+        let recorded = &run.journal.causes;
+        let mut timers = run.journal.timers().iter().enumerate().peekable();
+        let mut turns: HashMap<Arc<str>, Turn> = HashMap::new();
         let mut requests: HashMap<(Arc<str>, Edn), usize> = HashMap::new();
         // The last operation of each client, for a message to it that names no request.
         let mut current: HashMap<Arc<str>, usize> = HashMap::new();
         let mut room = JournalBody::ROOM;
         for (order, event) in run.journal.all().enumerate() {
-            while let Some(timer) = timers.next_if(|timer| timer.time <= event.time) {
-                turns.retain(|node, (time, _)| **node != timer.node || *time >= timer.time);
-                if let Some(id) =
-                    timed_out_request(&timer.what).and_then(|id| i64::try_from(id).ok())
-                    && let Some(&index) = requests.get(&(timer.node.as_str().into(), Edn::Int(id)))
+            while let Some((number, timer)) = timers.next_if(|(_, timer)| timer.time <= event.time)
+            {
+                let node: Arc<str> = timer.node.as_str().into();
+                let turn = turns.entry(node.clone()).or_default().at(timer.time);
+                turn.timers.push(number);
+                if let Some(id) = recorded
+                    .timeouts
+                    .get(&number)
+                    .and_then(|id| i64::try_from(*id).ok())
+                    && let Some(&index) = requests.get(&(node, Edn::Int(id)))
                 {
-                    let request = &mut traffic.messages[index];
-                    request.timeout = Some(timer.time);
-                    // A retry follows from the request that timed out.
-                    let turn = turns.entry(request.sent.src.clone());
-                    turn.or_insert((timer.time, Vec::new())).1.push(index);
+                    traffic.messages[index].timeout = Some(timer.time);
+                    turn.messages.push(index);
                 }
             }
             let (time, kind) = (event.time, event.kind);
@@ -164,25 +236,29 @@ impl<'a> Traffic<'a> {
                 traffic.messages[index].ends.push(End { order, time, kind });
                 // The next request of a client belongs to another operation.
                 if kind == EventKind::Recv && !is_client(&event.dest) {
-                    let turn = turns.entry(event.dest.clone()).or_default();
-                    if turn.0 != time {
-                        *turn = (time, Vec::new());
-                    }
-                    turn.1.push(index);
+                    let turn = turns.entry(event.dest.clone()).or_default().at(time);
+                    turn.messages.push(index);
+                    turn.has_delivery = true;
                 }
             } else if keep(&event) {
                 let index = traffic.messages.len();
                 let body = JournalBody::parse_within(&event.body, &mut room);
-                let turn = turns.get(&event.src).filter(|turn| time - turn.0 <= SOON);
-                let mut causes = turn.map(|turn| turn.1.clone()).unwrap_or_default();
                 let answered = body.field("in_reply_to");
                 let answered =
                     answered.and_then(|id| requests.get(&(event.dest.clone(), id.clone())));
                 let request = answered.copied();
-                if request.is_some() {
-                    causes.retain(|cause| !traffic.messages[*cause].involves_client());
-                }
-                causes.extend(request);
+                let turn = turns
+                    .get_mut(&event.src)
+                    .filter(|turn| time - turn.time <= turn_length);
+                let (mut causes, timers) = match (recorded.sent.get(&event.id), turn) {
+                    (Some(cause), _) => (
+                        traffic.indices(&cause.messages),
+                        Vec::from_iter(cause.timer),
+                    ),
+                    (None, Some(turn)) => turn.send(&traffic.messages, request),
+                    (None, None) => Default::default(),
+                };
+                causes.extend(request.filter(|request| !causes.contains(request)));
                 if let Some(id) = body.field("msg_id") {
                     requests.insert((event.src.clone(), id.clone()), index);
                 }
@@ -197,6 +273,8 @@ impl<'a> Traffic<'a> {
                 traffic.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
                     is_disconnected: run.journal.is_disconnected(event.id),
+                    is_ignored: recorded.ignored.contains(&event.id),
+                    timers,
                     sent: event,
                     order,
                     body,
@@ -255,12 +333,6 @@ impl<'a> Traffic<'a> {
         found.collect()
     }
 
-    /// Returns whether a message to the sender made it send this one. Otherwise, a timer or a client did.
-    pub(crate) fn follows_a_delivery(&self, message: &Message<'_>) -> bool {
-        let mut causes = message.causes.iter();
-        causes.any(|cause| self.messages[*cause].sent.dest == message.sent.src)
-    }
-
     /// Returns the index of the message with this journal id.
     pub(crate) fn index(&self, id: u64) -> Option<usize> {
         self.indices.get(&id).copied()
@@ -309,7 +381,11 @@ impl<'a> Traffic<'a> {
     pub(crate) fn with_consequences(&self, indices: &[usize]) -> BTreeSet<usize> {
         let mut all: BTreeSet<usize> = indices.iter().copied().collect();
         for (index, message) in self.messages.iter().enumerate() {
-            if message.causes.iter().any(|cause| all.contains(cause)) {
+            // One operation may wake another, as with a lock, but the other's messages remain its own.
+            let is_request = |cause: &usize| self.messages[*cause].operation.is_some();
+            let has_request = message.causes.iter().any(is_request);
+            let mut causes = message.causes.iter();
+            if causes.any(|cause| all.contains(cause) && is_request(cause) == has_request) {
                 all.insert(index);
             }
         }

@@ -15,10 +15,11 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use glomer_checkers_core::edn::Edn;
-use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent, TimerEvent};
+use glomer_engine::internal::engine::journal::{Cause, EventKind, Journal, NetEvent};
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
+use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -37,6 +38,9 @@ const MAX_BYTES: usize = 512 << 20;
 
 /// The cause of a loss on a broken connection.
 const CONNECTION: &str = "connection";
+
+/// Earlier versions stored the `msg_id` of a timeout only behind these words.
+const FORMER_TIMEOUT: &str = "the timeout of its request with msg_id ";
 
 /// The names of network events, with the cause of a drop.
 const KINDS: [(EventKind, &str, Option<&str>); 6] = [
@@ -62,6 +66,12 @@ struct Line<'a> {
     id: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     operation: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    because: Option<Cause>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    ignored: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    msg_id: Option<u64>,
     #[serde(borrow, skip_serializing_if = "Option::is_none")]
     cause: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,9 +132,10 @@ pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io
             write_line(&mut out, &network_line(journal, &event, &mut in_flight))?;
         }
         journal.readable()?;
-        for timer in journal.timers() {
+        for (index, timer) in journal.timers().iter().enumerate() {
             let line = Line {
                 event: "timer",
+                msg_id: journal.causes.timeouts.get(&index).copied(),
                 time: Some(timer.time),
                 node: Some(timer.node.as_str().into()),
                 text: Some(timer.what.as_str().into()),
@@ -165,6 +176,13 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
         operation: journal
             .operation_of(event.id)
             .filter(|_| event.kind == EventKind::Send),
+        because: journal
+            .causes
+            .sent
+            .get(&event.id)
+            .filter(|_| event.kind == EventKind::Send)
+            .cloned(),
+        ignored: event.kind == EventKind::Recv && journal.causes.ignored.contains(&event.id),
         cause: match event.kind {
             EventKind::Drop(Dropped::Loss) if journal.is_disconnected(event.id) => Some(CONNECTION),
             _ => cause,
@@ -303,11 +321,15 @@ impl Reader<'_> {
             }
             "timer" => {
                 self.held += bytes;
-                self.loader.journal.add_timer(TimerEvent {
-                    time: needed(line.time, "time")?,
-                    node: needed(line.node, "node")?.into_owned(),
-                    what: needed(line.text, "text")?.into_owned(),
-                });
+                let what = needed(line.text, "text")?.into_owned();
+                let msg_id = line
+                    .msg_id
+                    .or_else(|| what.strip_prefix(FORMER_TIMEOUT)?.parse().ok());
+                self.loader.journal.add_fired_timer(
+                    needed(line.time, "time")?,
+                    needed(line.node, "node")?.into_owned(),
+                    &msg_id.map_or(FiredTimer::Other(what), FiredTimer::Timeout),
+                );
             }
             "crash" => {
                 self.held += bytes;
@@ -351,6 +373,14 @@ impl Reader<'_> {
         if let Some(operation) = line.operation {
             self.held += 16;
             self.loader.journal.add_request(id, operation);
+        }
+        if let Some(cause) = &line.because {
+            self.held += 96 + 8 * cause.messages.len();
+            self.loader.journal.causes.sent.insert(id, cause.clone());
+        }
+        if line.ignored {
+            self.held += 16;
+            self.loader.journal.causes.ignored.insert(id);
         }
         if line.cause == Some(CONNECTION) {
             self.held += 16;

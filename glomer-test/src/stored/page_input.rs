@@ -11,6 +11,7 @@ use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
+use crate::explanation::diagram::Diagram;
 use crate::explanation::incident;
 use crate::results::tested::Tested;
 use crate::results::{Ending, Results};
@@ -50,6 +51,8 @@ pub struct ReportInput<'a> {
     pub is_virtual: bool,
     /// Names of the nodes.
     pub nodes: &'a [String],
+    /// The numbers of the messages that belong to the cited operations.
+    pub sliced: Vec<u64>,
     /// The turn at which the page opens.
     pub failed: Option<FailedTurn>,
     /// The node whose process exited and so ended the run. The page opens at the end of its log.
@@ -110,6 +113,7 @@ impl<'a> ReportInput<'a> {
             is_running: false,
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
             nodes: &[],
+            sliced: Vec::new(),
             failed: incident.map(|incident| FailedTurn {
                 incident,
                 breaks_invariant: run.violation.is_some(),
@@ -130,6 +134,7 @@ impl<'a> ReportInput<'a> {
             replay,
             problem: tested.problems(),
             ending: tested.ending(),
+            sliced: Diagram::sliced(tested),
             nodes: &tested.plan.setting.nodes,
             ..ReportInput::new(&tested.plan.workload, &tested.run, &tested.results)
         }

@@ -12,7 +12,7 @@ use glomer_checkers_core::history::{History, Op, OpType, Process};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Incident, Run};
-use glomer_engine::internal::engine::journal::{EventKind, Journal, TimerEvent};
+use glomer_engine::internal::engine::journal::{EventKind, Journal};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 use glomer_runtime::internal::{FailedCluster, FailureReport, OutageKind};
@@ -211,12 +211,8 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
     // Timers without the messages around them would mislead.
     let first = failed.journal.entries().next().map(|entry| entry.at);
     let first = first.filter(|_| failed.journal.forgotten() > 0);
-    for (at, node, what) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
-        journal.add_timer(TimerEvent {
-            time: nanos(*at),
-            node: failed.nodes[*node].clone(),
-            what: what.clone(),
-        });
+    for (at, node, timer) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
+        journal.add_fired_timer(nanos(*at), failed.nodes[*node].clone(), timer);
     }
     for (at, node, crash) in &failed.crashes {
         journal.add_crash(nanos(*at), failed.nodes[*node].clone(), crash.clone());

@@ -76,6 +76,7 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
         run.journal,
         faults,
         reasons,
+        &run.sliced,
         failed,
         max_message_bytes,
         write_part,

@@ -81,7 +81,7 @@ fn slow_the_default_limit_lets_a_small_node_shrink_to_the_end() {
 }
 
 #[test]
-fn an_answer_to_an_older_message_is_named() {
+fn an_answer_to_an_older_message_is_drawn() {
     let test = Test::new(workloads::Broadcast::default())
         .nodes(2)
         .rate(50.0)
@@ -91,7 +91,10 @@ fn an_answer_to_an_older_message_is_named() {
         confirms_all: true,
         ..Node::default()
     });
-    Failure::new(tests).assert_shows(&[], &["The confirm #", "had sent before it got the value"]);
+    Failure::new(tests).assert_shows(
+        &[" gossip values=", ": broadcast message=", " confirm "],
+        &["is lost"],
+    );
 }
 
 /// A counter that does not recognise copies.

@@ -3,14 +3,19 @@
 mod crashes;
 mod gossip;
 mod pages;
+mod quorums;
+mod statements;
 mod stores;
 
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use glomer_tests::sandbox::Sandbox;
-use glomer_workbench::Tests;
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::{Test, Tests};
+use serde_json::{Value, json};
 
 /// The output of a test that failed.
 struct Failure(String);
@@ -23,13 +28,19 @@ impl Failure {
         Failure(text)
     }
 
-    /// Returns the folder of the smallest run.
+    /// Returns the folder of the smallest run, or else that of the whole one.
     fn folder(&self) -> PathBuf {
         let page = self
             .0
             .lines()
             .find_map(|line| line.strip_prefix("Report: "));
-        Path::new(page.unwrap()).with_file_name("smallest")
+        let whole = Path::new(page.unwrap()).parent().unwrap();
+        let smallest = whole.join("smallest");
+        if smallest.exists() {
+            smallest
+        } else {
+            whole.to_owned()
+        }
     }
 
     fn page(&self) -> String {
@@ -46,6 +57,16 @@ impl Failure {
             assert_in_order(why, said);
         }
     }
+}
+
+/// Returns a test that replays these operations and faults on three nodes, without shrinking.
+fn replay(test: Test, workload: &str, operations: Value, faults: Value) -> Test {
+    let schedule = json!({
+        "workload": workload, "seed": 1, "nodes": ["n0", "n1", "n2"], "concurrency": 6, "time-limit": 5,
+        "operations": operations, "faults": faults,
+    });
+    test.schedule(Schedule::from_json(&schedule.to_string()).unwrap())
+        .shrink(Duration::ZERO)
 }
 
 fn panic_of(fail: impl FnOnce()) -> String {

@@ -90,20 +90,22 @@ fn busy() -> Test {
 }
 
 #[test]
-fn a_lost_update_names_both_writes_and_the_page_opens_there() {
+fn a_lost_update_shows_both_reads_before_the_second_write() {
     let failure = Failure::new(busy().run_with(|_| Counter::Racing));
-    failure.assert_shows(&[], &["overwrote the write #", "had read key \"n0\""]);
-    let page: String = failure.page();
-    let (before, _) = page.split_once("overwrote").unwrap();
-    let (_, link) = before.rsplit_once("#moment-").unwrap();
-    let (step, _) = link.split_once('"').unwrap();
-    assert!(page.contains(&format!("\"opening\":{step},\"conflict\":[]")));
+    let (read, write) = (r#" read key="n0""#, r#" write key="n0""#);
+    failure.assert_shows(&[read, read, write], &["too low"]);
+    failure.assert_shows(&[write, write], &[]);
 }
 
 #[test]
-fn an_overtaken_write_is_named() {
+fn an_overtaken_write_is_named_and_the_page_opens_there() {
     let failure = Failure::new(busy().run_with(|_| Counter::Caching(0)));
     failure.assert_shows(&[], &["The write #", "had overtaken it."]);
+    let page: String = failure.page();
+    let (before, _) = page.split_once("had overtaken").unwrap();
+    let (_, link) = before.rsplit_once("#moment-").unwrap();
+    let (step, _) = link.split_once('"').unwrap();
+    assert!(page.contains(&format!("\"opening\":{step},\"conflict\":[]")));
 }
 
 #[test]

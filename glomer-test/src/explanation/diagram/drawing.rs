@@ -1,6 +1,6 @@
 //! Draws messages, faults, timers and failures, with a lane for each participant.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt::Write;
 
 use glomer_checkers_core::internal::{ReasonExt, Subject};
@@ -8,11 +8,12 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::driver::is_client;
-use glomer_runtime::internal::{Lanes, Mark, timed_out_request};
+use glomer_runtime::internal::{Lanes, Mark};
 
 use super::{Diagram, seconds, selection, words};
 use crate::explanation::incident::first_error;
-use crate::explanation::traffic::{End, Message, SOON};
+use crate::explanation::slice;
+use crate::explanation::traffic::{End, Message};
 use crate::explanation::wrap::{columns, wrap};
 
 /// Maximum number of characters of a body, unless the whole run is shown.
@@ -100,7 +101,7 @@ impl Diagram<'_> {
         );
         let repetitions = self.repetitions(shown);
         for row in &rows {
-            let (cells, text) = self.row(&row.what, &lanes, room, &repetitions);
+            let (cells, text) = self.row(&row.what, &lanes, room, shown, &repetitions);
             let mut start = format!("{:>12.6} {cells}", row.time as f64 / 1e9);
             for line in wrap(&text, room, &[' ', ',']) {
                 let _ = write!(out, "\n{start}{line}");
@@ -206,6 +207,55 @@ impl Diagram<'_> {
         counts
     }
 
+    /// Names the messages that led to a reply, unless all have a row: ` (after accept_ok from n0, n2)`.
+    fn hidden_inputs(&self, index: usize, shown: &BTreeSet<usize>) -> String {
+        let (messages, inputs) = (&self.traffic.messages, slice::inputs(&self.traffic, index));
+        if inputs.iter().all(|input| shown.contains(input)) {
+            return String::new();
+        }
+        let mut groups: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+        for Message {
+            kind,
+            sent,
+            timeout,
+            ..
+        } in inputs.iter().map(|input| &messages[*input])
+        {
+            let (what, peer) = if timeout.is_some() && sent.src == messages[index].sent.src {
+                (format!("a timeout of {kind} to"), &sent.dest)
+            } else {
+                (format!("{kind} from"), &sent.src)
+            };
+            groups.entry(what).or_default().push(peer);
+        }
+        let groups = groups
+            .iter()
+            .map(|(what, peers)| format!("{what} {}", peers.join(", ")));
+        format!(
+            " (after {})",
+            self.truncate(&Vec::from_iter(groups).join("; "), BODY)
+        )
+    }
+
+    /// Returns the receivers of a multicast that have no row, if this is its first message with a row.
+    fn hidden_twins(&self, index: usize, shown: &BTreeSet<usize>) -> Vec<&str> {
+        let messages = &self.traffic.messages;
+        if self.is_whole {
+            return Vec::new();
+        }
+        let (own, time) = (
+            selection::multicast(&messages[index]),
+            messages[index].sent.time,
+        );
+        let twins = self
+            .traffic
+            .select(|message| message.sent.time == time && selection::multicast(message) == own);
+        let (drawn, hidden): (Vec<usize>, Vec<usize>) =
+            twins.into_iter().partition(|twin| shown.contains(twin));
+        let hidden = hidden.into_iter().filter(|_| drawn[0] == index);
+        hidden.map(|twin| &*messages[twin].sent.dest).collect()
+    }
+
     /// Returns whether the first reason gives the time of this end of a message, and that time is not
     /// the one of its sending.
     fn cites_time(&self, message: &Message<'_>, end: &End) -> bool {
@@ -224,6 +274,7 @@ impl Diagram<'_> {
         what: &What,
         lanes: &Lanes<'_>,
         room: usize,
+        shown: &BTreeSet<usize>,
         repetitions: &HashMap<usize, (usize, i64)>,
     ) -> (String, String) {
         let messages = &self.traffic.messages;
@@ -252,8 +303,22 @@ impl Diagram<'_> {
                 {
                     let _ = write!(fate, " at {}", seconds(end.time));
                 }
+                if message.is_ignored {
+                    fate.push_str(": not awaited");
+                }
                 if message.ends.is_empty() {
                     fate.push_str(": still in flight at the end");
+                }
+                if is_client(dest) {
+                    fate += &self.hidden_inputs(*index, shown);
+                }
+                let twins = self.hidden_twins(*index, shown);
+                if !twins.is_empty() {
+                    let _ = write!(
+                        fate,
+                        " (also to {})",
+                        self.truncate(&twins.join(", "), TEXT[3])
+                    );
                 }
                 if let Some((count, until)) = repetitions.get(index) {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
@@ -299,31 +364,12 @@ impl Diagram<'_> {
         let shown = || shown.iter().map(|index| &self.traffic.messages[*index]);
 
         let timers = run.journal.timers();
-        let unasked = shown().filter(|message| !self.traffic.follows_a_delivery(message));
-        let turns = unasked.map(|message| {
-            (
-                message.sent.time - SOON..=message.sent.time,
-                &*message.sent.src,
-            )
-        });
-        let turns = turns.chain(
-            failures
-                .iter()
-                .map(|(incident, _)| (incident.time..=incident.time, &*incident.node)),
-        );
-        let ran: BTreeSet<usize> = turns
-            .flat_map(|(times, node)| {
-                let end = timers.partition_point(|timer| timer.time <= *times.end());
-                let before = (0..end)
-                    .rev()
-                    .take_while(move |index| times.contains(&timers[*index].time));
-                let mut own = before
-                    .filter(move |index| timers[*index].node == node)
-                    .peekable();
-                let last = own.peek().map(|index| timers[*index].time);
-                own.take_while(move |index| Some(timers[*index].time) == last)
-            })
-            .collect();
+        let mut ran: BTreeSet<usize> = shown().flat_map(|message| message.timers.clone()).collect();
+        for (incident, _) in &failures {
+            ran.extend((0..timers.len()).filter(|index| {
+                (timers[*index].time, &timers[*index].node) == (incident.time, &incident.node)
+            }));
+        }
         let mut rows: Vec<Row> = Vec::new();
         let mut timeouts: BTreeSet<(i64, &str)> = BTreeSet::new();
         for (time, Message { sent, kind, .. }) in
@@ -340,8 +386,11 @@ impl Diagram<'_> {
                 what: What::Sign(sent.src.to_string(), TIMER, text),
             });
         }
-        for timer in ran.into_iter().map(|index| &timers[index]) {
-            if timed_out_request(&timer.what).is_some()
+        for (index, timer) in ran
+            .into_iter()
+            .filter_map(|index| Some((index, timers.get(index)?)))
+        {
+            if run.journal.causes.timeouts.contains_key(&index)
                 && timeouts.contains(&(timer.time, &timer.node))
             {
                 continue;
@@ -368,7 +417,7 @@ impl Diagram<'_> {
             });
         }
         let drawn: HashSet<usize> = shown().filter_map(|message| message.operation).collect();
-        for (begun, ended) in self.operations() {
+        for (begun, ended) in self.drawn_operations() {
             if !drawn.contains(&begun.index) {
                 let what = What::Note(self.operation(begun, ended));
                 rows.push(Row {

@@ -13,10 +13,10 @@ use std::fmt::Write;
 use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::counted;
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::internal::engine::journal::{NetEvent, involves_client};
 use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
+use super::slice::Slice;
 use super::traffic::Traffic;
 use super::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
@@ -25,7 +25,7 @@ use crate::results::tested::Tested;
 const MAX_FAULTS: usize = 8;
 /// Maximum number of types by which the messages that are left out are counted.
 const MAX_TYPES: usize = 4;
-/// Number of lines by which the chains between the subjects may exceed the room of a diagram.
+/// Number of lines by which the causes of the subjects may exceed the room of a diagram.
 const OVERFLOW: usize = 20;
 
 /// The operations, faults and messages of a run.
@@ -64,24 +64,17 @@ impl<'a> Diagram<'a> {
         let run = &tested.run;
         let why = tested.reasons().next();
         let cited = why.map(Reason::operations).unwrap_or_default();
-        let pairs = run.pairs().into_iter();
-        let spans: Vec<_> = pairs
-            .filter(|(begun, _)| cited.contains(&begun.index))
-            .map(|(begun, ended)| begun.time..=ended.map_or(i64::MAX, |op| op.time))
-            .collect();
         let named = why.map(Reason::named_messages).unwrap_or_default();
-        let keeps_all = is_whole || run.journal.count() <= MAX_EVENTS;
-        let keep = |event: &NetEvent| {
-            keeps_all
-                || named.contains(&event.id)
-                || involves_client(&event.src, &event.dest)
-                    && spans.iter().any(|span| span.contains(&event.time))
+        let traffic = if is_whole {
+            Traffic::new(run, &tested.plan, |_| true)
+        } else {
+            Traffic::around(run, &tested.plan, cited, &named)
         };
         let faults = run.journal.faults().iter();
         let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
         Diagram {
             tested,
-            traffic: Traffic::new(run, &tested.plan, keep),
+            traffic,
             faults,
             width,
             is_whole,
@@ -89,7 +82,7 @@ impl<'a> Diagram<'a> {
     }
 
     /// Returns the text with the subjects of the first reason, the messages that faults affected,
-    /// and the chains between them. Further messages fill it up to this number of lines.
+    /// and the slices of its operations. Further messages fill it up to this number of lines.
     /// `way_to_all` is the sentence that follows the messages that are left out.
     pub fn in_lines(&self, lines: usize, way_to_all: &str) -> String {
         let Selection {
@@ -125,6 +118,19 @@ impl<'a> Diagram<'a> {
             text = longer;
         }
         text
+    }
+
+    /// Returns the numbers of the messages in the slices of the cited operations, which the page marks.
+    pub(crate) fn sliced(tested: &Tested) -> Vec<u64> {
+        let Some(why) = tested.reasons().next() else {
+            return Vec::new();
+        };
+        let traffic = Traffic::around(&tested.run, &tested.plan, why.operations(), &[]);
+        let slices = Slice::all(&traffic, why.operations()).into_iter();
+        let indices = slices.flat_map(|slice| [slice.decisive, slice.others].concat());
+        indices
+            .map(|index| traffic.messages[index].sent.id)
+            .collect()
     }
 
     fn text(&self, shown: &BTreeSet<usize>) -> String {
@@ -214,6 +220,22 @@ impl<'a> Diagram<'a> {
             other.is_final && !cited.contains(&other.index) && end.is_some_and(agrees)
         });
         same.map(|(other, _)| other).collect()
+    }
+
+    /// Returns the listed operations that the drawing needs: all but those on other keys than the cited ones.
+    fn drawn_operations(&self) -> Vec<(&'a Op, Option<&'a Op>)> {
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let (workload, mut operations) = (&self.tested.plan.workload, self.operations());
+        let begun = operations.iter().map(|(begun, _)| begun);
+        let begun = begun.filter(|op| cited.contains(&op.index));
+        let keys: Vec<_> = begun.flat_map(|op| workload.keys_of(op)).collect();
+        if !keys.is_empty() && !self.is_whole {
+            operations.retain(|(begun, _)| {
+                let own = workload.keys_of(begun);
+                own.is_empty() || own.iter().any(|key| keys.contains(key))
+            });
+        }
+        operations
     }
 
     /// Returns the operations that the text has: those of the first reason, and all that a small run has

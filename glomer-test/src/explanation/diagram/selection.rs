@@ -1,8 +1,8 @@
 //! Chooses the messages of a diagram.
 //!
-//! The operations and messages that the reason names are the failure. In a small run, each other operation may be a
-//! cause. Dropped, copied and late messages, timeouts, and the chains around them show how the failure arose. A chain
-//! is an estimate: it connects a reply with its request, and any other message with one that its sender just received.
+//! The operations and messages that the reason names are the failure, and the [slices](Slice) of these operations show
+//! how it arose. In a small run, each other operation on their keys may be a cause. Dropped, copied and late messages
+//! come next, and then examples of what timers sent.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -10,10 +10,13 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use glomer_checkers_core::verdict::Reason;
 
 use super::{Diagram, words};
+use crate::explanation::slice::Slice;
 use crate::explanation::traffic::{Message, Traffic};
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.
 const MAX_LINKS: usize = 30;
+/// Maximum number of messages of each rank that one operation has in the outline.
+const SHARE: usize = 8;
 /// Maximum number of messages that faults affected, and that belong to no chain.
 const MAX_AFFECTED: usize = 2;
 /// Number of further messages that a small run always shows. Timers send them, so no chain leads to them.
@@ -38,7 +41,7 @@ impl Selection {
         let (traffic, why) = (&diagram.traffic, diagram.why());
         let messages = &traffic.messages;
         let news = News::new(diagram);
-        let operations = diagram.operations().into_iter();
+        let operations = diagram.drawn_operations().into_iter();
         let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
         let requests = traffic.for_operations(&operations);
         let mut named = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
@@ -48,26 +51,26 @@ impl Selection {
                 .iter()
                 .map(|change| change.2),
         );
-        let subjects = [named, requests.clone()].concat();
+        let subjects = [&named[..], &requests].concat();
         let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
 
         let marked = traffic.indices(why.map(Reason::messages).unwrap_or_default());
         let mut related = traffic.with_consequences(&requests);
-        let consequences: Vec<usize> = related.iter().copied().collect();
         related.extend(&marked);
         let is_small = diagram.is_small();
-        let agreeing = diagram
-            .operations()
-            .into_iter()
-            .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
-        let agreeing: Vec<usize> = agreeing.map(|op| op.index).collect();
-        let mut repeated = traffic.with_consequences(&traffic.for_operations(&agreeing));
-        repeated.retain(|index| !related.contains(index));
+        // The work for other operations is noise, unless a slice leads to it.
+        let others = traffic.select(|message| {
+            message
+                .operation
+                .is_some_and(|index| !operations.contains(&index))
+        });
+        let mut unrelated = traffic.with_consequences(&others);
+        unrelated.retain(|index| !related.contains(index));
         let is_timed_out = |message: &Message<'_>| message.timeout.is_some();
         let mut affected = traffic.select(|message| {
             (message.is_affected() || is_timed_out(message)) && !sets_up(message)
         });
-        affected.retain(|index| news.is_first[*index] && !repeated.contains(index));
+        affected.retain(|index| news.is_first[*index] && !unrelated.contains(index));
         sort_by_distance(diagram, &shown, &mut affected);
         let (affected, stray): (Vec<usize>, Vec<usize>) = affected
             .into_iter()
@@ -80,23 +83,47 @@ impl Selection {
         let max_stray = MAX_AFFECTED.saturating_sub(recovery.len());
         let with_effects = traffic.with_consequences(&[&subjects[..], &affected].concat());
         let first = |indices: Vec<usize>| indices.into_iter().filter(|index| news.is_first[*index]);
-        let links = (traffic.causes(&subjects).into_iter())
+        let slices = Slice::all(traffic, &ranked_operations(diagram));
+        let outline = outline(traffic, &slices);
+        let rest = slices
+            .iter()
+            .flat_map(|slice| [&slice.decisive, &slice.others]);
+        let links = (outline.iter().copied())
+            .chain(traffic.causes(&named))
             .chain(affected.iter().copied().take(MAX_LINKS / 3))
             .chain(stray.into_iter().take(if is_small { max_stray } else { 0 }))
-            .chain(first(consequences))
+            .chain(first(rest.flatten().copied().collect()))
             .chain(traffic.causes(&affected))
             .chain(first(with_effects.into_iter().collect()));
-        let links = links.filter(|index| !sets_up(&messages[*index]));
+        // A reply shows that its request arrived, so one row is enough for a multicast of RPCs.
+        let answered: HashSet<usize> = messages
+            .iter()
+            .filter_map(|message| message.request)
+            .collect();
+        let outlined: HashSet<_> = outline
+            .iter()
+            .map(|index| multicast(&messages[*index]))
+            .collect();
+        let is_needless = |index: &usize| {
+            let message = &messages[*index];
+            sets_up(message)
+                || answered.contains(index)
+                    && !message.is_affected()
+                    && !outline.contains(index)
+                    && outlined.contains(&multicast(message))
+        };
+        let links = links.filter(|index| !is_needless(index));
         let mut spare = add(
             &mut shown,
             links,
             if is_small { MAX_LINKS } else { MAX_LINKS / 3 },
         );
 
-        let mut further = traffic.select(|message| !sets_up(message));
+        let mut further = Vec::from_iter(0..messages.len());
         further.retain(|index| {
             !shown.contains(index)
-                && !repeated.contains(index)
+                && !is_needless(index)
+                && !unrelated.contains(index)
                 && end.is_none_or(|end| messages[*index].sent.time <= end)
         });
         sort_by_distance(diagram, &shown, &mut further);
@@ -125,7 +152,11 @@ impl Selection {
                 .rev();
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
         }
-        spare.sort_by_key(|index| !marked.contains(index) && !telling.contains(index));
+        spare.sort_by_key(|index| {
+            ![&outline, &marked, &telling]
+                .iter()
+                .any(|main| main.contains(index))
+        });
         further.splice(0..0, telling);
         further.retain(|index| !shown.contains(index));
         let also = diagram.tested.reasons().skip(1).take(1);
@@ -142,6 +173,74 @@ impl Selection {
             further,
         }
     }
+}
+
+/// Returns the drawn operations, the most telling first: the failing one, which a reason cites first, and then the
+/// cited and concurrent ones, the latest first.
+fn ranked_operations(diagram: &Diagram<'_>) -> Vec<usize> {
+    let cited = diagram.why().map(Reason::operations).unwrap_or_default();
+    let spans = diagram.drawn_operations().into_iter();
+    let mut spans: Vec<_> = spans
+        .map(|(begun, ended)| {
+            (
+                begun.index,
+                begun.time,
+                ended.map_or(i64::MAX, |op| op.time),
+            )
+        })
+        .collect();
+    let failing = spans
+        .iter()
+        .copied()
+        .find(|(index, ..)| Some(index) == cited.first());
+    spans.sort_by_key(|(index, start, end)| {
+        let is_concurrent = failing.is_some_and(|(_, from, until)| *start <= until && from <= *end);
+        Reverse((
+            Some(index) == cited.first(),
+            is_concurrent || cited.contains(index),
+            *end,
+        ))
+    });
+    spans.into_iter().map(|(index, ..)| index).collect()
+}
+
+/// Returns the decisive messages, the most telling first: those of the first slice, the requests of the others, and
+/// their replies. One message stands for a multicast, and bare acknowledgements come last.
+fn outline(traffic: &Traffic<'_>, slices: &[Slice]) -> Vec<usize> {
+    let (mut ranked, mut seen) = (Vec::new(), HashSet::new());
+    for (number, slice) in slices.iter().enumerate() {
+        // The other receivers of a multicast matter if a fault kept it from them.
+        let dropped = slice
+            .others
+            .iter()
+            .filter(|index| traffic.messages[**index].is_dropped() && !slice.decisive.is_empty());
+        let mut counts = [0; 4];
+        for index in slice.decisive.iter().chain(dropped.take(MAX_AFFECTED)) {
+            let message = &traffic.messages[*index];
+            let rank = match message.request {
+                Some(_) if words::content(message) == message.kind && !message.is_affected() => 3,
+                _ if number == 0 => 0,
+                None => 1,
+                Some(_) => 2,
+            };
+            if counts[rank] < SHARE && seen.insert((multicast(message), fate(message))) {
+                counts[rank] += 1;
+                ranked.push((rank, *index));
+            }
+        }
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.into_iter().map(|(_, index)| index).collect()
+}
+
+/// Returns a value that is equal for the messages that a node sends to several receivers at once.
+pub(super) fn multicast<'m>(message: &'m Message<'_>) -> (&'m str, i64, Option<usize>, String) {
+    (
+        &message.sent.src,
+        message.sent.time,
+        message.request,
+        words::content(message),
+    )
 }
 
 /// Returns the last different messages that each node of the reason got, each with its request. If the reason

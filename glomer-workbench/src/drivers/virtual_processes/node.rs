@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use glomer_engine::internal::engine::journal::Journal;
 use glomer_engine::internal::engine::wire;
+use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
@@ -171,6 +173,9 @@ struct ClockReply {
     /// The timers that ran in the turn, in words, if the state was asked for.
     #[serde(default)]
     timers: Vec<String>,
+    /// Likewise, the `msg_id` of each request that timed out.
+    #[serde(default)]
+    timeouts: Vec<u64>,
     #[serde(flatten)]
     notes: SearchNotes,
 }
@@ -180,7 +185,12 @@ pub(super) enum TurnLine {
     Message,
     /// The end of the turn: the time of the next one, the new state as text, the timers that ran, and
     /// the notes for a search.
-    Done(Option<Duration>, Option<String>, Vec<String>, SearchNotes),
+    Done(
+        Option<Duration>,
+        Option<String>,
+        Vec<FiredTimer>,
+        SearchNotes,
+    ),
     /// A message for the clock that does not end the turn.
     NotDone,
     /// A message for the clock that exceeds [`NOTES_LIMIT`].
@@ -214,7 +224,14 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
         match serde_json::from_str::<ClockReply>(message.body) {
             Ok(done) if done.kind == "clock_ok" && done.in_reply_to == turn => {
                 let next = done.next.map(Duration::from_nanos);
-                TurnLine::Done(next, done.state, done.timers, done.notes)
+                let timeouts = done.timeouts.into_iter().map(FiredTimer::Timeout);
+                let timers = timeouts.chain(done.timers.into_iter().map(FiredTimer::Other));
+                TurnLine::Done(
+                    next,
+                    done.state,
+                    timers.take(Journal::MOST_TIMERS).collect(),
+                    done.notes,
+                )
             }
             _ => TurnLine::NotDone,
         }

@@ -172,7 +172,7 @@ impl VirtualNodes for ProcessNodes<'_> {
         Vec::new()
     }
 
-    fn deliver(&mut self, node: usize, mut line: Vec<u8>) {
+    fn deliver(&mut self, node: usize, _: u64, mut line: Vec<u8>) {
         let slot = &mut self.slots[node];
         if slot.process.is_some() {
             slot.inbox.append(&mut line);

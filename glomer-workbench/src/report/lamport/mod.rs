@@ -198,6 +198,7 @@ pub(super) fn diagram(
     journal: &Journal,
     faults: &[FaultPeriod],
     reasons: &[Reason],
+    sliced: &[u64],
     failed: Option<&FailedTurn>,
     max_bytes: u64,
     mut write: impl FnMut(&str, &str) -> io::Result<()>,
@@ -205,7 +206,7 @@ pub(super) fn diagram(
     let lines = reasons.iter().flat_map(Reason::lines_with_subjects);
     let named =
         lines.flat_map(|(_, subjects)| subjects.iter().filter_map(|subject| subject.message()));
-    let cited = reasons.iter().flat_map(Reason::messages);
+    let cited = reasons.iter().flat_map(Reason::messages).chain(sliced);
     let marked: Vec<u64> = named.chain(cited.copied()).collect();
     let of_nodes = node_events::from_journal(journal, failed.map(|turn| &turn.incident));
     let survey = Survey::new(journal, &of_nodes, faults, &marked);
