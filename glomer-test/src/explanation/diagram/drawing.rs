@@ -18,6 +18,8 @@ use crate::explanation::wrap::{columns, wrap};
 
 /// Maximum number of characters of a body, unless the whole run is shown.
 const BODY: usize = 110;
+/// Maximum number of characters of the further receivers of a multicast.
+const RECEIVERS: usize = 30;
 /// Width of the times, with the space behind them.
 const TIMES: usize = 13;
 /// Width of the text beside the lanes: from what most messages need to the minimum.
@@ -237,11 +239,11 @@ impl Diagram<'_> {
         )
     }
 
-    /// Returns the receivers of a multicast that have no row, if this is its first message with a row.
-    fn hidden_twins(&self, index: usize, shown: &BTreeSet<usize>) -> Vec<&str> {
+    /// Names the receivers of a multicast that have no row.
+    fn hidden_twins(&self, index: usize, shown: &BTreeSet<usize>) -> String {
         let messages = &self.traffic.messages;
         if self.is_whole {
-            return Vec::new();
+            return String::new();
         }
         let (own, time) = (
             selection::multicast(&messages[index]),
@@ -252,8 +254,29 @@ impl Diagram<'_> {
             .select(|message| message.sent.time == time && selection::multicast(message) == own);
         let (drawn, hidden): (Vec<usize>, Vec<usize>) =
             twins.into_iter().partition(|twin| shown.contains(twin));
-        let hidden = hidden.into_iter().filter(|_| drawn[0] == index);
-        hidden.map(|twin| &*messages[twin].sent.dest).collect()
+        let is_dropped = messages[index].is_dropped();
+        let but = if is_dropped {
+            "but not for"
+        } else {
+            "but dropped for"
+        };
+        let mut text = String::new();
+        for (words, has_drop) in [("also to", is_dropped), (but, !is_dropped)] {
+            let has_fate = |twin: &&usize| messages[**twin].is_dropped() == has_drop;
+            let alike = hidden.iter().filter(has_fate);
+            let receivers: Vec<&str> = alike.map(|twin| &*messages[*twin].sent.dest).collect();
+            // The first row with their fate names them, or else the very first.
+            if !receivers.is_empty()
+                && drawn.iter().find(has_fate).or(drawn.first()) == Some(&index)
+            {
+                let _ = write!(
+                    text,
+                    " ({words} {})",
+                    self.truncate(&receivers.join(", "), RECEIVERS)
+                );
+            }
+        }
+        text
     }
 
     /// Returns whether the first reason gives the time of this end of a message, and that time is not
@@ -312,14 +335,7 @@ impl Diagram<'_> {
                 if is_client(dest) {
                     fate += &self.hidden_inputs(*index, shown);
                 }
-                let twins = self.hidden_twins(*index, shown);
-                if !twins.is_empty() {
-                    let _ = write!(
-                        fate,
-                        " (also to {})",
-                        self.truncate(&twins.join(", "), TEXT[3])
-                    );
-                }
+                fate += &self.hidden_twins(*index, shown);
                 if let Some((count, until)) = repetitions.get(index) {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }

@@ -85,6 +85,21 @@ impl Selection {
         let first = |indices: Vec<usize>| indices.into_iter().filter(|index| news.is_first[*index]);
         let slices = Slice::all(traffic, &ranked_operations(diagram));
         let outline = outline(traffic, &slices);
+        // One row is enough for the messages of a multicast that were dropped, or whose replies show their arrival.
+        let answered: HashSet<usize> = messages
+            .iter()
+            .filter_map(|message| message.request)
+            .collect();
+        let mut first_twins = HashMap::new();
+        let mut is_needed = |index: &usize| {
+            let message = &messages[*index];
+            let first = *first_twins
+                .entry((multicast(message), fate(message)))
+                .or_insert(*index);
+            let has_own_story =
+                !message.is_dropped() && (message.is_affected() || !answered.contains(index));
+            !sets_up(message) && (first == *index || has_own_story)
+        };
         let rest = slices
             .iter()
             .flat_map(|slice| [&slice.decisive, &slice.others]);
@@ -95,24 +110,7 @@ impl Selection {
             .chain(first(rest.flatten().copied().collect()))
             .chain(traffic.causes(&affected))
             .chain(first(with_effects.into_iter().collect()));
-        // A reply shows that its request arrived, so one row is enough for a multicast of RPCs.
-        let answered: HashSet<usize> = messages
-            .iter()
-            .filter_map(|message| message.request)
-            .collect();
-        let outlined: HashSet<_> = outline
-            .iter()
-            .map(|index| multicast(&messages[*index]))
-            .collect();
-        let is_needless = |index: &usize| {
-            let message = &messages[*index];
-            sets_up(message)
-                || answered.contains(index)
-                    && !message.is_affected()
-                    && !outline.contains(index)
-                    && outlined.contains(&multicast(message))
-        };
-        let links = links.filter(|index| !is_needless(index));
+        let links = links.filter(&mut is_needed);
         let mut spare = add(
             &mut shown,
             links,
@@ -122,7 +120,7 @@ impl Selection {
         let mut further = Vec::from_iter(0..messages.len());
         further.retain(|index| {
             !shown.contains(index)
-                && !is_needless(index)
+                && is_needed(index)
                 && !unrelated.contains(index)
                 && end.is_none_or(|end| messages[*index].sent.time <= end)
         });
