@@ -297,7 +297,7 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
         command,
         &[UNSTEADY, "forgets-at-n1"],
         1,
-        "Why: n1 is stuck on a write",
+        "Why: n1 is waiting for a write",
     );
 }
 

@@ -117,6 +117,13 @@ pub struct Stuck {
     pub tries: Vec<usize>,
     /// What the last reply lacks, such as `value 5`. `None` if the last try failed.
     pub lacks: Option<String>,
+    /// The index of the operation that wrote it, or of each that may have.
+    #[serde(default)]
+    pub writes: Vec<usize>,
+    /// Whether the value of that operation shows which messages carried the write.
+    #[serde(default)]
+    #[doc(hidden)]
+    pub has_unique_value: bool,
 }
 
 /// A final read that was complete only when it was retried.

@@ -248,6 +248,13 @@ impl Engine {
                 let stuck = Stuck {
                     node: node.clone(),
                     tries: std::mem::take(&mut prober.tries),
+                    writes: unseen
+                        .iter()
+                        .flat_map(|unseen| unseen.writes.clone())
+                        .collect(),
+                    has_unique_value: unseen
+                        .as_ref()
+                        .is_some_and(|unseen| unseen.has_unique_value),
                     lacks: unseen.and_then(|unseen| unseen.example),
                 };
                 if is_allowed {

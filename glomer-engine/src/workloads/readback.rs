@@ -48,6 +48,10 @@ pub struct Unseen {
     pub(crate) count: u64,
     /// One of them, such as `value 5`. `None` if no read of the thread has succeeded.
     pub(crate) example: Option<String>,
+    /// The index of the operation that wrote the example, or of each that may have.
+    pub(crate) writes: Vec<usize>,
+    /// Whether the value of that operation is unique, so that it shows which messages carried the write.
+    pub(crate) has_unique_value: bool,
     /// Whether the workload guarantees that the thread's node shows them.
     pub(crate) is_guaranteed: bool,
     /// Whether one of them is older than the probes, for a checker whose reasons cannot name the lost write.
@@ -59,14 +63,22 @@ impl Unseen {
     const ALL: Unseen = Unseen {
         count: u64::MAX,
         example: None,
+        writes: Vec::new(),
+        has_unique_value: false,
         is_guaranteed: true,
         has_old_write: false,
     };
 
-    pub(super) fn new(count: u64, example: String) -> Unseen {
+    pub(super) fn new(
+        count: u64,
+        example: String,
+        writes: impl IntoIterator<Item = usize>,
+    ) -> Unseen {
         Unseen {
             count,
             example: Some(example),
+            writes: writes.into_iter().collect(),
+            has_unique_value: false,
             is_guaranteed: true,
             has_old_write: false,
         }

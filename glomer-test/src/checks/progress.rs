@@ -58,16 +58,21 @@ fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
 pub struct Symptom {
     pub(crate) node: String,
     pub(crate) scope: Scope,
-    /// The first request that the node did not serve.
-    pub(crate) first: Op,
+    /// The operations that ended as the last try did, since the node last served one in the scope.
+    pub(crate) alike: Vec<Op>,
+    /// If the last try timed out: the earlier timeouts of its function that no fault excuses. A node may hang on one
+    /// key long before it hangs on all.
+    pub(crate) earlier: Vec<Op>,
     /// Number of tries in the epilogue, and the time of the first one in ns.
     pub(crate) tries: usize,
     pub(crate) first_try: i64,
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
-    /// The write that each try lacked.
+    /// The write that each try lacked, as in [`Stuck`].
     pub(crate) lacks: Option<String>,
+    pub(crate) writes: Vec<usize>,
+    pub(crate) has_unique_value: bool,
 }
 
 /// What a node is stuck on.
@@ -136,15 +141,41 @@ impl Symptom {
         let replied = end
             .completed
             .filter(|_| Answer::new(last, end.completed) != Answer::Timeout);
+        let ending = |request: &Request<'_>| Answer::new(request.invoked, request.completed);
+        let alike = requests
+            .iter()
+            .filter(|request| ending(request) == ending(end));
+        let (before, streak): (Vec<_>, Vec<_>) =
+            alike.partition(|request| request.invoked.index < first.index);
+        let alike = streak
+            .into_iter()
+            .map(|request| request.invoked)
+            .filter(|op| match scope {
+                Scope::Node => true,
+                Scope::Key(_) => has_key(op),
+                Scope::Function(_) | Scope::Write => op.f == *f,
+            });
+        // After passed probes, or with constant loss, an earlier timeout says nothing.
+        let may_hang = replied.is_none() && !run.epilogue.had_outage() && plan.p_loss.is_none();
+        let earlier = before.into_iter().filter(|request| {
+            let times = request.invoked.time..=request.completed.map_or(i64::MAX, |op| op.time);
+            let mut faults = run.journal.faults().iter();
+            may_hang
+                && request.invoked.f == *f
+                && !faults.any(|fault| fault.covers(*times.start()) || times.contains(&fault.start))
+        });
         Some(Symptom {
+            alike: alike.cloned().collect(),
+            earlier: earlier.map(|request| request.invoked.clone()).collect(),
             node: node.clone(),
             scope,
-            first: first.clone(),
             tries: tries.len(),
             first_try: begun.time,
             last: last.clone(),
             error: replied.and_then(|request| request.error.clone()),
             lacks: stuck.lacks.clone(),
+            writes: stuck.writes.clone(),
+            has_unique_value: stuck.has_unique_value,
         })
     }
 }

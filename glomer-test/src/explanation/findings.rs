@@ -1,7 +1,6 @@
 //! Puts findings into words, after the judge has decided.
 
-use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, counted, listed, shortened};
+use glomer_checkers_core::internal::{Excerpt, counted, listed, shortened};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -9,12 +8,11 @@ use glomer_engine::internal::engine::epilogue::{FailedRequests, Late, SentReques
 use glomer_runtime::Error;
 
 use super::states::with_states;
+use super::stuck::{self, stuck};
 use super::{incident, outages, seconds};
-use crate::checks::{FailedCheck, Scope, Symptom};
+use crate::checks::FailedCheck;
 use crate::judge::finding::{Finding, NO_FAILOVER, Requests};
 
-/// Maximum number of stuck nodes that a headline names.
-const NAMED: usize = 5;
 /// Maximum number of characters of the error for a malformed reply, which quotes that reply.
 const ERROR: usize = 400;
 
@@ -31,20 +29,23 @@ impl Finding {
                 requires_progress,
             } => {
                 if *requires_progress {
-                    with_states(stuck(symptoms, run, Reason::new), &run.last_states, nodes)
+                    with_states(
+                        stuck(symptoms, run, plan, Reason::new),
+                        &run.last_states,
+                        nodes,
+                    )
                 } else {
-                    stuck(symptoms, run, Reason::new)
+                    stuck(symptoms, run, plan, Reason::new)
                 }
             }
             Finding::NoFailover { failover, symptoms } => {
-                let reason = stuck(symptoms, run, |stuck| {
+                let reason = stuck(symptoms, run, plan, |stuck| {
                     outages::no_failover(failover, &stuck)
                 });
-                let last_try = symptoms.iter().map(|symptom| symptom.last.time).min();
                 let reason = outages::with_waits(
                     reason,
                     failover,
-                    last_try.unwrap_or(failover.start),
+                    &stuck::earliest(symptoms).last,
                     run,
                     plan,
                 );
@@ -234,78 +235,4 @@ fn request(request: &SentRequest, run: &Run) -> String {
         seconds(time),
         request.node
     )
-}
-
-/// `begin` turns "n1 is stuck" into the start of the reason.
-fn stuck(symptoms: &[Symptom], run: &Run, begin: impl FnOnce(String) -> Reason) -> Reason {
-    // The others may only wait for the node that stopped first.
-    let earliest = symptoms
-        .iter()
-        .min_by_key(|symptom| symptom.first.index)
-        .expect("a node is stuck");
-    let (alike, others): (Vec<&Symptom>, Vec<&Symptom>) = symptoms
-        .iter()
-        .partition(|symptom| symptom.scope == earliest.scope);
-    let names: Vec<&str> = alike.iter().map(|symptom| &*symptom.node).collect();
-    let Symptom {
-        node,
-        first,
-        last,
-        tries,
-        ..
-    } = earliest;
-    let who = match names.len() {
-        1 => format!("{node} is"),
-        ..=NAMED => format!("{} are", listed(&names)),
-        count => format!("{count} nodes are"),
-    };
-    let cited = |op: &Op| {
-        format!(
-            "`{}` of {:.3} s (operation {})",
-            op.f,
-            op.time as f64 / 1e9,
-            op.index
-        )
-    };
-    let start = match &earliest.lacks {
-        Some(lacks) => format!("The {} at {node} lacks {lacks}.", cited(first)),
-        None => format!(
-            "The first request that {node} did not serve was the {}.",
-            cited(first)
-        ),
-    };
-    let end = match (&earliest.lacks, &earliest.error) {
-        (Some(_), _) => "still lacks it".to_owned(),
-        (None, Some(error)) => format!("ended with {}", Excerpt(error)),
-        (None, None) => "got no reply in time".to_owned(),
-    };
-    let seconds = (last.time - earliest.first_try) as f64 / 1e9;
-    let tried = format!(
-        "{}, its client tried {tries} times in {seconds:.0} s. The {} {end}.",
-        outages::conditions(&run.epilogue),
-        cited(last)
-    );
-    let mut reason = begin(format!("{who} stuck{}", on(&earliest.scope)))
-        .of_kind(Symptom::name_of_all(symptoms))
-        .because(start, [first.index])
-        .because(tried, [last.index]);
-    if !others.is_empty() {
-        let others: Vec<String> = others
-            .iter()
-            .map(|other| other.node.clone() + &on(&other.scope))
-            .collect();
-        reason = reason.because(format!("Also stuck: {}.", others.join(", ")), []);
-    }
-    reason.name_nodes([node.as_str()]);
-    reason
-}
-
-/// Returns the end of a headline.
-fn on(scope: &Scope) -> String {
-    match scope {
-        Scope::Node => String::new(),
-        Scope::Function(f) => format!(" on `{f}`"),
-        Scope::Key(key) => format!(" on key {key}"),
-        Scope::Write => " on a write that never shows".to_owned(),
-    }
 }

@@ -18,6 +18,7 @@ mod slice;
 mod stale_reads;
 pub(crate) mod states;
 mod store_calls;
+mod stuck;
 mod suspects;
 pub(crate) mod traffic;
 mod unhandled;
@@ -157,28 +158,10 @@ impl Explanation {
         let unusable = missing.into_iter().chain(malformed);
         why.reasons
             .splice(0..0, unusable.filter(|_| run.problem.is_none()));
-        let fields = ValueFields::new(workload.value_fields(), &run.journal);
-        let wanted = RefCell::new(Vec::new());
-        for reason in &why.reasons {
-            let _ = reason.clone().with_messages(|what| {
-                wanted.borrow_mut().push(what.clone());
-                (None, Vec::new())
-            });
-        }
-        // One search for all values reads a long journal once.
-        let messages = Messages::new(
-            &run.journal,
-            &fields,
-            run.journal.faults(),
-            wanted.into_inner(),
-        );
+        follow_values(&mut why.reasons, run, workload);
         let cited = why.reasons.iter().flat_map(Reason::operations);
         let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
         for reason in &mut why.reasons {
-            let named = RefCell::new(Vec::new());
-            let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
-            *reason = reason.clone().with_messages(describe);
-            reason.name_nodes(named.into_inner().iter().map(String::as_str));
             let nodes = reason.operations().iter().filter_map(|index| {
                 let op = [&run.history.0, &run.epilogue.history.0]
                     .into_iter()
@@ -368,6 +351,31 @@ impl Explanation {
             }
         }
         [leading, lines].concat().join("\n")
+    }
+}
+
+/// Adds to reasons what happened to the messages that carried their missing values.
+fn follow_values(reasons: &mut [Reason], run: &Run, workload: &AnyWorkload) {
+    let fields = ValueFields::new(workload.value_fields(), &run.journal);
+    let wanted = RefCell::new(Vec::new());
+    for reason in &*reasons {
+        let _ = reason.clone().with_messages(|what| {
+            wanted.borrow_mut().push(what.clone());
+            (None, Vec::new())
+        });
+    }
+    // One search for all values reads a long journal once.
+    let messages = Messages::new(
+        &run.journal,
+        &fields,
+        run.journal.faults(),
+        wanted.into_inner(),
+    );
+    for reason in reasons {
+        let named = RefCell::new(Vec::new());
+        let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
+        *reason = reason.clone().with_messages(describe);
+        reason.name_nodes(named.into_inner().iter().map(String::as_str));
     }
 }
 

@@ -1,10 +1,10 @@
 //! Explains failures during and after the outages that end a run: failovers and the power loss.
 
+use glomer_checkers_core::history::Op;
 use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::{Epilogue, Failover};
-use glomer_engine::internal::engine::journal::involves_client;
 
 use super::seconds;
 use super::traffic::{Message, Traffic};
@@ -56,27 +56,35 @@ pub(super) fn no_failover(failover: &Failover, stuck: &str) -> Reason {
     reason
 }
 
-/// Adds what the other nodes sent to the lost one since `since`, and what it still sent them.
+/// Adds what the other nodes sent to the lost one since this last try began, and what it still sent them.
 pub(super) fn with_waits(
     mut reason: Reason,
     failover: &Failover,
-    since: i64,
+    last_try: &Op,
     run: &Run,
     plan: &Plan,
 ) -> Reason {
     let lost = &*failover.node;
-    let traffic = Traffic::new(run, plan, |event| {
-        event.time >= since && event.src != event.dest && !involves_client(&event.src, &event.dest)
+    let traffic = Traffic::new(run, plan, |event| event.time >= last_try.time);
+    let requests = traffic.messages.iter().filter(|message| {
+        message.request.is_none()
+            && !message.involves_client()
+            && message.sent.src != message.sent.dest
     });
-    let requests = traffic
-        .messages
-        .iter()
-        .filter(|message| message.request.is_none());
     let is_peer = |name: &str| plan.setting.nodes.iter().any(|node| node == name);
-    let awaited = requests
-        .clone()
-        .find(|message| *message.sent.dest == *lost && message.is_dropped());
-    if let Some(Message { sent, kind, .. }) = awaited {
+    let is_in_vain = |message: &&Message<'_>| *message.sent.dest == *lost && message.is_dropped();
+    let own = traffic.with_consequences(&traffic.for_operations(&[last_try.index]));
+    let mut own = own.into_iter().map(|index| &traffic.messages[index]);
+    if let Some(Message { sent, kind, .. }) = own.find(is_in_vain) {
+        let text = format!(
+            "For operation {}, {} turned to {lost}: its `{kind}` of {} was dropped.",
+            last_try.index,
+            sent.src,
+            seconds(sent.time)
+        );
+        reason = reason.because(text, []).about([Subject::Sent(sent.id)]);
+    } else if let Some(Message { sent, kind, .. }) = requests.clone().find(is_in_vain) {
+        // A timer may send what a request has queued.
         let text = format!(
             "{} still turned to {lost}: its `{kind}` of {} was dropped.",
             sent.src,

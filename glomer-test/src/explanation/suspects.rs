@@ -205,7 +205,7 @@ impl<'a> Suspects<'a> {
 }
 
 /// Names a message: `cas #5 from n0 to seq-kv`.
-fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
+pub(super) fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
     format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
 }
 

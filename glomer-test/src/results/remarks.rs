@@ -79,8 +79,13 @@ impl Remarks {
                 "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
             ));
         }
-        // Warnings are matched by their text, so rewording one shows it twice for an older run.
-        new.retain(|warning| !self.warnings.contains(warning));
+        // Warnings are matched by their headlines, so rewording one shows it twice for an older run. The details behind
+        // a headline depend on whether the messages were read.
+        new.retain(|warning| {
+            self.warnings
+                .iter()
+                .all(|stored| stored.split("; ").next() != warning.split("; ").next())
+        });
         results.warnings.extend(new);
         match self.verdict {
             None => results.with_closed_map(),

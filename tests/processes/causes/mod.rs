@@ -6,6 +6,7 @@ mod pages;
 mod quorums;
 mod statements;
 mod stores;
+mod stuck;
 
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,5 +1,7 @@
 //! Follows which messages and committed offsets each thread has seen since the final phase began.
 
+use std::collections::BTreeMap;
+
 use glomer_checkers_core::history::typed::{Operation, Outcome};
 
 use super::{
@@ -11,6 +13,8 @@ use crate::workloads::{Readback, Setting, Stage, Unseen};
 pub(super) struct LogReads {
     /// The highest offset of each key that a client has sent or polled.
     highest: Offsets,
+    /// The index of the probe that sent each key and offset.
+    sends: BTreeMap<(u64, i64), usize>,
     threads: Vec<Reader>,
     nodes: usize,
 }
@@ -31,6 +35,7 @@ impl LogReads {
     pub(super) fn new(setting: &Setting) -> LogReads {
         LogReads {
             highest: Offsets::new(),
+            sends: BTreeMap::new(),
             threads: vec![Reader::default(); setting.concurrency],
             nodes: setting.nodes.len(),
         }
@@ -53,6 +58,9 @@ impl Readback<Op, Output> for LogReads {
                 let sent = sent_offset(&output.value);
                 merge(&mut self.highest, &sent);
                 if stage == Stage::Probe {
+                    let index = operation.invoked.index;
+                    self.sends
+                        .extend(sent.iter().map(|(key, offset)| ((*key, *offset), index)));
                     reader.assigned.clear();
                     reader.has_listed = false;
                     let is_new =
@@ -115,7 +123,7 @@ impl Readback<Op, Output> for LogReads {
                 "the committed offset {offset} of key {}, in `list_committed_offsets_ok`",
                 name(key)
             );
-            return Some((assign([key]), Unseen::new(count, example)));
+            return Some((assign([key]), Unseen::new(count, example, [])));
         };
         let is_assigned = reader.assigned.contains(key);
         // The first thread of a node reads for those that lost their clients.
@@ -136,6 +144,7 @@ impl Readback<Op, Output> for LogReads {
             )
         };
         let example = format!("offset {last} of key {}", name(*key));
-        Some((op, Unseen::new(count, example)))
+        let send = self.sends.get(&(*key, *last)).copied();
+        Some((op, Unseen::new(count, example, send)))
     }
 }

@@ -1,6 +1,7 @@
 //! Follows whether the last read of each thread has the sum of a counter.
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
@@ -16,6 +17,8 @@ pub(crate) struct CounterReads {
     indeterminate: Vec<i128>,
     /// The acknowledged additions of the probes.
     probes: Vec<i128>,
+    /// The index of each thread's last one.
+    last_probes: BTreeMap<usize, usize>,
     /// Like `possible`, if each of these may be missing.
     possible_without_probes: OnceCell<Option<Vec<(i128, i128)>>>,
     /// The ranges of correct sums; `None` if they are too many.
@@ -50,6 +53,7 @@ impl Readback<AddOrRead, Edn> for CounterReads {
                 }
                 if stage == Stage::Probe && operation.output().is_some() {
                     self.probes.push((*delta).into());
+                    self.last_probes.insert(thread, operation.invoked.index);
                 }
                 self.has_negative |= *delta < 0;
                 self.is_probing = stage != Stage::Main;
@@ -86,7 +90,11 @@ impl Readback<AddOrRead, Edn> for CounterReads {
             AddOrRead::Read,
             Unseen {
                 has_old_write: !self.lacks_only_probes(read),
-                ..Unseen::new(distance, format!("a part of the sum {sum}"))
+                ..Unseen::new(
+                    distance,
+                    format!("a part of the sum {sum}"),
+                    self.last_probes.values().copied(),
+                )
             },
         ))
     }

@@ -12,8 +12,8 @@ pub(crate) struct SetReads<Op> {
     /// Returns the element that an operation adds, or `None` for a read.
     added: fn(&Op) -> Option<&Edn>,
     indices: FxHashMap<Edn, usize>,
-    /// Each element, and whether reads must have it: a node acknowledged or returned it.
-    elements: Vec<(Edn, bool)>,
+    /// Each element, whether reads must have it because a node acknowledged or returned it, and its operation.
+    elements: Vec<(Edn, bool, usize)>,
     /// For each thread: whether its last read has each element.
     reads: FxHashMap<usize, Vec<bool>>,
 }
@@ -35,7 +35,8 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         match ((self.added)(&operation.op), &operation.outcome) {
             (Some(element), Outcome::Ok(_) | Outcome::Info) => {
                 let index = *self.indices.entry(element.clone()).or_insert_with(|| {
-                    self.elements.push((element.clone(), false));
+                    self.elements
+                        .push((element.clone(), false, operation.invoked.index));
                     self.elements.len() - 1
                 });
                 self.elements[index].1 |= operation.output().is_some();
@@ -58,12 +59,15 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         };
         let all = self.elements.iter().enumerate();
         let mut lacking =
-            all.filter(|(index, (_, is_owed))| *is_owed && has.get(*index) != Some(&true));
-        let (_, (first, _)) = lacking.next()?;
+            all.filter(|(index, (_, is_owed, _))| *is_owed && has.get(*index) != Some(&true));
+        let (_, (first, _, write)) = lacking.next()?;
         let example = format!("value {}", Excerpt(first));
         Some((
             self.read.clone(),
-            Unseen::new(1 + lacking.count() as u64, example),
+            Unseen {
+                has_unique_value: true,
+                ..Unseen::new(1 + lacking.count() as u64, example, [*write])
+            },
         ))
     }
 }

@@ -12,6 +12,8 @@ use crate::workloads::{Readback, Setting, Stage, Unseen};
 pub(super) struct TxnReads {
     /// The new key that each thread wrote.
     written: BTreeMap<usize, u64>,
+    /// The index of the operation that first wrote each of these keys.
+    writes: BTreeMap<u64, usize>,
     /// Pairs of a thread and a key whose value it has read.
     seen: BTreeSet<(usize, u64)>,
     /// Whether a write must reach the other nodes. Weaker models allow reads that lag behind for ever.
@@ -25,6 +27,7 @@ impl TxnReads {
     pub(super) fn new(setting: &Setting) -> TxnReads {
         TxnReads {
             written: BTreeMap::new(),
+            writes: BTreeMap::new(),
             seen: BTreeSet::new(),
             is_strict: setting
                 .consistency_models
@@ -42,6 +45,7 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
             (Stage::Probe, Some(_)) => {
                 if let Some(key) = operation.op.0.first().and_then(|mop| number(mop.key())) {
                     self.written.entry(thread).or_insert(key);
+                    self.writes.entry(key).or_insert(operation.invoked.index);
                 }
             }
             (Stage::Final, Some(Txn(mops))) => {
@@ -72,7 +76,7 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
         };
         let unseen = Unseen {
             is_guaranteed,
-            ..Unseen::new(keys.len() as u64, example)
+            ..Unseen::new(keys.len() as u64, example, [self.writes[&first]])
         };
         let reads = keys.into_iter().take(self.max_length.max(1));
         Some((

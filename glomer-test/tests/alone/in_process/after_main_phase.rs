@@ -40,6 +40,11 @@ fn losing_old_additions_violates_safety() {
 #[test]
 fn never_showing_a_probe_is_a_lack_of_progress() {
     let tests: Tests = run(|sum, _| sum);
-    assert!(tests.warnings().concat().contains("n0 is stuck on a write"));
+    assert!(
+        tests
+            .warnings()
+            .concat()
+            .contains("n0 is waiting for a write")
+    );
     tests.assert_valid();
 }

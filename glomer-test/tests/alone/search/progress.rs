@@ -117,7 +117,7 @@ fn a_node_that_stays_unavailable_fails_only_if_progress_is_required() {
     let text = failure(tests);
     assert!(text.contains("Why: n1 is stuck on `read`."), "{text}");
     assert!(
-        text.contains("On a healed network, its client tried "),
+        text.contains("On a healed network, n1's client tried "),
         "{text}"
     );
 

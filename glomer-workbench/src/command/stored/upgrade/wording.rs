@@ -1,7 +1,11 @@
-//! Rewords stored warnings. Today's checks repeat many of them, and only equal texts merge into one.
+//! Rewords stored warnings. Today's checks repeat many of them, and only those with equal headlines merge into one.
 
 /// Former phrases, and today's.
-const PHRASES: [(&str, &str); 5] = [
+const PHRASES: [(&str, &str); 6] = [
+    (
+        "stuck on a write that never shows",
+        "waiting for a write that is stuck",
+    ),
     ("n a calm network", "n a healed network"),
     ("so the run shows nothing", "so the run is inconclusive"),
     (

@@ -1,0 +1,184 @@
+//! Nodes that stop serving, or never pass a write on.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::future::pending;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_workbench::{Test, workloads};
+use serde_json::{Value, json};
+
+use super::{Failure, replay};
+
+fn probing(test: Test, workload: &str, operations: Value) -> Test {
+    let test = replay(test, workload, operations, json!([])).require_progress();
+    test.latency(Latency::constant(ms(10))).turn_latency(ms(0))
+}
+
+/// Asks n0 for permission, after a second of refusals.
+#[derive(Debug, Default)]
+struct Asking {
+    forgets_client: bool,
+}
+
+#[handler("echo", reply = "echo")]
+async fn echo(node: &Shared<Asking>, cx: &Context, echo: Value) -> Result<Value, Error> {
+    if cx.now() < secs(1) {
+        return Err(Error::temporarily_unavailable("no leader yet"));
+    }
+    cx.sleep(ms(300)).await;
+    cx.rpc("n0", Permit {}).await?;
+    if node.read(|node| node.forgets_client) {
+        pending::<()>().await;
+    }
+    Ok(echo)
+}
+
+#[handler("permit")]
+fn permit(_: &Asking) {}
+
+#[every("200ms")]
+fn distract(_: &Asking, cx: &Context) {
+    cx.send("n0", Noise {});
+}
+
+#[handler("noise")]
+fn noise(_: &Asking) {}
+
+fn echoes() -> Test {
+    let echo = |at: f64| json!({"thread": 1, "at": at, "f": "echo", "value": "\"a\""});
+    probing(
+        Test::new(workloads::Echo),
+        "echo",
+        json!([echo(0.5), echo(2.0)]),
+    )
+}
+
+#[test]
+fn the_first_request_that_ended_as_the_probes_did_is_followed() {
+    let tests = echoes().run_with(|init| Asking {
+        forgets_client: init.node_id == "n1",
+    });
+    let said = [
+        "n1 is stuck",
+        "the `echo` of 2.000 s",
+        "on its behalf",
+        "permit_ok #",
+        "from n0 to n1 arrived at 2.320 s",
+    ];
+    Failure::new(tests).assert_shows(&[], &said);
+}
+
+#[test]
+fn a_failed_failover_names_the_message_of_the_request_and_no_heartbeat() {
+    let said = [
+        "cannot do without n0",
+        "For operation ",
+        "turned to n0: its `permit`",
+    ];
+    Failure::new(echoes().require_failover().run::<Asking>()).assert_shows(&[], &said);
+}
+
+/// Sends values to n0, which never relays them.
+#[derive(Debug, Default)]
+struct Spoke(BTreeSet<u64>);
+
+#[handler("add")]
+fn add(node: &mut Spoke, cx: &Context, element: u64) {
+    node.0.insert(element);
+    for peer in cx
+        .peers()
+        .filter(|peer| [cx.node_id(), peer].contains(&"n0"))
+    {
+        cx.send(peer, Push { element });
+    }
+}
+
+#[handler("push")]
+fn push(node: &mut Spoke, element: u64) {
+    node.0.insert(element);
+}
+
+#[handler("read", reply = "value")]
+fn read(node: &Spoke) -> BTreeSet<u64> {
+    node.0.clone()
+}
+
+#[test]
+fn a_write_that_never_shows_is_explained_like_a_lost_value() {
+    let add = json!([{"thread": 0, "at": 0, "f": "add", "value": "0"}]);
+    let tests = probing(Test::new(workloads::GSet::default()), "g-set", add).run::<Spoke>();
+    let said = [
+        "a write that is stuck",
+        "n2 acknowledged value",
+        "n0 got it; nobody sent it to n1.",
+    ];
+    Failure::new(tests).assert_shows(&[" push element="], &said);
+}
+
+/// Logs whose third commit hangs, and all from the tenth on.
+#[derive(Debug, Default)]
+struct Logs {
+    logs: BTreeMap<String, Vec<(usize, u64)>>,
+    committed: BTreeMap<String, usize>,
+    commits: usize,
+}
+
+#[handler("send", reply = "offset", message = Append)]
+fn send(node: &mut Logs, key: String, msg: u64) -> usize {
+    let log = node.logs.entry(key).or_default();
+    log.push((log.len(), msg));
+    log.len() - 1
+}
+
+#[handler("poll", reply = "msgs")]
+fn poll(node: &Logs, offsets: BTreeMap<String, usize>) -> BTreeMap<String, Vec<(usize, u64)>> {
+    let rest = |(key, from): (String, usize)| {
+        Some((key.clone(), node.logs.get(&key)?.get(from..)?.to_vec()))
+    };
+    offsets.into_iter().filter_map(rest).collect()
+}
+
+#[handler("commit_offsets")]
+async fn commit_offsets(node: &Shared<Logs>, offsets: BTreeMap<String, usize>) {
+    node.with(|node| node.commits += 1);
+    if matches!(node.read(|node| node.commits), 3 | 10..) {
+        pending::<()>().await;
+    }
+    node.with(|node| node.committed.extend(offsets));
+}
+
+#[handler("list_committed_offsets", reply = "offsets")]
+fn list_committed_offsets(node: &Logs) -> BTreeMap<String, usize> {
+    node.committed.clone()
+}
+
+#[test]
+fn a_hanging_request_has_the_type_and_the_time_of_its_message() {
+    let test = Test::new(workloads::Kafka::default())
+        .nodes(1)
+        .concurrency(1)
+        .rate(20.0)
+        .time_limit(secs(15));
+    let tests = test
+        .seeds([1])
+        .shrink(ms(0))
+        .require_progress()
+        .run::<Logs>();
+    let journal = &tests.refused().unwrap().run.journal;
+    let mut commits = Vec::from_iter(
+        journal
+            .events()
+            .iter()
+            .filter(|event| event.body.contains(r#""commit_offsets""#)),
+    );
+    commits.dedup_by_key(|event| event.id);
+    let first = format!(
+        "was the `commit_offsets` of {:.3} s",
+        commits[2].time as f64 / 1e9
+    );
+    Failure::new(tests).assert_shows(
+        &[],
+        &[&first, "caused no message", "The `commit_offsets` of"],
+    );
+}
