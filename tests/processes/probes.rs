@@ -155,7 +155,7 @@ fn a_write_and_a_committed_offset_must_become_visible() {
         SETS,
         &[UNSTEADY, "stops-gossiping"],
         0,
-        "Valid, but n0 and n1 are stuck",
+        "Valid, but n0 and n1 are waiting for a write that is stuck",
     );
     let weak: String =
         format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");

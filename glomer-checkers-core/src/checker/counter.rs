@@ -530,7 +530,7 @@ fn why<Op, Output>(
         ),
         (Some((which, operations)), _) => {
             let text = if has_both_signs {
-                format!("The loss of {which} would fit. A double count of others may fit, too.")
+                format!("The loss of {which} would fit. {BOTH_MAY_FIT}")
             } else if is_certain(sum - read) {
                 format!("The difference is {which}.")
             } else {
@@ -540,7 +540,7 @@ fn why<Op, Output>(
         }
         (None, Some((which, operations))) => {
             let text = if has_both_signs {
-                format!("A double count of {which} would fit. The loss of others may fit, too.")
+                format!("A double count of {which} would fit. {BOTH_MAY_FIT}")
             } else if is_certain(read - sum) {
                 format!("The difference is {which}. It may have been counted twice.")
             } else {
@@ -552,6 +552,7 @@ fn why<Op, Output>(
     Some(reason.because(text, operations))
 }
 
+const BOTH_MAY_FIT: &str = "Other losses or double counts may fit, too.";
 const OTHERS_MAY_FIT: &str = "Other additions may fit, too.";
 
 /// Returns whether exactly one set of additions is known to have this sum.

@@ -34,7 +34,7 @@ fn explains_missing_additions_of_other_nodes() {
 Why: the sum of n0 is 3 too high.
   n0 returned -12 at 15.000 s (operation 44).
   17 additions were acknowledged. Their sum is -15.
-  The loss of the sum of all additions by n1 and n2 would fit. Other additions may fit, too.
+  The loss of the sum of all additions by n1 and n2 would fit. Other losses or double counts may fit, too.
   2 other reads are wrong, too."
     );
 }
@@ -76,7 +76,7 @@ fn an_unanswered_addition_leaves_open_which_addition_is_missing() {
     assert_eq!(
         verdict.reasons()[0].lines()[2],
         "The loss of one of the additions of -2 by n1 at 0.001 s (operation 0) and -3 by n2 at 0.002 s \
-         (operation 1) would fit. Other additions may fit, too."
+         (operation 1) would fit. Other losses or double counts may fit, too."
     );
 }
 

@@ -8,7 +8,7 @@ use glomer_workbench::internal::engine::journal::{EventKind, NetEvent};
 use glomer_workbench::{Test, Tests, workloads};
 use serde_json::{Value, json};
 
-use super::{Failure, replay};
+use super::{Failure, assert_in_order, replay};
 
 #[derive(Debug, Default)]
 struct Replica(BTreeMap<u64, u64>);
@@ -51,19 +51,19 @@ fn cas(_: &Replica, cx: &Context) {
     panic!("no cas");
 }
 
-fn stale_read(first: Value) -> Tests {
-    let operations = json!([
-        first,
+fn stale_read(mut operations: Vec<Value>) -> Tests {
+    let last = json!([
         {"thread": 0, "at": 1, "f": "write", "value": "[3 1]"},
         {"thread": 0, "at": 2, "f": "write", "value": "[3 2]"},
         {"thread": 1, "at": 3, "f": "read", "value": "[3 nil]"},
     ]);
+    operations.extend_from_slice(last.as_array().unwrap());
     let effects = json!([{"partition": {"n1": ["n0"]}}]);
     let faults = json!([{"fault": "partition", "value": ":one", "begin": 1.9, "end": 2.5, "effects": effects}]);
     replay(
         Test::new(workloads::LinKv::default()),
         "lin-kv",
-        operations,
+        operations.into(),
         faults,
     )
     .latency(Latency::constant(ms(10)))
@@ -84,7 +84,9 @@ fn numbers(tests: &Tests, kind: &str) -> Vec<u64> {
 
 #[test]
 fn a_reply_follows_from_its_request_and_the_votes_that_counted() {
-    let tests = stale_read(json!({"thread": 1, "at": 0, "f": "cas", "value": "[7 [0 1]]"}));
+    let tests = stale_read(vec![
+        json!({"thread": 1, "at": 0, "f": "cas", "value": "[7 [0 1]]"}),
+    ]);
     let [request, votes, reply] = ["read", "query_ok", "read_ok"].map(|kind| numbers(&tests, kind));
     let journal = &tests.refused().unwrap().run.journal;
     let mut causes = journal.causes.sent[&reply[0]].messages.clone();
@@ -104,7 +106,9 @@ fn a_reply_follows_from_its_request_and_the_votes_that_counted() {
 
 #[test]
 fn a_stale_read_shows_its_votes_and_no_other_key() {
-    let tests = stale_read(json!({"thread": 1, "at": 0, "f": "write", "value": "[7 0]"}));
+    let tests = stale_read(vec![
+        json!({"thread": 1, "at": 0, "f": "write", "value": "[7 0]"}),
+    ]);
     let (votes, unrelated) = (numbers(&tests, "query_ok"), numbers(&tests, "store")[0]);
     let failure = Failure::new(tests);
     let rows = Vec::from_iter(votes.iter().map(|id| format!("#{id} query_ok")));
@@ -127,5 +131,19 @@ fn a_stale_read_shows_its_votes_and_no_other_key() {
     assert!(
         votes.iter().all(|id| marked.contains_key(id)) && !marked.contains_key(&unrelated),
         "{marked:?}"
+    );
+}
+
+#[test]
+fn a_large_run_draws_the_votes_of_the_failing_read_and_sums_up_others() {
+    let write = json!({"thread": 2, "at": 0, "f": "write", "value": "[7 0]"});
+    let failure = Failure::new(stale_read(vec![write; 10]));
+    assert_in_order(
+        &failure.0,
+        &[
+            "(after store_ok from n",
+            "query_ok found=",
+            "query_ok found=",
+        ],
     );
 }

@@ -122,3 +122,19 @@ fn the_table_of_a_search_names_the_reason_of_why() {
         &["malformed reply to `read`"],
     );
 }
+
+#[test]
+fn a_process_reports_its_timeouts_as_data() {
+    let sandbox = Sandbox::new();
+    let words = "test -w txn-list-append --node-count 2 --time-limit 2 --latency 800 --clock virtual --seed 1 --no-shrink --bin";
+    let node = [
+        env!("CARGO_BIN_EXE_planted"),
+        "--",
+        "two-phase-takes-silence-for-consent",
+    ];
+    sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
+    assert_in_order(
+        &sandbox.glomer(&["explain", "--all"]).1,
+        &["the timeout of its request #"],
+    );
+}

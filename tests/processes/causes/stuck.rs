@@ -45,18 +45,18 @@ fn distract(_: &Asking, cx: &Context) {
 #[handler("noise")]
 fn noise(_: &Asking) {}
 
-fn echoes() -> Test {
-    let echo = |at: f64| json!({"thread": 1, "at": at, "f": "echo", "value": "\"a\""});
+fn echoes(times: &[f64]) -> Test {
+    let echo = |at: &f64| json!({"thread": 1, "at": at, "f": "echo", "value": "\"a\""});
     probing(
         Test::new(workloads::Echo),
         "echo",
-        json!([echo(0.5), echo(2.0)]),
+        times.iter().map(echo).collect(),
     )
 }
 
 #[test]
 fn the_first_request_that_ended_as_the_probes_did_is_followed() {
-    let tests = echoes().run_with(|init| Asking {
+    let tests = echoes(&[0.5, 2.0]).run_with(|init| Asking {
         forgets_client: init.node_id == "n1",
     });
     let said = [
@@ -76,7 +76,7 @@ fn a_failed_failover_names_the_message_of_the_request_and_no_heartbeat() {
         "For operation ",
         "turned to n0: its `permit`",
     ];
-    Failure::new(echoes().require_failover().run::<Asking>()).assert_shows(&[], &said);
+    Failure::new(echoes(&[2.0]).require_failover().run::<Asking>()).assert_shows(&[], &said);
 }
 
 /// Sends values to n0, which never relays them.

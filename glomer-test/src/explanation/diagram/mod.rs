@@ -10,6 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::counted;
 use glomer_checkers_core::verdict::Reason;
@@ -35,6 +36,8 @@ pub struct Diagram<'a> {
     traffic: Traffic<'a>,
     /// The faults that changed something.
     faults: Vec<&'a FaultPeriod>,
+    /// The keys of the cited operations.
+    keys: Vec<Edn>,
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
@@ -72,7 +75,11 @@ impl<'a> Diagram<'a> {
         };
         let faults = run.journal.faults().iter();
         let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
+        let invoked = run.entries().filter(|op| cited.contains(&op.index));
         Diagram {
+            keys: invoked
+                .flat_map(|op| tested.plan.workload.keys_of(op))
+                .collect(),
             tested,
             traffic,
             faults,
@@ -224,18 +231,16 @@ impl<'a> Diagram<'a> {
 
     /// Returns the listed operations that the drawing needs: all but those on other keys than the cited ones.
     fn drawn_operations(&self) -> Vec<(&'a Op, Option<&'a Op>)> {
-        let cited = self.why().map(Reason::operations).unwrap_or_default();
-        let (workload, mut operations) = (&self.tested.plan.workload, self.operations());
-        let begun = operations.iter().map(|(begun, _)| begun);
-        let begun = begun.filter(|op| cited.contains(&op.index));
-        let keys: Vec<_> = begun.flat_map(|op| workload.keys_of(op)).collect();
-        if !keys.is_empty() && !self.is_whole {
-            operations.retain(|(begun, _)| {
-                let own = workload.keys_of(begun);
-                own.is_empty() || own.iter().any(|key| keys.contains(key))
-            });
-        }
+        let mut operations = self.operations();
+        operations.retain(|(begun, _)| self.is_whole || self.shares_key(begun) != Some(false));
         operations
+    }
+
+    /// Returns whether an operation uses a key of the cited ones, or `None` if either has no keys.
+    fn shares_key(&self, op: &Op) -> Option<bool> {
+        let own = self.tested.plan.workload.keys_of(op);
+        (!own.is_empty() && !self.keys.is_empty())
+            .then(|| own.iter().any(|key| self.keys.contains(key)))
     }
 
     /// Returns the operations that the text has: those of the first reason, and all that a small run has

@@ -58,11 +58,25 @@ impl Selection {
         let mut related = traffic.with_consequences(&requests);
         related.extend(&marked);
         let is_small = diagram.is_small();
-        // The work for other operations is noise, unless a slice leads to it.
+        // The work for other keys and for equal final reads is noise, unless a slice leads to it.
+        let agreeing = diagram
+            .operations()
+            .into_iter()
+            .flat_map(|(begun, ended)| diagram.agreeing(begun, ended));
+        let all = diagram
+            .tested
+            .run
+            .pairs()
+            .into_iter()
+            .map(|(begun, _)| begun);
+        let others = all
+            .filter(|op| diagram.shares_key(op) == Some(false))
+            .chain(agreeing);
+        let others: HashSet<usize> = others.map(|op| op.index).collect();
         let others = traffic.select(|message| {
             message
                 .operation
-                .is_some_and(|index| !operations.contains(&index))
+                .is_some_and(|index| others.contains(&index))
         });
         let mut unrelated = traffic.with_consequences(&others);
         unrelated.retain(|index| !related.contains(index));
@@ -111,11 +125,7 @@ impl Selection {
             .chain(traffic.causes(&affected))
             .chain(first(with_effects.into_iter().collect()));
         let links = links.filter(&mut is_needed);
-        let mut spare = add(
-            &mut shown,
-            links,
-            if is_small { MAX_LINKS } else { MAX_LINKS / 3 },
-        );
+        let mut spare = add(&mut shown, links, if is_small { MAX_LINKS } else { SHARE });
 
         let mut further = Vec::from_iter(0..messages.len());
         further.retain(|index| {
