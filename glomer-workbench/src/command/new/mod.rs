@@ -330,13 +330,26 @@ glomer = \"run --quiet --config term.progress.when='always' --config term.progre
 
 /// The part of the manifest that makes tests fast.
 const PROFILE: &str = r#"
-# Tests simulate many seeds, which takes over ten times as long without optimisation.
+# Tests simulate many seeds, which is slow without optimisation. For long searches, use `--release`.
 [profile.dev]
-opt-level = 2
+opt-level = 1
+debug = "line-tables-only"
+lto = "off"
 
 [profile.dev.package."*"]
 debug = false
 debug-assertions = false
+incremental = false
+codegen-units = 4
+
+# More optimisation of these crates takes longer than it saves in a short search.
+[profile.dev.package]
+adya.opt-level = 0
+clap_builder.opt-level = 0
+glomer-checkers-core.opt-level = "s"
+glomer-engine.opt-level = "s"
+glomer-test.opt-level = 0
+rustix.opt-level = 0
 "#;
 
 /// Returns whether a manifest sets a level of optimisation for tests.
