@@ -1,6 +1,6 @@
 //! Runs one of the programs as a child process, and measures it from outside.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::os::fd::AsFd;
 use std::path::Path;
@@ -68,6 +68,39 @@ pub(crate) fn throughput(program: &str, requests: &Path, count: u64) -> io::Resu
         account,
         ending,
     })
+}
+
+/// Counts the instructions for each request, outside the kernel. Returns `None` without valgrind.
+///
+/// The difference between `count` requests and twice as many leaves out the start of the process.
+pub(crate) fn instructions(program: &str, directory: &Path, count: u64) -> io::Result<Option<f64>> {
+    if Command::new("valgrind").arg("--version").output().is_err() {
+        return Ok(None);
+    }
+    let once = all_instructions(program, directory, count)?;
+    let twice = all_instructions(program, directory, 2 * count)?;
+    Ok(Some((twice - once) / count as f64))
+}
+
+fn all_instructions(program: &str, directory: &Path, count: u64) -> io::Result<f64> {
+    let profile = directory.join("echo.callgrind");
+    let output = Command::new("valgrind")
+        .arg("--tool=callgrind")
+        .arg(format!("--callgrind-out-file={}", profile.display()))
+        .arg(program)
+        .stdin(File::open(load::file(directory, count)?)?)
+        .output()?;
+    let account = Account::of(&output.stdout, count);
+    if !account.is_clean() {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        return Err(io::Error::other(format!(
+            "under valgrind, {account}:\n{stderr}"
+        )));
+    }
+    fs::read_to_string(&profile)?
+        .lines()
+        .find_map(|line| line.strip_prefix("totals: ")?.parse().ok())
+        .ok_or_else(|| io::Error::other(format!("{} has no totals", profile.display())))
 }
 
 /// Returns the processor time of all ended children, in microseconds.

@@ -9,6 +9,8 @@
 //!   Each request must have one correct reply. The table also shows the processor time per message,
 //!   since some programs use several processors.
 //! - Round trip time: one request at a time over pipes, with both ends on one processor.
+//! - Instructions per message, if valgrind is installed. They do not depend on the machine's load, so they
+//!   show a small change in Glomer. The other libraries are left out: they lose replies, or never end.
 //!
 //! The programs take turns over several rounds, each of which starts with another program. So
 //! changes of the machine's speed affect all of them. The table shows the median of each, and the
@@ -21,10 +23,14 @@
 mod child;
 mod load;
 
+use std::io;
 use std::path::Path;
 use std::process::ExitCode;
 
 use child::{Ending, Throughput};
+
+/// Number of requests over which valgrind counts instructions.
+const COUNTED_REQUESTS: u64 = 20_000;
 
 struct Contestant {
     name: &'static str,
@@ -182,6 +188,10 @@ fn main() -> ExitCode {
         }
     }
     print_table(&measured);
+    if let Err(error) = print_instructions(&measured, directory, COUNTED_REQUESTS / share) {
+        eprintln!("counting instructions: {error}");
+        return ExitCode::FAILURE;
+    }
     let mut ours = measured.iter().filter(|entry| !entry.0.is_peer);
     if ours.all(|(_, measured)| measured.lost_nothing()) {
         ExitCode::SUCCESS
@@ -233,6 +243,26 @@ fn print_leads(contestants: &[(&Contestant, Measured)]) {
         };
         println!("{lead:.2} times (rounds: {spread}) {}{loses}", peer.name);
     }
+}
+
+fn print_instructions(
+    contestants: &[(&Contestant, Measured)],
+    directory: &Path,
+    count: u64,
+) -> io::Result<()> {
+    println!();
+    for (contestant, _) in contestants.iter().filter(|entry| !entry.0.is_peer) {
+        let Some(each) = child::instructions(contestant.program, directory, count)? else {
+            println!("Install valgrind to count the instructions per message.");
+            break;
+        };
+        println!(
+            "{} instructions per message: {}",
+            thousands(each),
+            contestant.name
+        );
+    }
+    Ok(())
 }
 
 fn thousands(value: f64) -> String {
