@@ -55,7 +55,7 @@ fn search_finds(
         smallest.before,
         schedule.size(),
     );
-    println!("{row}");
+    println!("{row} after {} runs", smallest.runs);
     assert!(schedule.operations.len() <= operations, "{schedule:#?}");
     assert!(schedule.faults.len() <= faults, "{schedule:#?}");
     assert_fixed_node_passes(name, &test, schedule);

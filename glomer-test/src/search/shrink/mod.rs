@@ -1,9 +1,9 @@
 //! Shrinks a failing run to the smallest one that fails in the same way, by delta debugging over
 //! schedules (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //!
-//! 1. Large reductions come first, each with one run of the same seed. They remove the operations that the reason does
-//!    not cite, the time after the failure, other keys and other clients. Then they remove all faults and all
-//!    operations, or halves, quarters and eighths of them.
+//! 1. Large reductions come first, each with one run of the same seed. They remove all but the probes, the operations
+//!    that the reason does not cite, the time after the failure, other keys and other clients. Then they remove all faults
+//!    and all operations, or halves, quarters and eighths of them.
 //! 2. If much remains, other seeds show whether the failure is rare. A rare failure needs certain latencies, and
 //!    each removed message changes those of the later messages on its link. So shrinking keeps the seed, and removes
 //!    the end of the run and then random stretches of time.
@@ -11,7 +11,8 @@
 //! 4. If more than a few parts remain and other seeds fail too, it starts again with several seeds for each step,
 //!    and keeps the smaller result.
 //!
-//! For a failure that shows without probes, the smaller runs have none.
+//! The smaller runs have probes only if the failure needs them, or if the probes alone show it and the cited
+//! operations alone do not.
 //!
 //! Invariant: a candidate replaces the best schedule only after it has run and failed in the same
 //! way, with the same ending and the same [`Identity`](crate::judge::finding::Identity). So

@@ -10,7 +10,7 @@ use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::run::CrashedCheck;
 use glomer_engine::workloads::Asks;
 
-use super::suspects::Suspects;
+use super::suspects::{Reduction, Suspects};
 use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, shrink};
 use crate::judge::finding::Finding;
 use crate::results::Ending;
@@ -101,7 +101,9 @@ impl<'a> Replays<'a> {
             ..limits
         };
         let failed = OnceLock::new();
-        let asks = self.least_to_ask()?;
+        let mut suspects = Suspects::new(self.whole);
+        let asks = self.least_to_ask(&suspects)?;
+        suspects.has_probes = asks == Asks::Probes;
         let attempt = |thread, schedule: &Schedule| {
             let once = || self.failing(schedule, Purpose::Verdict(thread), asks);
             let tried = if self.runs_differ() {
@@ -118,7 +120,7 @@ impl<'a> Replays<'a> {
         let ends = || failed.get().is_some() || self.nodes.is_interrupted();
         let found = shrink(
             &run.schedule,
-            &Suspects::new(self.whole),
+            &suspects,
             &plan.workload,
             limits,
             ends,
@@ -201,16 +203,29 @@ impl<'a> Replays<'a> {
         self.whole.plan.setting.asks
     }
 
-    /// Returns what smaller runs must ask the nodes. They need no probes if the whole run fails without them.
-    fn least_to_ask(&self) -> io::Result<Asks> {
-        let run = &self.whole.run;
-        let is_enough = self.asks() == Asks::Probes
-            && (!run.epilogue.has_probed
-                || self
-                    .failing(&run.schedule, Purpose::Verdict(0), Asks::Reads)?
-                    .1
-                    .is_some());
-        Ok(if is_enough { Asks::Reads } else { self.asks() })
+    /// Returns what smaller runs must ask the nodes. The smallest run that fails decides, because a replay of the
+    /// whole run may take longer than all other runs together.
+    fn least_to_ask(&self, suspects: &Suspects) -> io::Result<Asks> {
+        let Tested { run, plan, .. } = self.whole;
+        if self.asks() != Asks::Probes {
+            return Ok(self.asks());
+        }
+        if !run.epilogue.has_probed {
+            return Ok(Asks::Reads);
+        }
+        let reduced = |reduction| suspects.reduce(reduction, &run.schedule, &plan.workload);
+        for (schedule, asks) in [
+            (reduced(Reduction::OtherOperations), Asks::Reads),
+            (reduced(Reduction::Everything), Asks::Probes),
+            (Some(run.schedule.clone()), Asks::Reads),
+        ] {
+            if let Some(schedule) = schedule
+                && let (_, Some(_)) = self.failing(&schedule, Purpose::Verdict(0), asks)?
+            {
+                return Ok(asks);
+            }
+        }
+        Ok(Asks::Probes)
     }
 
     fn runs_differ(&self) -> bool {

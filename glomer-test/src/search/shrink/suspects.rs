@@ -18,11 +18,15 @@ pub(super) struct Suspects {
     pub(super) operations: Vec<Planned>,
     /// The time of the turn that failed, or at which the last of these operations ended.
     pub(super) end: Option<Duration>,
+    /// Whether smaller runs have probes, which may show the failure alone.
+    pub(super) has_probes: bool,
 }
 
 /// A way to leave out much of a schedule at once.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Reduction {
+    /// Only the final phase and the probes remain.
+    Everything,
     OtherOperations,
     LaterTime,
     /// A later fault may have lost what an operation stored.
@@ -32,8 +36,9 @@ pub(super) enum Reduction {
 }
 
 impl Reduction {
-    /// All reductions, the most promising first.
-    pub(super) const ALL: [Reduction; 5] = [
+    /// All reductions, the one with the smallest result first.
+    pub(super) const ALL: [Reduction; 6] = [
+        Reduction::Everything,
         Reduction::OtherOperations,
         Reduction::LaterTime,
         Reduction::LaterOperations,
@@ -57,7 +62,11 @@ impl Suspects {
         let turn = run.violation.as_ref().or(run.first_error.as_ref());
         let end = ends.into_iter().max().or(turn.map(|turn| turn.time));
         let end = end.map(|end| Duration::from_nanos(end.max(0).unsigned_abs()));
-        Suspects { operations, end }
+        Suspects {
+            operations,
+            end,
+            has_probes: run.epilogue.has_probed,
+        }
     }
 
     /// Returns the reduced schedule, or `None` if the reason does not say what to keep.
@@ -77,6 +86,12 @@ impl Suspects {
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
         match reduction {
+            Reduction::Everything => self.has_probes.then(|| Schedule {
+                time_limit: REMAINING_TIME.min(schedule.time_limit),
+                operations: Vec::new(),
+                faults: Vec::new(),
+                ..schedule.clone()
+            }),
             Reduction::OtherOperations => only(&|op| self.operations.contains(op)),
             Reduction::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
             Reduction::LaterOperations => only(&|op| Some(op.at) < end),

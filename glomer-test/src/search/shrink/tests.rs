@@ -304,6 +304,7 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     let suspects = Suspects {
         operations: vec![cited.clone()],
         end: Some(cited.at),
+        has_probes: true,
     };
     let tried = Mutex::new(Vec::new());
     let attempt = |_, schedule: &Schedule| {
@@ -324,8 +325,8 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     };
     let shrunk = shrink(&whole, &suspects, &workload, limits, || false, attempt);
     assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
-    let sizes = [(1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
-    assert_eq!(tried.into_inner().unwrap()[..5], sizes);
+    let sizes = [(0, 0), (1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
+    assert_eq!(tried.into_inner().unwrap()[..6], sizes);
 }
 
 #[test]
