@@ -1,5 +1,6 @@
 //! Finds the first difference between two runs with the same seed.
 
+use std::env::consts::{ARCH, OS};
 use std::fmt::Display;
 use std::fs;
 use std::path::Path;
@@ -10,11 +11,22 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::driver::NodeName;
 
-/// The usual sources of nondeterminism, and the remedy.
-pub const CAUSES: &str = "look for random numbers of the system (`thread_rng`, `rand::rng`, \
-    `getrandom`), clocks, threads, and iteration over a HashMap or HashSet (in a `Test`, the feature \
-    `seeded-hashes` makes that deterministic). If a library has them, run the \
-    node with `glomer test --clock virtual --traced`";
+/// Returns the usual sources of nondeterminism, and the remedies that work on this system.
+pub fn causes() -> String {
+    causes_on(OS, ARCH)
+}
+
+fn causes_on(system: &str, processor: &str) -> String {
+    let causes = "look for random numbers of the system (`thread_rng`, `rand::rng`, `getrandom`), clocks, \
+        threads, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
+    match (system, processor) {
+        ("linux", "x86_64" | "aarch64") => format!(
+            "{causes}. If a library has them, run the node with `glomer test --clock virtual --traced`; in a \
+             `Test`, the feature `seeded-hashes` fixes the order of hash tables"
+        ),
+        _ => causes.to_owned(),
+    }
+}
 
 /// Describes the first difference between two runs.
 pub fn between(first: &Run, second: &Run) -> Option<String> {
@@ -129,6 +141,17 @@ fn difference<T: Display>(what: &str, number: usize, one: Option<T>, other: Opti
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn remedies_are_named_only_where_they_work() {
+        let named = |system, processor| {
+            let text = causes_on(system, processor);
+            ["BTreeMap", "--traced", "seeded-hashes"].map(|remedy| text.contains(remedy))
+        };
+        assert_eq!(named("linux", "x86_64"), [true, true, true]);
+        assert_eq!(named("macos", "aarch64"), [true, false, false]);
+        assert_eq!(named("linux", "riscv64"), [true, false, false]);
+    }
 
     #[test]
     fn a_problem_of_one_run_is_named() {

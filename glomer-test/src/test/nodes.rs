@@ -19,7 +19,7 @@ use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
 use crate::environment;
-use crate::search::difference::{self, CAUSES};
+use crate::search::difference::{self, causes};
 use crate::search::shrink::{Limits, TURNS_IN_PROCESS};
 use crate::search::{Nodes, Purpose};
 
@@ -84,7 +84,7 @@ impl Nodes for InProcess<'_> {
             difference = difference::between(&second, &again());
         }
         match difference {
-            Some(difference) => tested.unrepeatable(format!("{CAUSES}. {difference}")),
+            Some(difference) => tested.unrepeatable(format!("{}. {difference}", causes())),
             None => tested,
         }
     }
@@ -173,10 +173,11 @@ impl InProcess<'_> {
             let difference = difference::between(&tested.run, &again).unwrap_or_default();
             let why = format!(
                 "a second run with this seed had a different history, so the nodes are not deterministic; \
-                 {CAUSES}. {difference}"
+                 {}. {difference}",
+                causes()
             );
             return tested
-                .unrepeatable(format!("{CAUSES}. {difference}"))
+                .unrepeatable(format!("{}. {difference}", causes()))
                 .noting(why);
         }
         tested.records = records;

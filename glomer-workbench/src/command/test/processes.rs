@@ -12,7 +12,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::difference::{self, CAUSES};
+use glomer_test::internal::search::difference::{self, causes};
 use glomer_test::internal::search::shrink::{Limits, TURNS};
 use glomer_test::internal::search::{Nodes, Purpose, locked};
 
@@ -47,8 +47,9 @@ impl Nodes for Job<'_> {
         match self.difference(&tested, &self.logs.thread_dir(thread)) {
             Ok(None) => tested,
             Ok(Some(difference)) => tested.unrepeatable(format!(
-                "a second run with this seed was different, so the nodes are not deterministic; {CAUSES}. In other \
-                 languages, look for std::random_device and the numbers of child processes. {difference}"
+                "a second run with this seed was different, so the nodes are not deterministic; {}. In other \
+                 languages, look for std::random_device and the numbers of child processes. {difference}",
+                causes()
             )),
             // A full disk must not hide the failure.
             Err(error) => tested.amended(|_, remarks| {
