@@ -311,16 +311,17 @@ pub(crate) fn workspace_programs() -> io::Result<BTreeMap<String, ProgramOptions
     Ok(found)
 }
 
+/// Returns the absolute path of a program. It keeps symbolic links, because a program may look at the path that
+/// started it: Python finds its virtual environment that way.
 fn executable(path: &Path) -> io::Result<PathBuf> {
     let complaint = |kind, text| io::Error::new(kind, format!("--bin {}: {text}", path.display()));
-    let full = path.canonicalize().map_err(|error| {
+    let metadata = path.metadata().map_err(|error| {
         let text = match error.kind() {
             ErrorKind::NotFound => missing(path),
             _ => error.to_string(),
         };
         complaint(error.kind(), text)
     })?;
-    let metadata = full.metadata()?;
     if metadata.is_dir() {
         return Err(complaint(ErrorKind::IsADirectory, instead_of_folder(path)));
     }
@@ -338,7 +339,7 @@ fn executable(path: &Path) -> io::Result<PathBuf> {
         };
         return Err(complaint(ErrorKind::PermissionDenied, text));
     }
-    Ok(full)
+    std::path::absolute(path)
 }
 
 /// Explains that a folder is not a program, and suggests what the user may mean.
