@@ -1,6 +1,7 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
+pub use crate::printable::printable;
 pub use crate::test::stored_run::is_installed;
 
 /// The workload of `Test::replicas`, which no command can run.

@@ -45,6 +45,7 @@ mod former;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
+mod printable;
 pub mod record;
 pub mod replica;
 mod results;

@@ -59,6 +59,7 @@ use glomer_test::internal::results::FAILURE;
 use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_workbench::internal::command::options::TestOptions;
 use glomer_workbench::internal::command::test::{fit, run_elsewhere};
+use glomer_workbench::internal::drivers::terminal::print_error;
 use tokio::runtime::Handle;
 
 use self::carriers::Carriers;
@@ -115,7 +116,7 @@ pub(crate) fn failed() -> ExitCode {
 pub(crate) async fn run(args: Args, workloads: Workloads) -> Result<ExitCode> {
     let tested = tested(args, workloads).await;
     Ok(tested.unwrap_or_else(|error| {
-        eprintln!("glomer-nats: {error}");
+        print_error(&format_args!("glomer-nats: {error}"));
         failed()
     }))
 }

@@ -11,7 +11,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use clap::ValueEnum;
-use glomer_checkers_core::checker::ConsistencyModel;
+use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::{self, Faults};
 use glomer_engine::internal::limits::{LONGEST, MAX_KEYS, MAX_NODES, MAX_TXN_LENGTH};
 use glomer_engine::workloads::Topology;
@@ -120,10 +120,7 @@ pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
 
 pub(super) const FAULTS: Form<Faults> = Form {
     read: |text| {
-        let sets: Result<Vec<Faults>, String> = text
-            .split_terminator(',')
-            .map(faults::set_or_fault)
-            .collect();
+        let sets: Result<Vec<Faults>, String> = text.split_terminator(',').map(fault_set).collect();
         Ok(sets?.iter().flat_map(Faults::iter).cloned().collect())
     },
     text: |faults| faults.words().join(","),
@@ -175,11 +172,23 @@ pub fn positive_up_to(text: &str, max: usize) -> Result<usize, String> {
     number.ok_or_else(|| format!("must be an integer above 0, and at most {max}"))
 }
 
+pub fn fault_set(name: &str) -> Result<Faults, String> {
+    faults::set_or_fault(name.trim())
+}
+
+pub fn availability(text: &str) -> Result<Availability, String> {
+    let fraction = up_to(text, 1.0).map(Availability::Fraction);
+    fraction.or_else(|_| text.parse())
+}
+
+/// Maelstrom reads numbers as Clojure does, so `9/10` is one.
+fn decimal_or_ratio(text: &str) -> Option<f64> {
+    let (numerator, denominator) = text.split_once('/').unwrap_or((text, "1"));
+    Some(numerator.parse::<f64>().ok()? / denominator.parse::<u64>().ok()? as f64)
+}
+
 fn number(text: &str, fits: impl Fn(f64) -> bool, expected: &str) -> Result<f64, String> {
-    let number = text
-        .parse()
-        .ok()
-        .filter(|number: &f64| number.is_finite() && fits(*number));
+    let number = decimal_or_ratio(text).filter(|number| number.is_finite() && fits(*number));
     number.ok_or_else(|| format!("must be {expected}"))
 }
 

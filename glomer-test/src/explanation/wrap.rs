@@ -1,11 +1,8 @@
 //! Breaks text into lines of a terminal.
 
-/// Returns the number of columns that text takes in a terminal. Escape sequences for colors take none.
+/// Returns the number of columns that text takes in a terminal.
 pub fn columns(text: &str) -> usize {
-    let mut parts = text.split('\u{1b}');
-    let first = parts.next().unwrap_or_default();
-    let others = parts.map(|part| part.split_once('m').map_or("", |(_, rest)| rest));
-    others.chain([first]).map(|part| part.chars().count()).sum()
+    text.chars().count()
 }
 
 /// Returns the number of rows that a string takes in a terminal of this width, which wraps long
@@ -44,10 +41,5 @@ mod tests {
         assert_eq!(wrap(text, 16, &[' ']), [text]);
         assert_eq!(wrap("[1,2,3]", 4, &[' ', ',']), ["[1,", "2,3]"]);
         assert_eq!(wrap("", 4, &[' ']), [""]);
-    }
-
-    #[test]
-    fn colors_take_no_columns() {
-        assert_eq!(columns("\u{1b}[1mWhy\u{1b}[0m: ►"), 6);
     }
 }

@@ -18,6 +18,7 @@ use crate::explanation::wrap::rows;
 use crate::judge::Shortfall;
 use crate::judge::finding::Kind;
 use crate::judge::rules::ErrorRule;
+use crate::printable::printable;
 use crate::results::tested::{Tested, WIDTH};
 use crate::search::shrink::{Shrunk, Smallest};
 use crate::search::summary::Summary;
@@ -108,7 +109,9 @@ impl Tests {
     #[track_caller]
     pub fn assert_valid(self) {
         let Some(tested) = &self.refused else {
-            self.warnings().iter().for_each(|warning| warn(warning));
+            for warning in self.warnings() {
+                warn(&printable(&warning));
+            }
             if let (_, Some(shortfall)) = self.summary.verdict() {
                 assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
                 fail(format!(
@@ -122,7 +125,7 @@ impl Tests {
         // Backtraces come before the failure, so that the last screen has all of it.
         let errors = tested.run.node_errors.to_string();
         if without_backtraces(&errors) != errors {
-            eprintln!("{errors}");
+            eprintln!("{}", printable(&errors));
         }
         fail(self.failure(tested))
     }
@@ -220,6 +223,7 @@ fn reasons(tested: &Tested) -> String {
 /// Panics with this text as its last output. The panic hook would print a backtrace below it.
 #[track_caller]
 fn fail(text: String) -> ! {
+    let text = printable(&text);
     let thread = thread::current();
     let name = thread.name().unwrap_or("<unnamed>");
     eprintln!(

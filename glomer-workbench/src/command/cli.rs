@@ -13,7 +13,7 @@ use glomer_test::internal::results::FAILURE;
 use crate::command::options::{program, with_names};
 use crate::command::terminal::layout::print_error;
 use crate::command::{self, usage};
-use crate::drivers::terminal::print_all;
+use crate::drivers::terminal::print;
 
 /// Run and check nodes that speak Maelstrom's protocol, in any language.
 #[derive(Debug, Parser)]
@@ -109,7 +109,7 @@ pub fn grammar(workloads: &Workloads) -> clap::Command {
 fn completions(shell: Shell, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut grammar(workloads), "glomer", &mut script);
-    print_all(&script)?;
+    print(String::from_utf8_lossy(&script).trim_end())?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -138,7 +138,7 @@ fn manual(command: Option<&str>, workloads: &Workloads) -> io::Result<ExitCode> 
         .title(title)
         .source(concat!("glomer ", env!("CARGO_PKG_VERSION")))
         .render(&mut text)?;
-    print_all(&text)?;
+    print(String::from_utf8_lossy(&text).trim_end())?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -80,7 +80,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         } else {
             diagram(&tested, &args.dir)
         };
-        print(&format!("{}{diagram}\n", paint.why(&why.brief())))?;
+        paint.print_why(&why.brief())?;
+        if !diagram.is_empty() {
+            print(&format!("\n{}", diagram.trim_start_matches('\n')))?;
+        }
+        print("")?;
     }
     if has_related(&args.dir, SMALLEST) {
         let command = command(&args.dir.join(SMALLEST), &[]);
@@ -88,7 +92,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             "To see the smallest run that fails in the same way:\n  {command}\n"
         ))?;
     }
-    print(&paint.closing(&Summary::from_run(&tested)))?;
+    paint.print_closing(&Summary::from_run(&tested))?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }

@@ -1,22 +1,26 @@
-//! Output to the user.
+//! Output to the user. All text passes through [`printable`], so only [`print_styled`] can affect the terminal.
 
 use std::fmt::Display;
 use std::io::{self, Write};
+
+use clap::builder::styling::Style;
+use glomer_test::internal::printable;
 
 /// Writes a line to standard output.
 ///
 /// # Errors
 /// If the line cannot be written. A reader that closed the pipe is not an error.
 pub fn print(line: &str) -> io::Result<()> {
-    print_all(format!("{line}\n").as_bytes())
+    print_styled(line, Style::new())
 }
 
-/// Writes text to standard output.
+/// Writes a line to standard output in a style.
 ///
 /// # Errors
-/// See [`print`].
-pub fn print_all(text: &[u8]) -> io::Result<()> {
-    match io::stdout().write_all(text) {
+/// See [`print()`].
+pub fn print_styled(line: &str, style: Style) -> io::Result<()> {
+    let line = format!("{style}{}{style:#}\n", printable(line));
+    match io::stdout().write_all(line.as_bytes()) {
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         written => written,
     }
@@ -24,5 +28,16 @@ pub fn print_all(text: &[u8]) -> io::Result<()> {
 
 /// Writes a line to standard error, and ignores a failure to write.
 pub fn print_error(text: &impl Display) {
-    let _ = writeln!(io::stderr(), "{text}");
+    let _ = writeln!(io::stderr(), "{}", printable(&text.to_string()));
+}
+
+/// Writes a question to standard error, and returns the line that the user types.
+///
+/// # Errors
+/// If the terminal cannot be written or read.
+pub fn ask(question: &str) -> io::Result<String> {
+    write!(io::stderr(), "{} ", printable(question))?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    Ok(answer)
 }

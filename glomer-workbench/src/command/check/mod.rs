@@ -151,7 +151,7 @@ impl<'a> Input<'a> {
     fn read(file: &Path, args: &'a Args, workloads: &'a Workloads) -> io::Result<Self> {
         let mut recording = args.reader().map_err(io::Error::other)?.open(file)?;
         let is_custom_log = recording.is_own_log();
-        let stored_workload = workload_of_run(file, workloads).filter(|_| !is_custom_log);
+        let stored_workload = workload_of_run(file, args, workloads).filter(|_| !is_custom_log);
         let is_run = stored_workload.is_some();
         if is_run && recording.is_cut() {
             let error = "the history of this run is truncated: copy the whole file";
@@ -255,7 +255,7 @@ fn print_answer(
         return Ok(());
     }
     let caveat = checked.stats.warnings().first().map(String::as_str);
-    print(&Paint::for_stdout().verdict(ending, caveat.or(recording.caveat())))
+    Paint::for_stdout().print_verdict(ending, caveat.or(recording.caveat()))
 }
 
 /// Returns the workload that fits the operations. Any workload fits a history without operations.
@@ -283,7 +283,7 @@ fn no_workload(args: &Args, recording: &Recording) -> String {
 }
 
 /// Returns the workload if the file is the history of a run, whose other files name the workload.
-fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str> {
+fn workload_of_run<'a>(file: &Path, args: &Args, workloads: &'a Workloads) -> Option<&'a str> {
     let file = file.canonicalize().ok()?;
     let (dir, name) = (file.parent()?, file.file_name()?.to_str()?);
     if !name.starts_with("history.") || page::is_report(dir) {
@@ -292,7 +292,7 @@ fn workload_of_run<'a>(file: &Path, workloads: &'a Workloads) -> Option<&'a str>
     let summary = RunSummary::open(dir).ok().flatten().unwrap_or_default();
     let name = (summary.workload.clone())
         .or_else(|| Some(settings::schedule(dir).ok()?.schedule.workload))
-        .or_else(|| CheckOptions::from_dir(dir).ok()?.workload)?;
+        .or_else(|| CheckOptions::from_dir(dir, &args.given()).ok()?.workload)?;
     let workload = workloads.get(&name).ok()?;
     (summary.has_workload(&name, workloads)).then_some(workload.name())
 }

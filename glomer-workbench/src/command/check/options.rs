@@ -11,6 +11,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::objects::{Expected, Object};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
+use glomer_test::internal::case::{Case, forms};
 use glomer_test::internal::results::Ending;
 
 use super::checker::Requirements;
@@ -27,7 +28,7 @@ pub struct Args {
     pub workload: Option<String>,
 
     /// Fraction of operations that must succeed: a number from 0 to 1, or total
-    #[arg(long, value_name = "EXPECTED")]
+    #[arg(long, value_name = "EXPECTED", value_parser = forms::availability)]
     pub availability: Option<Availability>,
 
     /// Consistency models that transactions or registers must satisfy, separated by commas. For a
@@ -129,13 +130,18 @@ impl Args {
             || !self.word.is_empty()
     }
 
+    /// Returns the given options that replace those of a run.
+    pub(super) fn given(&self) -> Case {
+        Case {
+            availability: self.availability,
+            consistency_models: (!self.has_default_models).then(|| self.consistency_models.clone()),
+            ..Case::default()
+        }
+    }
+
     /// Adds the options of the run in a folder that the user did not give, and prints them.
     pub(super) fn with_options_of_run(mut self, dir: &Path) -> io::Result<Args> {
-        let mut stored = CheckOptions::from_dir(dir)?;
-        stored
-            .consistency_models
-            .take_if(|_| !self.has_default_models);
-        stored.availability.take_if(|_| self.availability.is_some());
+        let stored = CheckOptions::from_dir(dir, &self.given())?;
         let words = stored.case().options();
         if !words.is_empty() {
             let (words, file) = (words.join(" "), dir.join(stored.file));

@@ -9,7 +9,6 @@ use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::Workloads;
 use glomer_engine::internal::engine::problem::Problem;
-use glomer_test::internal::case::Case;
 use glomer_test::internal::checks::verdicts::Verdicts;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::judge::finding::Finding;
@@ -42,12 +41,7 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
     {
         return Ok(None);
     }
-    let given = Case {
-        availability: args.availability,
-        consistency_models: (!args.has_default_models).then(|| args.consistency_models.clone()),
-        ..Case::default()
-    };
-    let tested = stored::recheck(&dir, &given, workloads)?;
+    let tested = stored::recheck(&dir, &args.given(), workloads)?;
     if args.needs_other_checker(tested.plan.workload.name()) {
         if tested
             .failures()
@@ -91,7 +85,7 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
     }
     let summary = Summary::from_run(tested);
     if is_for_person {
-        print(&Paint::for_stdout().closing(&summary))?;
+        Paint::for_stdout().print_closing(&summary)?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
         print_error(&Ending::Valid.closing(Some(&caveat), Reader::Script));
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::ArgAction;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_checkers_core::input::read_within;
-use glomer_engine::faults::{self, Faults, LinkKind, MessageChange};
+use glomer_engine::faults::{Faults, LinkKind, MessageChange};
 use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};
 use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
@@ -106,7 +106,7 @@ pub struct CaseOptions {
     pub links: Option<LinkKind>,
 
     /// Faults to inject.
-    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = faults::set_or_fault)]
+    #[arg(long, value_name = "FAULTS", value_delimiter = ',', value_parser = forms::fault_set)]
     #[arg(help = faults_to_choose_from())]
     #[arg(help_heading = "Faults")]
     pub nemesis: Vec<Faults>,
@@ -134,7 +134,7 @@ pub struct CaseOptions {
     pub topology: Option<Topology>,
 
     /// Fraction of operations that must succeed: a number from 0 to 1, or total
-    #[arg(long, value_name = "EXPECTED")]
+    #[arg(long, value_name = "EXPECTED", value_parser = forms::availability)]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,
 
@@ -386,7 +386,8 @@ fn choice(text: &str) -> Result<(String, String), String> {
 }
 
 fn node_name(text: &str) -> Result<String, NodeNameError> {
-    text.parse::<NodeName>().map(|_| text.to_owned())
+    let name = text.trim();
+    name.parse::<NodeName>().map(|_| name.to_owned())
 }
 
 /// Returns the help text of `--nemesis`.

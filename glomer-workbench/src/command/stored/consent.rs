@@ -16,6 +16,7 @@ use jiff::Zoned;
 
 use super::home;
 use crate::command::terminal::shell::shell_command;
+use crate::drivers::terminal;
 use crate::report::store::NAME;
 
 /// Maximum time between the choice of a folder's name and the creation of the folder. The clock of
@@ -160,9 +161,7 @@ pub(crate) fn ask(dir: &Path, case: &Case) -> io::Result<()> {
     if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
         return Err(io::Error::other(format!("{said} To start it, add --yes.")));
     }
-    write!(io::stderr(), "{said} Start it? [y/N] ")?;
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
+    let answer = terminal::ask(&format!("{said} Start it? [y/N]"))?;
     match answer.trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
         _ => Err(io::Error::other("no program was started")),

@@ -10,7 +10,7 @@ use std::path::Path;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
-use glomer_test::internal::case::{Case, options_in};
+use glomer_test::internal::case::{Case, forms, options_in};
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::save::JEPSEN_LOG;
 use glomer_test::internal::stored::schedule::StoredSchedule;
@@ -72,18 +72,21 @@ pub(crate) struct CheckOptions {
 }
 
 impl CheckOptions {
-    /// Reads them from a folder of Glomer or of Maelstrom. Another folder has none.
+    /// Reads them from a folder of Glomer or of Maelstrom. Another folder has none. Options that `given`
+    /// replaces are left out, even if their recorded values are wrong.
     ///
     /// # Errors
     /// If a file is damaged, or has a wrong value. The error names the file.
-    pub(crate) fn from_dir(dir: &Path) -> io::Result<CheckOptions> {
+    pub(crate) fn from_dir(dir: &Path, given: &Case) -> io::Result<CheckOptions> {
+        let needs_models = given.consistency_models.is_none();
+        let needs_availability = given.availability.is_none();
         let summary = RunSummary::open(dir)?.unwrap_or_default();
         if let Some(case) = summary.case {
             return Ok(CheckOptions {
                 file: RunSummary::FILE,
                 workload: summary.workload,
-                consistency_models: case.consistency_models,
-                availability: case.availability,
+                consistency_models: case.consistency_models.filter(|_| needs_models),
+                availability: case.availability.filter(|_| needs_availability),
             });
         }
         let (file, words) = if folder::has_file(dir, SCHEDULE)? {
@@ -93,11 +96,14 @@ impl CheckOptions {
         };
         let options: BTreeMap<&str, String> = options_in(&words).into_iter().collect();
         let value = |name: &str| options.get(name).map(String::as_str);
-        let models = value("consistency-models").map(|models| {
+        let models = value("consistency-models").filter(|_| needs_models);
+        let models = models.map(|models| {
             let models = models.split(',').map(|model| model.trim().parse());
             models.collect::<Result<Vec<ConsistencyModel>, _>>()
         });
-        let availability = value("availability").map(str::parse::<Availability>);
+        let availability = value("availability")
+            .filter(|_| needs_availability)
+            .map(forms::availability);
         let wrong =
             |option: &str, error: &dyn Display| in_file(dir, file, format!("{option}: {error}"));
         let workload = value("workload").or_else(|| value("w"));

@@ -11,6 +11,8 @@ use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
 
+use super::layout::{print, print_styled};
+
 /// Styles for text on standard output. Without a terminal, or if the user turned colors off, the
 /// text stays plain.
 #[derive(Clone, Copy)]
@@ -34,40 +36,35 @@ impl Paint {
         }
     }
 
-    fn style(self, style: Style, text: &str) -> String {
-        if self.is_colored {
-            format!("{style}{text}{style:#}")
-        } else {
-            text.to_owned()
-        }
+    fn print(self, style: Style, text: &str) -> io::Result<()> {
+        print_styled(text, if self.is_colored { style } else { Style::new() })
     }
 
-    /// Shows the headline of each reason in bold.
-    pub(crate) fn why(self, text: &str) -> String {
-        let lines = text.lines().map(|line| {
+    /// Prints reasons, with the headline of each in bold.
+    pub(crate) fn print_why(self, text: &str) -> io::Result<()> {
+        text.lines().try_for_each(|line| {
             if line.starts_with(' ') {
-                line.to_owned()
+                print(line)
             } else {
-                self.style(Style::new().bold(), line)
+                self.print(Style::new().bold(), line)
             }
-        });
-        lines.collect::<Vec<_>>().join("\n")
+        })
     }
 
-    /// Returns the last line of a run or a search, in the color of its verdict.
-    pub(crate) fn closing(self, summary: &Summary) -> String {
-        self.verdict(summary.ending(), summary.caveat().as_deref())
+    /// Prints the last line of a run or a search, in the color of its verdict.
+    pub(crate) fn print_closing(self, summary: &Summary) -> io::Result<()> {
+        self.print_verdict(summary.ending(), summary.caveat().as_deref())
     }
 
-    /// Returns the last line for an ending. `caveat` is what a valid verdict would hide.
-    pub(crate) fn verdict(self, ending: Ending, caveat: Option<&str>) -> String {
+    /// Prints the last line for an ending. `caveat` is what a valid verdict would hide.
+    pub(crate) fn print_verdict(self, ending: Ending, caveat: Option<&str>) -> io::Result<()> {
         let color = match ending {
             Ending::Valid if caveat.is_none() => AnsiColor::Green,
             Ending::Valid | Ending::Unknown => AnsiColor::Yellow,
             Ending::Invalid | Ending::Broken => AnsiColor::Red,
         };
         let style = Style::new().bold().fg_color(Some(color.into()));
-        self.style(style, &ending.closing(caveat, self.reader))
+        self.print(style, &ending.closing(caveat, self.reader))
     }
 }
 

@@ -4,6 +4,7 @@ use std::fmt::Display;
 use std::io;
 use std::os::fd::AsFd;
 
+use clap::builder::styling::Style;
 use glomer_test::internal::explanation::wrap::{self, wrap};
 use terminal_size::{Width, terminal_size_of};
 
@@ -21,7 +22,11 @@ const INDENT: usize = 2;
 /// # Errors
 /// If the text cannot be written.
 pub(crate) fn print(text: &str) -> io::Result<()> {
-    terminal::print(&fit(text, width_of(io::stdout())))
+    print_styled(text, Style::new())
+}
+
+pub(super) fn print_styled(text: &str, style: Style) -> io::Result<()> {
+    terminal::print_styled(&fit(text, width_of(io::stdout())), style)
 }
 
 /// Prints text to standard error.

@@ -107,7 +107,8 @@ pub(super) fn explain(tested: &Tested) -> io::Result<()> {
     let why = tested.results.why.brief();
     let paint = Paint::for_stdout();
     if !why.is_empty() {
-        print(&format!("{}\n", paint.why(&why)))?;
+        paint.print_why(&why)?;
+        print("")?;
     }
-    print(&paint.closing(&Summary::from_run(tested)))
+    paint.print_closing(&Summary::from_run(tested))
 }

@@ -15,7 +15,7 @@ use super::saving::Saver;
 use super::seeds::Seeds;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
-use crate::command::terminal::layout::{fitted, print};
+use crate::command::terminal::layout::fitted;
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
@@ -67,7 +67,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.advise_on_workload()?;
     }
     if !job.output.json {
-        print(&Paint::for_stdout().closing(&summary))?;
+        Paint::for_stdout().print_closing(&summary)?;
     }
     Ok(ending)
 }

@@ -76,8 +76,9 @@ impl Observer for Series<'_> {
         }
         if let Some(smallest) = &self.saver.smallest {
             let paint = Paint::for_stdout();
-            print(&format!("{}\n", paint.why(smallest)))?;
-            print(&paint.closing(&Summary::from_run(tested)))?;
+            paint.print_why(smallest)?;
+            print("")?;
+            paint.print_closing(&Summary::from_run(tested))?;
         } else if step.is_shrunk {
             explain(tested)?;
         }

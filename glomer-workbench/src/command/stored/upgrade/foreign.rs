@@ -9,6 +9,7 @@ use glomer_checkers_core::objects::{self, Expected, Object};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::case::Case;
 use glomer_test::internal::results::remarks::Remarks;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE};
@@ -47,7 +48,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         let text = "the history has no entries, so the run cannot be checked";
         return Err(folder::with_path(&file)(io::Error::other(text)));
     }
-    let stored = CheckOptions::from_dir(dir)?;
+    let stored = CheckOptions::from_dir(dir, &Case::default())?;
     let has_messages = folder::has_file(dir, messages::FILE)?;
     let parent = dir.canonicalize()?;
     let parent = parent.parent().and_then(|dir| dir.file_name()?.to_str());
