@@ -222,7 +222,7 @@ fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
 #[test]
 fn operations_are_counted_even_if_none_is_listed() {
     let few = |_: &mut (), turn: &Turn<'_, Offering>| assert!(turn.state.elements.len() < 12);
-    let test = sets().rate(50.0).always(few);
+    let test = sets().rate(50.0).always(few).shrink(ms(10));
     let parts = [" operations, which the reason does not name\n"];
     assert_has(&failure(test.run::<Offering>()), &parts);
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -139,7 +140,8 @@ fn only_a_named_fault_warns_that_it_had_no_effect() {
     let warnings = |faults: &str| {
         let sandbox = Sandbox::new();
         let options = "--links ordered --time-limit 10 --rate 5 --latency 10 --seed 0 --runs 9";
-        let output = sandbox.test(&sandbox.node(&[]), &format!("{options} --nemesis {faults}"));
+        let node = Path::new(env!("CARGO_BIN_EXE_broadcast-node"));
+        let output = sandbox.test(node, &format!("{options} --nemesis {faults}"));
         assert_eq!(output.status.code(), Some(0), "{output:?}");
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };

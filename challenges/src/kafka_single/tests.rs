@@ -1,5 +1,5 @@
 use super::*;
-use glomer_runtime::sim::Program;
+use glomer_runtime::sim::{Program, secs};
 use glomer_test::Test;
 use glomer_test::faults::Kill;
 use glomer_test::workloads::Kafka;
@@ -29,7 +29,8 @@ fn logs_keep_messages_when_the_node_is_killed() {
 
 #[test]
 fn without_a_disk_a_killed_node_loses_messages() {
-    forgets(killed().run_programs(|_| Program::of::<State>().in_memory()));
+    let test = killed().shrink(secs(0));
+    forgets(test.run_programs(|_| Program::of::<State>().in_memory()));
 }
 
 #[test]

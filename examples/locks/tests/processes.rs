@@ -22,6 +22,10 @@ fn run(store: &Path, node: &[&str]) -> (Option<i32>, Option<i32>, serde_json::Va
     let options = "--node-count 3 --concurrency 2n --time-limit 2 --rate 200 --seed 1 --json -q";
     let mut args = vec!["test", "-w", "locks", "--store", dir, "--bin", node[0]];
     args.extend(options.split(' '));
+    // In real time, contention on a busy machine can block the locks for most of the run.
+    if node[0] == IN_RUST {
+        args.extend(["--clock", "virtual"]);
+    }
     args.push("--");
     args.extend(&node[1..]);
     let ran = locks(&args);
@@ -55,7 +59,7 @@ fn nodes_in_any_language_get_the_same_verdicts() {
 fn the_printed_command_repeats_the_failure() {
     let dir = tempfile::tempdir().unwrap();
     let given = "test -w locks --node-count 3 --concurrency 2n --nemesis skew --clock virtual \
-                 --until-failure --seed 0 --time-limit 20 --rate 20 --bin";
+                 --until-failure --seed 0 --time-limit 20 --rate 20 --shrink-limit 1 --bin";
     let failed = Command::new(COMMAND)
         .args(given.split_whitespace())
         .args([IN_RUST, "--", "trusting-its-clock"])

@@ -106,7 +106,14 @@ fn main() -> io::Result<()> {
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
-    let mut to_node = child.stdin.take().expect("a pipe");
+    let mut stdin = child.stdin.take().expect("a pipe");
+    // The node may write before it has read all of a long turn.
+    let (to_node, turns) = std::sync::mpsc::channel::<String>();
+    std::thread::spawn(move || {
+        turns
+            .iter()
+            .try_for_each(|turn| stdin.write_all(turn.as_bytes()))
+    });
     let mut from_node = BufReader::new(child.stdout.take().expect("a pipe")).lines();
     let (mut input, mut flaw) = (io::stdin().lines(), Flaw::default());
     while let Some(line) = input.next() {
@@ -132,24 +139,20 @@ fn main() -> io::Result<()> {
             }
         }
         turn["body"]["messages"] = lines.len().into();
-        // The node may write before it has read all of a long turn.
-        std::thread::scope(|scope| {
-            let text: String = format!("{turn}\n{}", lines.concat());
-            let to_node = &mut to_node;
-            let writer = scope.spawn(move || to_node.write_all(text.as_bytes()));
-            for line in from_node.by_ref() {
-                let line: String = line?;
-                let mut message: Value = serde_json::from_str(&line)?;
-                if message["dest"] == "clock" {
-                    let next = [flaw.release(now), message["body"]["next"].as_u64()];
-                    message["body"]["next"] = json!(next.into_iter().flatten().min());
-                    println!("{message}");
-                    break;
-                }
-                flaw.send(now, line, &message);
+        to_node
+            .send(format!("{turn}\n{}", lines.concat()))
+            .map_err(io::Error::other)?;
+        for line in from_node.by_ref() {
+            let line: String = line?;
+            let mut message: Value = serde_json::from_str(&line)?;
+            if message["dest"] == "clock" {
+                let next = [flaw.release(now), message["body"]["next"].as_u64()];
+                message["body"]["next"] = json!(next.into_iter().flatten().min());
+                println!("{message}");
+                break;
             }
-            writer.join().expect("no panic")
-        })?;
+            flaw.send(now, line, &message);
+        }
     }
     drop(to_node);
     child.wait().map(drop)

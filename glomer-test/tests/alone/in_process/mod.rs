@@ -191,7 +191,7 @@ fn a_schedule_drops_the_same_single_messages_again() {
 /// A duplicated write takes effect twice, possibly after another write.
 #[test]
 fn a_mistake_that_needs_duplicated_messages_is_found() {
-    let tests = lin_kv().nemesis(Duplicate).run::<Store>();
+    let tests = lin_kv().nemesis(Duplicate).shrink(secs(0)).run::<Store>();
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
 }
 
