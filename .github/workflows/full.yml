@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, benches, how_to, readme]
+        job: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, benches, how_to, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     steps:
@@ -44,8 +44,11 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install stable --profile minimal
       - uses: Swatinem/rust-cache@v2
-      - run: cargo check --locked --workspace --all-targets --test '*'
-      - run: cargo test --locked
+      - run: cargo check --locked --workspace --all-targets
+      # `--all-targets` leaves out the test programs that `cargo test` does not run, and overrides `--test`.
+      - run: cargo check --locked --workspace --test '*' --features glomer-test/logs,glomer-test/seeded-hashes
+      # This job installs no browser, so tests may be skipped.
+      - run: CI=false cargo test --locked
       - run: cargo glomer challenge all --clock virtual
       - uses: actions/upload-artifact@v7
         if: failure()

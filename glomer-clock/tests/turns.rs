@@ -156,7 +156,7 @@ fn dropping_an_ended_program_kills_nobody() {
         let output = inside.env(RENUMBERS, "1").output().unwrap();
         let text = String::from_utf8_lossy(&output.stderr);
         if text.contains("unshare:") {
-            return eprintln!("skipped: {text}");
+            return glomer_test_machine::skip(text.trim());
         }
         assert!(output.status.success(), "{output:?}");
         return;

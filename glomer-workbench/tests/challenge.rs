@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
+use glomer_test_machine::with_clock_protocol;
 use serde_json::Value;
 
 const GLOMER: &str = env!("CARGO_BIN_EXE_glomer");
@@ -340,8 +341,7 @@ fn the_workflow_grades_the_existing_programs() {
 /// Writes a Python node without timers. `handle` is the body of its loop, which may add to `reply`.
 fn script(dir: &Path, handle: &str) -> String {
     let text = format!(
-        "#!/usr/bin/env python3
-import json, sys
+        "import json, sys
 data = {{}}
 def send(dest, body):
     print(json.dumps({{'src': me, 'dest': dest, 'body': body}}), flush=True)
@@ -358,7 +358,7 @@ for line in sys.stdin:
 "
     );
     let path = dir.join("node.py");
-    fs::write(&path, text).unwrap();
+    fs::write(&path, with_clock_protocol(&text)).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
     path.to_str().unwrap().to_owned()
 }

@@ -263,13 +263,14 @@ fn the_filter_of_a_refusal_leads_to_the_verdict() {
         let file = tempfile::NamedTempFile::new().unwrap();
         // The filter fails on the last line.
         fs::write(&file, log + "7\n").unwrap();
-        let Ok(strict) = Command::new("jq")
+        let Some(jq) = glomer_test_machine::tool("jq") else {
+            return;
+        };
+        let strict = Command::new(jq)
             .args(["-c", &filter])
             .arg(file.path())
             .output()
-        else {
-            return eprintln!("skipped: jq is not installed");
-        };
+            .unwrap();
         assert!(strict.status.success(), "{strict:?}");
         expect(text(&strict.stdout), "--strict", REFUSED, "line 6");
         let (converted, _) = text(&strict.stdout).trim_end().rsplit_once('\n').unwrap();

@@ -20,12 +20,12 @@ use tempfile::TempDir;
 pub(crate) const NODE: &str = r#"#!/bin/sh
 echo "started with $*" >&2
 while read -r line; do
-  id=$(echo "$line" | sed 's/.*"msg_id":\([0-9]*\).*/\1/')
-  src=$(echo "$line" | sed 's/.*"src":"\([^"]*\)".*/\1/')
-  dest=$(echo "$line" | sed 's/.*"dest":"\([^"]*\)".*/\1/')
+  id=${line##*\"msg_id\":}; id=${id%%[!0-9]*}
+  src=${line##*\"src\":\"}; src=${src%%\"*}
+  dest=${line##*\"dest\":\"}; dest=${dest%%\"*}
   case "$line" in
     *'"type":"init"'*) body="\"type\":\"init_ok\"" ;;
-    *) text=$(echo "$line" | sed 's/.*"echo":"\([^"]*\)".*/\1/')
+    *) text=${line##*\"echo\":\"}; text=${text%%\"*}
        body="\"type\":\"echo_ok\",\"echo\":\"$text\"" ;;
   esac
   echo "{\"src\":\"$dest\",\"dest\":\"$src\",\"body\":{$body,\"in_reply_to\":$id}}"
@@ -300,13 +300,15 @@ fn several_runs_have_consecutive_seeds_and_one_exit_code() {
     assert_eq!(kept, 3, "not two runs and the link `latest`");
 }
 
-#[cfg(target_os = "linux")] // The node does not speak the clock protocol.
 #[test]
 fn runs_with_too_few_transactions_are_unknown() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let sandbox = Sandbox::new();
     // A run has a single transaction, which reads an unwritten register or writes one.
     let node = NODE.replace(
-        r#"text=$(echo "$line" | sed 's/.*"echo":"\([^"]*\)".*/\1/')"#,
+        r#"text=${line##*\"echo\":\"}"#,
         r#"txn=$(echo "$line" | sed 's/.*"txn":\(\[\[.*\]\]\).*/\1/')"#,
     );
     let node = node.replace(
@@ -335,7 +337,13 @@ fn until_failure_stops_at_the_first_failing_run() {
     // A node that replies only to `init`.
     let silent = NODE.replace("*) text=", "*) continue; text=");
     fs::write(sandbox.path("node.sh"), silent).unwrap();
-    let output = sandbox.echo(&["--until-failure", "--runs", "50", "--json"]);
+    let output = sandbox.echo(&[
+        "--until-failure",
+        "--runs",
+        "50",
+        "--json",
+        "--probes=false",
+    ]);
     assert_eq!(output.status.code(), Some(1));
     assert!(
         stderr(&output).contains("1 run: 0 valid, 1 invalid"),

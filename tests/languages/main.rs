@@ -26,17 +26,14 @@ const SMALL: &str = "--node-count 2 --time-limit 5";
 /// Programs of languages that CI does not install.
 const OPTIONAL: [&str; 5] = ["deno", "dotnet", "elixirc", "ocamlopt", "ruby"];
 
-/// Finds a program of a language, or prints that the test is skipped. CI sets
-/// `GLOMER_REQUIRE_LANGUAGES`, so that it skips only the optional ones.
+/// Finds a program of a language, or says that the test is skipped.
 fn tool(name: &str) -> Option<PathBuf> {
-    let found = nodes::find(name);
+    if !OPTIONAL.contains(&name) {
+        return glomer_test_machine::tool(name);
+    }
+    let found = glomer_test_machine::find(name);
     if found.is_none() {
-        let required = env::var_os("GLOMER_REQUIRE_LANGUAGES").is_some();
-        assert!(
-            !required || OPTIONAL.contains(&name),
-            "GLOMER_REQUIRE_LANGUAGES is set, but {name} is not on the PATH"
-        );
-        eprintln!("skipped: {name} is not on the PATH");
+        glomer_test_machine::skip(&format!("{name} is not on the PATH"));
     }
     found
 }

@@ -1,6 +1,5 @@
 //! Builds the broadcast nodes of this folder.
 
-use std::env;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -57,7 +56,7 @@ pub(crate) const NODES: &[Node] = nodes! {
 impl Node {
     /// Builds the node in an empty folder, and returns the path of the program, or why there is none.
     pub(crate) fn build(&self, folder: &Path) -> Result<PathBuf, String> {
-        if find(self.tool).is_none() {
+        if glomer_test_machine::find(self.tool).is_none() {
             return Err(format!("{} is not on the PATH", self.tool));
         }
         let path = folder.join("node");
@@ -79,11 +78,4 @@ impl Node {
         }
         Ok(path)
     }
-}
-
-/// Finds a program on the `PATH`.
-pub(crate) fn find(program: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let mut found = env::split_paths(&path).map(|folder| folder.join(program));
-    found.find(|path| path.is_file())
 }

@@ -35,8 +35,11 @@ static COMMAND: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
     }
     let missing =
         "no case runs over NATS: install nats-server, and run `cargo build -p glomer-nats`";
-    assert!(env::var_os("GLOMER_REQUIRE_NATS").is_none(), "{missing}");
-    println!("{missing}");
+    // `.ci/run` installs no server.
+    match env::var_os("NATS_SERVER") {
+        Some(_) => glomer_test_machine::skip_unless_ci(missing),
+        None => glomer_test_machine::skip(missing),
+    }
     None
 });
 

@@ -21,7 +21,7 @@ const SHOWS_STATE: (&str, &str) = (
 /// Refuses a node that has more than `most` values.
 fn checker(sandbox: &Sandbox, most: u32) -> PathBuf {
     let text = format!(
-        "#!/usr/bin/env python3
+        "#!/usr/bin/env -S python3 -S -E
 import json
 import sys
 
@@ -100,7 +100,7 @@ fn the_program_of_the_page_finds_two_leaders() {
 #[test]
 fn nodes_of_this_framework_show_their_states_to_the_program() {
     let sandbox = Sandbox::new();
-    let text = "#!/usr/bin/env python3
+    let text = "#!/usr/bin/env -S python3 -S -E
 import json
 import sys
 
@@ -285,8 +285,10 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn the_check_after_the_faults_works_with_traced_nodes() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let options = "-w echo --seed 1 --no-shrink --traced -- remembers random";
     let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_searched"), options);
     assert_eq!(code, Some(1), "{text}");

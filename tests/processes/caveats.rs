@@ -3,10 +3,11 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
+use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 
 /// A node that keeps everything to itself. `MISTAKE` stands for a line of Python.
-const NODE: &str = r#"#!/usr/bin/env python3
+const NODE: &str = r#"
 import json
 import sys
 
@@ -32,7 +33,11 @@ for line in sys.stdin:
 fn assert_ends(mistake: &str, options: &str, code: i32, part: &str) {
     let sandbox = Sandbox::new();
     let node = sandbox.0.path().join("node.py");
-    fs::write(&node, NODE.replace("MISTAKE", mistake)).unwrap();
+    fs::write(
+        &node,
+        with_clock_protocol(&NODE.replace("MISTAKE", mistake)),
+    )
+    .unwrap();
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
     let test: String =
         format!("test --bin ./node.py --clock virtual --seed 1 --no-shrink {options}");

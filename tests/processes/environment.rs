@@ -38,6 +38,9 @@ fn test(sandbox: &Sandbox, init: &str, options: &str) -> (Option<i32>, String) {
 
 #[test]
 fn init_may_use_services_peers_and_time() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     for init in [
         r#"send("seq-kv", type="write", key=me, value=0, msg_id=1); sys.stdin.readline()"#,
         r#"send([it for it in body["node_ids"] if it != me][0], type="hello"); sys.stdin.readline()"#,
@@ -50,6 +53,9 @@ fn init_may_use_services_peers_and_time() {
 
 #[test]
 fn each_run_has_an_empty_directory_that_survives_kills() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let sandbox = Sandbox::new();
     let init = r#"print(os.path.exists(me), file=sys.stderr); open(me, "w").close()"#;
     for _ in 0..2 {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Cluster, ms, secs};
+use glomer_runtime::sim::{Cluster, Turn, ms, secs};
 use glomer_workbench::faults::Partition;
 use glomer_workbench::{Test, workloads};
 use serde_json::{Value, json};
@@ -221,4 +221,15 @@ fn an_environment_variable_changes_messages_of_a_test() {
         text.contains("unknown node n7; the nodes are n0 n1"),
         "{text}"
     );
+}
+
+#[test]
+fn a_failure_has_no_control_characters() {
+    let test = Test::new(workloads::Broadcast::default())
+        .seeds([0])
+        .shrink(secs(0));
+    let test = test.always(|_: &mut (), _: &Turn<'_, Flood>| panic!("ring\x07"));
+    let failed = catch_unwind(AssertUnwindSafe(|| test.run::<Flood>().assert_valid()));
+    let text = failed.unwrap_err().downcast::<String>().unwrap();
+    assert!(text.contains("ring") && !text.contains('\x07'), "{text:?}");
 }

@@ -1,6 +1,5 @@
 //! The command on other machines: with many cores, few open files, or without `ptrace`.
 
-use std::fs;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -8,7 +7,9 @@ use std::process::{Command, Output, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
+use std::{env, fs};
 
+use glomer_test_machine::{deny_tracer, has_tracer, tool};
 use glomer_tests::sandbox::{Sandbox, stderr};
 
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
@@ -35,8 +36,7 @@ fn with_open_files(limit: &str, command: &Command) -> Output {
 #[test]
 fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
     let sandbox = Sandbox::new();
-    let options =
-        "--node-count 12 --time-limit 1 --rate 5 --latency 10 --seed 1 --runs 16 --jobs 16";
+    let options = "--node-count 12 --time-limit 1 --rate 5 --latency 10 --probes false --seed 1 --runs 16 --jobs 16";
     let search = sandbox.command(Path::new(FLOOD), options);
     // The command can raise the first limit, but not the second.
     for (limit, is_hard) in [("-Sn 256", false), ("-n 256", true)] {
@@ -51,7 +51,6 @@ fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
 }
 
 /// A correct node with 40 threads that each wait for a pipe. It needs 83 open files.
-#[cfg(target_os = "linux")]
 const WAITS_FOR_PIPES: &str = r#"#!/usr/bin/env python3
 import json, os, sys, threading
 for _ in range(40):
@@ -64,8 +63,10 @@ for line in sys.stdin:
 "#;
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_tracer_without_enough_open_files_blames_no_node() {
+    if !has_tracer() {
+        return;
+    }
     let sandbox = Sandbox::new();
     let test = sandbox.command(
         &script(&sandbox, WAITS_FOR_PIPES),
@@ -124,16 +125,7 @@ fn without_tracer(sandbox: &Sandbox, node: &str) -> Output {
     );
     // The filter applies to one thread and to the processes that it starts.
     let run = thread::spawn(move || {
-        #[cfg(target_os = "linux")]
-        {
-            use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
-
-            let (allow, forbid) = (SeccompAction::Allow, SeccompAction::Errno(1));
-            let here = std::env::consts::ARCH.try_into().unwrap();
-            let filter =
-                SeccompFilter::new([(libc::SYS_ptrace, vec![])].into(), allow, forbid, here);
-            apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
-        }
+        deny_tracer();
         test.output().unwrap()
     });
     run.join().unwrap()
@@ -172,5 +164,26 @@ fn without_a_tracer_a_node_without_the_clock_protocol_is_refused() {
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains("(--clock real)"), "{printed}");
+    }
+}
+
+#[test]
+fn a_skip_is_visible_and_a_missing_tool_fails_in_ci() {
+    const NAME: &str = "machines::a_skip_is_visible_and_a_missing_tool_fails_in_ci";
+    if let Ok(name) = env::var("MISSING_TOOL") {
+        deny_tracer();
+        return assert!(!has_tracer() && tool(&name).is_none());
+    }
+    for is_ci in [false, true] {
+        let output = Command::new(env::current_exe().unwrap())
+            .args(["--exact", NAME])
+            .env("MISSING_TOOL", "no-such-tool")
+            .env("CI", is_ci.to_string())
+            .output()
+            .unwrap();
+        let skips = |reason| stderr(&output).contains(&format!("SKIPPED {NAME}: {reason}"));
+        assert!(skips("the tracer needs"), "{output:?}");
+        assert_eq!(skips("no-such-tool is not on the PATH"), !is_ci);
+        assert_eq!(output.status.success(), !is_ci, "{output:?}");
     }
 }

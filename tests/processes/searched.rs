@@ -128,8 +128,10 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let printed = |log: &str| -> String {
         let sandbox = Sandbox::new();
         let node = sandbox.0.path().join("node.sh");
@@ -151,8 +153,10 @@ fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
 }
 
 #[test]
-#[cfg(target_os = "linux")]
 fn a_traced_node_repeats_with_random_numbers_of_the_system() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --traced -- random");
     assert_eq!(code, Some(0), "{text}");
     assert!(!text.contains("may not reproduce"), "{text}");
@@ -197,7 +201,7 @@ fn the_last_line_names_an_option_that_no_node_offered() {
 #[test]
 fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
     let common = "test -w broadcast --clock virtual --node-count 4 --time-limit 2 --rate 20 --seed 0 --runs 12 \
-        --no-shrink --nemesis partition,loss,duplicate --p-loss 1 --p-duplicate 1";
+        --no-shrink --probes false --nemesis partition,loss,duplicate --p-loss 1 --p-duplicate 1";
     for swarm in [None, Some("--swarm")] {
         let node = env!("CARGO_BIN_EXE_witness");
         let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();

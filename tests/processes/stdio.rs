@@ -316,6 +316,8 @@ fn a_node_continues_with_a_broken_stderr() {
     let mut broken = vec![Stdio::from(closed)];
     if let Ok(full) = File::options().write(true).open("/dev/full") {
         broken.push(full.into());
+    } else {
+        glomer_test_machine::skip("its second case needs /dev/full");
     }
     for stderr in broken {
         let node = Process::start_with(env!("CARGO_BIN_EXE_probe"), &[], stderr);

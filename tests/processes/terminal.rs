@@ -1,8 +1,10 @@
-//! What the command prints fits into the terminal, and lines end behind a word.
+//! What Glomer prints fits into the terminal, and no text of a node acts on the terminal.
 
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
+
+use glomer_tests::sandbox::{Sandbox, stderr, stdout};
 
 /// Runs a program in a terminal of this width, and prints its output.
 const TERMINAL: &str = "
@@ -76,4 +78,39 @@ fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
     );
     let log = std::fs::read_to_string(dir.path().join("store/latest/jepsen.log")).unwrap();
     assert!(log.contains(maelstrom), "{log}");
+}
+
+#[test]
+fn control_characters_of_a_node_are_escaped() {
+    let sandbox = Sandbox::new();
+    let refuses = r#"text = "\x1b]0;TITLE\x07\x9b2J\r"
+        print("glomer warn:", text, file=sys.stderr)
+        answer = {"type": "error", "code": 13, "text": text}"#;
+    let node = sandbox.node(&[(r#"answer = {"messages": sorted(held)}"#, refuses)]);
+    let ran = sandbox.test(
+        &node,
+        "--time-limit 2 --seed 1 --require-progress --log-stderr",
+    );
+    let stored = ["explain", "check"].map(|command| sandbox.glomer(&[command, "store/latest"]).1);
+    for text in [stdout(&ran) + &stderr(&ran)].iter().chain(&stored) {
+        assert!(text.contains(r"\u001b]0;TITLE"), "{text:?}");
+        assert!(!text.contains(['\x1b', '\x07', '\u{9b}', '\r']), "{text:?}");
+    }
+    // Glomer's own colors remain.
+    let colored = Command::new("python3")
+        .args([
+            "-c",
+            TERMINAL,
+            "100",
+            env!("CARGO_BIN_EXE_workbench"),
+            "explain",
+        ])
+        .envs([("NO_COLOR", ""), ("TERM", "xterm")])
+        .current_dir(&sandbox.0)
+        .output();
+    let text = stdout(&colored.unwrap());
+    assert!(
+        text.contains("\x1b[1mWhy: ") && !text.contains("\x1b]"),
+        "{text:?}"
+    );
 }

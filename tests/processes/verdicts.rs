@@ -7,6 +7,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex};
 
 use glomer_runtime::sim::{Cluster, Program, Turn, secs};
+use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::{Sandbox, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 use glomer_workbench::faults::schedule::Schedule;
@@ -460,7 +461,7 @@ fn late_replies_do_not_count_as_faults() {
 }
 
 /// Serves `kafka` and `g-counter` on n0. Other nodes reply only to `init`.
-const ONLY_N0: &str = r#"#!/usr/bin/env python3
+const ONLY_N0: &str = r#"
 import json, sys
 total, logs, offsets = 0, {}, {}
 for line in sys.stdin:
@@ -484,7 +485,7 @@ for line in sys.stdin:
 #[test]
 fn a_challenge_is_not_done_with_dead_nodes() {
     let sandbox = Sandbox::new();
-    script(&sandbox, "node.py", ONLY_N0);
+    script(&sandbox, "node.py", &with_clock_protocol(ONLY_N0));
     let run = |options: &str| {
         let options = format!("{options} --clock virtual --seed 7 --bin node.py");
         sandbox.glomer(&options.split(' ').collect::<Vec<_>>())
@@ -516,7 +517,7 @@ fn a_challenge_is_not_done_with_dead_nodes() {
         script(
             &sandbox,
             "one.py",
-            &ONLY_N0.replace("    more.update(", &more),
+            &with_clock_protocol(ONLY_N0).replace("    more.update(", &more),
         );
         let options = format!("challenge {challenge} --clock virtual --seed 1 --bin one.py");
         let (code, text) = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());

@@ -49,6 +49,9 @@ fn a_python_node_gives_the_same_files_for_the_same_seed() {
 
 #[test]
 fn a_program_without_the_clock_protocol_gets_an_explanation() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
     let sandbox = Sandbox::new();
     for (change, expected) in [
         (
@@ -160,7 +163,7 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
 #[test]
 fn a_line_outside_of_a_turn_marks_the_run() {
     let sandbox = Sandbox::new();
-    let late = "    sys.stdout.flush()\n    if turn['body']['now'] > 3_000_000_000:\n        \
+    let late = "    sys.stdout.flush()\n    if 3e9 < turn['body']['now'] < 4e9:\n        \
                 send('n0', {'type': 'gossip', 'messages': []})\n        sys.stdout.flush()";
     let node = sandbox.node(&[("    sys.stdout.flush()", late)]);
     let output = sandbox.test(&node, "--seed 1 --time-limit 5");
@@ -176,7 +179,7 @@ fn a_line_outside_of_a_turn_marks_the_run() {
     let node = node.to_str().unwrap();
     let challenge = [
         "challenge",
-        "3b",
+        "3a",
         "--clock",
         "virtual",
         "--seed",

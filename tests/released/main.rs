@@ -174,10 +174,7 @@ fn run_cargo(release: &Release, args: &[&str]) {
         let missing = format!(
             "commit {commit} is not in the history of this folder. `git fetch --unshallow` gets it."
         );
-        let required = std::env::var_os("GLOMER_REQUIRE_HISTORY").is_some();
-        assert!(!required, "GLOMER_REQUIRE_HISTORY is set, but {missing}");
-        eprintln!("skipped: {missing}");
-        return;
+        return glomer_test_machine::skip_unless_ci(&missing);
     }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let workspace = target.join("tmp/released");

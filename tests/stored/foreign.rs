@@ -1,9 +1,9 @@
 //! The folder of another person starts nothing, and makes no command write outside of it.
 
+use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
 
 use super::sandbox::{Sandbox, WHOLE, between};
 
@@ -98,24 +98,6 @@ fn add_scripts_and_links(sandbox: &Sandbox) {
     }
 }
 
-fn browser() -> Option<PathBuf> {
-    let names = [
-        "chromium-headless-shell",
-        "chromium",
-        "chromium-browser",
-        "google-chrome",
-    ];
-    let folders = env::var_os("PATH").unwrap_or_default();
-    let mut paths =
-        env::split_paths(&folders).flat_map(|folder| names.map(|name| folder.join(name)));
-    let found = paths.find(|path| path.is_file());
-    if found.is_none() {
-        assert!(env::var_os("GLOMER_REQUIRE_BROWSER").is_none_or(|value| value != "1"));
-        println!("SKIPPED: none of {names:?} is in the PATH");
-    }
-    found
-}
-
 /// Returns a page after its scripts have run.
 fn open(browser: &Path, address: &str) -> String {
     let profile = tempfile::tempdir().unwrap();
@@ -140,7 +122,9 @@ fn assert_unharmed(sandbox: &Sandbox) {
 
 #[test]
 fn no_script_of_a_folder_runs_in_a_browser() {
-    let Some(browser) = browser() else { return };
+    let Some(browser) = glomer_test_machine::browser() else {
+        return;
+    };
     for store in WHOLE {
         let sandbox = with_their_program(store);
         add_scripts_and_links(&sandbox);

@@ -53,6 +53,11 @@ impl Sandbox {
             assert!(text.contains(from), "{from}");
             text = text.replace(from, to);
         }
+        self.script(&text)
+    }
+
+    /// Writes the executable file `node.py`.
+    pub fn script(&self, text: &str) -> PathBuf {
         let path = self.0.path().join("node.py");
         fs::write(&path, text).unwrap();
         fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();

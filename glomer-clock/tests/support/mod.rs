@@ -9,26 +9,12 @@ use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use glomer_clock::Program;
+pub use glomer_test_machine::tool;
 
 /// Returns the path of a file next to the tests.
 pub fn source(name: &str) -> PathBuf {
     let programs = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs");
     programs.join(name)
-}
-
-/// Finds the compiler or interpreter of a language, or prints that the test is skipped. CI requires
-/// all of them.
-pub fn tool(name: &str) -> Option<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let found = env::split_paths(&path)
-        .map(|folder| folder.join(name))
-        .find(|path| path.is_file());
-    if found.is_none() {
-        let required = env::var_os("GLOMER_REQUIRE_LANGUAGES").is_some();
-        assert!(!required, "{name} is required, and not on the PATH");
-        eprintln!("skipped: {name} is not on the PATH");
-    }
-    found
 }
 
 /// The environment variable with a folder of programs that were built on another machine.

@@ -34,7 +34,7 @@ impl Server {
     ///
     /// # Panics
     ///
-    /// Panics without a nats-server if `GLOMER_REQUIRE_NATS` is set.
+    /// Panics without a nats-server if `CI=true`.
     pub fn start() -> Option<Self> {
         Self::with(&[])
     }
@@ -174,16 +174,12 @@ impl Server {
 fn available() -> bool {
     let found = Command::new(program()).arg("--version").output().is_ok();
     if !found {
-        let required = env::var_os("GLOMER_REQUIRE_NATS").is_some();
-        assert!(
-            !required,
-            "no nats-server: {} cannot be run",
+        glomer_test_machine::skip_unless_ci(&format!(
+            "{} does not start; install nats-server, or set NATS_SERVER",
             program().display()
-        );
-        eprintln!("skipped: no nats-server on the PATH, and NATS_SERVER is not set");
-        return false;
+        ));
     }
-    true
+    found
 }
 
 fn program() -> OsString {

@@ -1,42 +1,15 @@
 //! `index.html` in a real browser.
 
-use std::path::{Path, PathBuf};
+use std::fs;
+use std::path::Path;
 use std::process::Command;
-use std::{env, fs};
 
+pub(crate) use glomer_test_machine::browser;
 use scraper::{Html, Selector};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::sample::Report;
-
-/// Returns the path of the browser, or `None` if the machine has none.
-///
-/// # Panics
-/// If the machine has no browser and `GLOMER_REQUIRE_BROWSER` is 1.
-pub(crate) fn browser() -> Option<PathBuf> {
-    let names = [
-        // It starts several times as fast as a whole browser.
-        "chromium-headless-shell",
-        "chromium",
-        "chromium-browser",
-        "google-chrome",
-        "google-chrome-stable",
-        "chrome",
-    ];
-    let found = env::split_paths(&env::var_os("PATH").unwrap_or_default())
-        .flat_map(|dir| names.map(|name| dir.join(name)))
-        .find(|path| path.is_file());
-    if found.is_none() {
-        let required = env::var_os("GLOMER_REQUIRE_BROWSER").is_some_and(|value| value == "1");
-        assert!(
-            !required,
-            "GLOMER_REQUIRE_BROWSER=1, but none of {names:?} is in the PATH"
-        );
-        println!("SKIPPED: none of {names:?} is in the PATH");
-    }
-    found
-}
 
 /// Returns the page after its scripts have run, and the messages that they wrote to the console.
 fn open(browser: &Path, file: &Path, fragment: &str) -> (Html, Vec<String>) {

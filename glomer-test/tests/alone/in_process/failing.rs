@@ -333,7 +333,6 @@ fn blocks() {
 }
 
 /// Runs a test until it prints a line that contains `part`, and returns the line.
-#[cfg(target_os = "linux")]
 fn line_of(test: &str, part: &str) -> String {
     use std::io::{BufRead, BufReader};
     use std::process::Stdio;
@@ -378,8 +377,8 @@ fn a_handler_that_never_returns_is_reported_and_ends_the_tests() {
     assert!(last.starts_with("This ends the process"), "{last}");
 }
 
-#[cfg(target_os = "linux")]
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn a_blocking_handler_is_reported() {
     let line = line_of("blocks", "blocks its thread");
     assert!(line.contains(&format!("`nap` at {}:", file())), "{line}");

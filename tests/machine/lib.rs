@@ -1,0 +1,91 @@
+//! Finds what tests need on this machine, and shows which tests are skipped.
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::process::Command;
+use std::{env, thread};
+
+use glomer_clock::{Error, Program};
+
+/// Says that the running test is skipped, entirely or in part.
+pub fn skip(reason: &str) {
+    let thread = thread::current();
+    let test = thread.name().unwrap_or("a test");
+    // The test harness hides what a passing test prints with `eprintln!`.
+    let _ = io::stderr().write_all(format!("SKIPPED {test}: {reason}\n").as_bytes());
+}
+
+/// Like [`skip`], for something that the scripts in `.ci` provide.
+///
+/// # Panics
+/// With `CI=true`.
+pub fn skip_unless_ci(reason: &str) {
+    let is_ci = env::var_os("CI").is_some_and(|value| value == "true");
+    assert!(!is_ci, "CI=true forbids skipping this test, but {reason}");
+    skip(reason);
+}
+
+/// Looks for a program on the `PATH`.
+pub fn find(name: &str) -> Option<PathBuf> {
+    env::split_paths(&env::var_os("PATH")?)
+        .map(|folder| folder.join(name))
+        .find(|path| path.is_file())
+}
+
+/// Finds a program, or calls [`skip_unless_ci`].
+pub fn tool(name: &str) -> Option<PathBuf> {
+    let found = find(name);
+    if found.is_none() {
+        skip_unless_ci(&format!("{name} is not on the PATH"));
+    }
+    found
+}
+
+/// Finds Chromium or Chrome, or calls [`skip_unless_ci`].
+pub fn browser() -> Option<PathBuf> {
+    let names = [
+        // It starts several times as fast as a whole browser.
+        "chromium-headless-shell",
+        "google-chrome",
+        "google-chrome-stable",
+        "chrome",
+        "chromium-browser",
+    ];
+    names
+        .into_iter()
+        .find_map(find)
+        .or_else(|| tool("chromium"))
+}
+
+/// Returns whether programs without the clock protocol can run in virtual time. If not, calls [`skip`].
+pub fn has_tracer() -> bool {
+    match Program::spawn(Command::new("cat"), 0) {
+        Err(Error::Unsupported | Error::Forbidden { .. }) => {
+            skip("the tracer needs Linux, and permission to use ptrace");
+            false
+        }
+        // The test shows any other error.
+        _ => true,
+    }
+}
+
+/// Returns an executable Python node that needs no tracer. `node` must iterate over `sys.stdin`, and have no timers.
+pub fn with_clock_protocol(node: &str) -> String {
+    include_str!("clock_protocol.py").to_owned() + node
+}
+
+/// Denies `ptrace` to this thread and to the processes that it starts, as a container may.
+pub fn deny_tracer() {
+    #[cfg(target_os = "linux")]
+    {
+        use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
+
+        let (allow, deny) = (
+            SeccompAction::Allow,
+            SeccompAction::Errno(libc::EPERM as u32),
+        );
+        let here = env::consts::ARCH.try_into().unwrap();
+        let filter = SeccompFilter::new([(libc::SYS_ptrace, vec![])].into(), allow, deny, here);
+        apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
+    }
+}

@@ -1,0 +1,107 @@
+//! Options as users of Maelstrom and of Python write them.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::process::Command;
+
+use glomer_tests::sandbox::Sandbox;
+use serde_json::{Value, json};
+
+const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+
+fn test(sandbox: &Sandbox, options: &[&str]) -> (Option<i32>, String) {
+    let test = "test -w broadcast --clock virtual --time-limit 2 --seed 1 --no-shrink";
+    sandbox.glomer(&[&Vec::from_iter(test.split(' ')), options].concat())
+}
+
+#[test]
+fn python_keeps_its_virtual_environment() {
+    let sandbox = Sandbox::new();
+    let mut create = Command::new("python3");
+    create.args(["-m", "venv", "--without-pip", ".venv"]);
+    assert!(create.current_dir(&sandbox.0).status().unwrap().success());
+    let node = sandbox.node(&[(
+        "import sys",
+        "import sys\nassert sys.prefix.endswith('.venv')",
+    )]);
+    let node = node.to_str().unwrap();
+    let (code, text) = test(
+        &sandbox,
+        &["--node-count=1", "--bin=.venv/bin/python", "--", node],
+    );
+    assert_eq!(code, Some(0), "{text}");
+}
+
+/// A link can change what its target does, as that of a virtual environment does.
+#[test]
+fn another_link_to_a_known_program_needs_consent() {
+    let sandbox = Sandbox::new();
+    for link in ["mine", "theirs"] {
+        symlink(FLOOD, sandbox.0.path().join(link)).unwrap();
+    }
+    test(&sandbox, &["--bin=mine", "--p-loss=1"]);
+    let (code, text) = sandbox.glomer(&["shrink"]);
+    assert_eq!(code, Some(1), "{text}");
+    let theirs = sandbox.kept("run.json").replace("\"mine\"", "\"theirs\"");
+    fs::write(sandbox.0.path().join("store/latest/run.json"), theirs).unwrap();
+    let (code, text) = sandbox.glomer(&["shrink"]);
+    assert!(code == Some(255) && text.contains("add --yes"), "{text}");
+}
+
+#[test]
+fn lists_may_have_spaces_and_numbers_may_be_ratios() {
+    let sandbox = Sandbox::new();
+    let forms = [
+        ("nemesis", "duplicate, slow", "duplicate,slow"),
+        ("availability", "9/10", "0.9"),
+        ("nemesis-interval", "1/2", "0.5"),
+        ("rate", "15/2", "7.5"),
+    ];
+    let options = forms.map(|(name, typed, _)| format!("--{name}={typed}"));
+    let options = options
+        .iter()
+        .map(String::as_str)
+        .chain(["--bin", FLOOD, "--nodes=n1, n2"]);
+    let (code, text) = test(&sandbox, &Vec::from_iter(options));
+    assert_eq!(code, Some(0), "{text}");
+    let run: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
+    assert_eq!(run["node_names"], json!(["n1", "n2"]));
+    for (name, _, meant) in forms {
+        assert_eq!(run["case"]["settings"][name], meant, "{run}");
+    }
+    for wrong in ["--availability=10/9", "--rate=1/0", "--rate=1/2/3"] {
+        let (code, text) = test(&sandbox, &["--bin", FLOOD, wrong]);
+        assert!(
+            code == Some(255) && text.contains("invalid value"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_given_option_replaces_one_of_maelstrom_even_if_that_is_unreadable() {
+    let sandbox = Sandbox::new();
+    let history = [
+        ("invoke", "nil"),
+        ("ok", "1"),
+        ("invoke", "nil"),
+        ("ok", "2"),
+        ("invoke", "nil"),
+        ("fail", "nil"),
+    ]
+    .map(|(kind, id)| format!("{{:type :{kind}, :process 0, :f :generate, :value {id}}}\n"));
+    fs::write(sandbox.0.path().join("history.edn"), history.concat()).unwrap();
+    for (recorded, command, expected) in [
+        ("1/2", "check .", 0),
+        ("9/10", "check .", 1),
+        ("0.9M", "check .", 255),
+        ("0.9M", "check . --availability 1/2", 0),
+    ] {
+        let log = format!(
+            "Command line:\nlein run test -w unique-ids --bin node --availability {recorded}\n"
+        );
+        fs::write(sandbox.0.path().join("jepsen.log"), log).unwrap();
+        let (code, text) = sandbox.glomer(&Vec::from_iter(command.split(' ')));
+        assert_eq!(code, Some(expected), "{recorded}, {command}: {text}");
+    }
+}
