@@ -314,8 +314,15 @@ impl Case {
             || can_fail_over && Rng::named(self.seed, &["failover"]).chance(0.25)
         {
             self.set("require-failover", "true");
+        } else {
+            self.maybe(
+                &Rng::named(self.seed, &["no failover"]),
+                0.03,
+                "require-failover",
+                "false",
+            );
         }
-        if self.has("require-progress") || self.has("require-failover") {
+        if self.has("require-progress") || self.get("require-failover") == Some("true") {
             self.give_each_node_a_client();
         } else if !must_catch_up || self.has("recovery-time") {
             self.maybe(later, 0.1, "probes", "true false false");

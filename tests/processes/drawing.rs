@@ -58,7 +58,11 @@ fn the_sets_have_their_faults_and_take_further_ones() {
 
 #[test]
 fn each_seed_takes_a_few_faults_and_most_seeds_begin_fault_free() {
-    let test = without_values().nemesis(faults::all()).seeds(0..90);
+    // The node has no disk, so the probes would lose their write in a power loss.
+    let test = without_values()
+        .probes(false)
+        .nemesis(faults::all())
+        .seeds(0..90);
     let (runs, _) = per_seed(test, |tested| {
         let faults = tested.run.schedule.faults.iter();
         let first: Duration = faults.map(|fault| fault.begin).min().unwrap();

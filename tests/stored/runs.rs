@@ -158,10 +158,10 @@ fn files_of_a_newer_version_are_refused() {
     let sandbox = Sandbox::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 5, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 6, \"new\": [],", 1);
     fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 5 of its format",
+        "{}: written by a newer version of Glomer, in version 6 of its format",
         schedule.display()
     );
     for command in [
@@ -176,6 +176,23 @@ fn files_of_a_newer_version_are_refused() {
         assert!(text.contains(&expected), "{text}");
     }
     assert!(!sandbox.path(INVALID).join("smallest").exists());
+}
+
+/// Version 5 of a schedule can end with a power loss. Without that entry, this node loses nothing.
+#[test]
+fn a_schedule_of_version_5_can_be_replayed() {
+    let sandbox = Sandbox::with("version-1/runs");
+    let text = fs::read_to_string(stored("").join("../version-5/schedule.json")).unwrap();
+    let without: String = text
+        .lines()
+        .filter(|line| !line.contains("power-loss"))
+        .collect();
+    for (schedule, expected) in [(text, 1), (without, 0)] {
+        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        let (code, text) = sandbox
+            .glomer("test --schedule replay.json --no-shrink --bin planted -- broadcast-forgets");
+        assert_eq!(code, Some(expected), "{text}");
+    }
 }
 
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.

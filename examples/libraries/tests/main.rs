@@ -11,3 +11,4 @@ mod keys;
 mod openraft;
 mod replicas;
 mod searches;
+mod survival;

@@ -14,7 +14,7 @@ pub(crate) const CHORES: f64 = 0.04;
 
 /// Latency and faults leave time for an election and some writes. With those that seeds draw, up to a third
 /// of the runs are inconclusive.
-fn three_nodes(chores: f64) -> Test {
+pub(crate) fn three_nodes(chores: f64) -> Test {
     Test::new(lin_kv_with_chores(chores))
         .nodes(3)
         .time_limit(secs(20))

@@ -313,3 +313,51 @@ fn a_test_rejects_nodes_with_no_faults() {
     assert_eq!(output.code, 255, "{output:?}");
     assert!(output.stderr.contains("--no-faults"), "{output:?}");
 }
+
+#[test]
+fn failovers_and_the_power_loss_reach_a_live_cluster() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = start(&server, &[]);
+    let (output, store, _) = tested(&server, "broadcast", &["--require-failover"]);
+    assert_eq!(output.code, 0, "{output:?}");
+    let read =
+        |store: &TempDir, file| fs::read_to_string(store.path().join("latest").join(file)).unwrap();
+    let summary: Value = serde_json::from_str(&read(&store, "run.json")).unwrap();
+    assert_eq!(summary["findings"]["epilogue"]["failovers"], 6);
+
+    // These nodes have no disk.
+    let schedule = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../tests/stored/version-5/schedule.json"
+    );
+    let mut schedule: Value = serde_json::from_slice(&fs::read(schedule).unwrap()).unwrap();
+    (schedule["nodes"], schedule["concurrency"]) = (json!(NODES), json!(3));
+    let file = store.path().join("power-loss.json");
+    fs::write(&file, schedule.to_string()).unwrap();
+    let (output, _store, results) = tested(
+        &server,
+        "broadcast",
+        &["--schedule", file.to_str().unwrap()],
+    );
+    assert_eq!(output.code, 1, "{output:?}");
+    assert!(
+        results["why"].to_string().contains("a power loss"),
+        "{results}"
+    );
+}
+
+#[test]
+fn a_node_that_sends_once_loses_values_to_a_failover() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = start(&server, &["once"]);
+    let (output, _store, results) = tested(&server, "broadcast", &["--require-failover"]);
+    assert_eq!(output.code, 1, "{output:?}");
+    assert!(
+        results["why"].to_string().contains("the failover"),
+        "{results}"
+    );
+}

@@ -445,7 +445,7 @@ fn a_malformed_reply_causes_a_warning() {
     assert!(completions.len() > 5);
     assert_eq!(ran.warnings.len(), 5);
     let expected =
-        r#"n1 replied to op with {"granted":1,"in_reply_to":1,"type":"acquire_ok"}, but"#;
+        r#"n1 replied to acquire with {"granted":1,"in_reply_to":1,"type":"acquire_ok"}, but"#;
     assert!(ran.warnings[0].starts_with(expected), "{}", ran.warnings[0]);
 }
 

@@ -23,7 +23,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     }
     let run = &outcome.runs[0];
     let epilogue = &run.summary["findings"]["epilogue"];
-    if outcome.code == 0 && case.has("require-failover") {
+    if outcome.code == 0 && case.get("require-failover") == Some("true") {
         tally.check(
             Check::PassHadFailovers,
             epilogue["failovers"] == 2 * run.nodes.len(),

@@ -256,7 +256,7 @@ mod shards {
         from: Option<u64>,
         to: Option<u64>,
     ) -> Result<Option<u64>, Error> {
-        cx.rpc(&format!("n{}", key % 3), Swap { key, from, to })
+        cx.rpc(format!("n{}", key % 3), Swap { key, from, to })
             .await
     }
 
