@@ -192,6 +192,8 @@ fn a_schedule_of_version_5_can_be_replayed() {
         let (code, text) = sandbox
             .glomer("test --schedule replay.json --no-shrink --bin planted -- broadcast-forgets");
         assert_eq!(code, Some(expected), "{text}");
+        // The probes read the first value before the power loss.
+        assert!(!text.contains("(operation 4), and no read ever"), "{text}");
     }
 }
 

@@ -21,8 +21,9 @@ pub(super) struct Checking<W: Workload> {
     /// The number of operations of the main phase, once it is over. Onlookers see the later ones only for
     /// a verdict, because it is not yet known which reads are the last.
     main: Option<usize>,
-    /// The number of operations at the first verdict.
-    epilogue_start: Option<usize>,
+    /// The number of operations at the last verdict. They stay, so that a later reason can cite the read
+    /// that last had a lost value.
+    judged: Option<usize>,
 }
 
 impl<W: Workload> Checking<W> {
@@ -39,7 +40,7 @@ impl<W: Workload> Checking<W> {
             onlookers,
             ended: Vec::new(),
             main: None,
-            epilogue_start: None,
+            judged: None,
         }
     }
 
@@ -65,14 +66,14 @@ impl<W: Workload> Checking<W> {
 
     /// Notes that reads in the epilogue supersede the final reads of these processes.
     pub(super) fn supersede(&mut self, is_meant: impl Fn(u64) -> bool) {
-        let (Some(main), Some(epilogue_start)) = (self.main, self.epilogue_start) else {
+        let (Some(main), Some(judged)) = (self.main, self.judged) else {
             return;
         };
         let is_superseded = |op: &mut Ended<W>| op.is_final && is_meant(op.process);
         // An onlooker stands for large results, and a thread may retry its read dozens of times.
         if !self.onlookers.is_empty() {
             self.ended
-                .extract_if(epilogue_start.., is_superseded)
+                .extract_if(judged.., is_superseded)
                 .for_each(drop);
         }
         for operation in &mut self.ended[main..] {
@@ -85,7 +86,7 @@ impl<W: Workload> Checking<W> {
         let mut operations = std::mem::take(&mut self.ended);
         operations.extend(unfinished);
         operations.sort_by_key(|operation| operation.invoked);
-        self.epilogue_start.get_or_insert(operations.len());
+        self.judged = Some(operations.len());
         let main = *self.main.get_or_insert(operations.len());
         let history = TypedHistory::of(operations).with_cast(self.cast.clone());
         let copy = self

@@ -76,7 +76,7 @@ where
     panic!(
         "seed {seed} failed the first time ({report}) and passed the second, so the test is not \
          deterministic; look for random numbers of the system (`thread_rng`, `getrandom`), clocks, \
-         threads, and iteration over a HashMap or HashSet"
+         threads, and iteration over a HashMap or HashSet (use BTreeMap or BTreeSet)"
     );
 }
 

@@ -1,14 +1,19 @@
 //! Explains failures during and after the outages that end a run: failovers and the power loss.
 
+use std::collections::BTreeSet;
+
 use glomer_checkers_core::history::Op;
 use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::{Epilogue, Failover};
 
 use super::seconds;
 use super::traffic::{Message, Traffic};
-use glomer_engine::faults::plan::Plan;
+
+/// Maximum number of dropped message types that a reason names.
+const MAX_TYPES: usize = 2;
 
 pub(crate) fn power_loss(time: i64) -> String {
     format!(
@@ -74,17 +79,16 @@ pub(super) fn with_waits(
     let is_peer = |name: &str| plan.setting.nodes.iter().any(|node| node == name);
     let is_in_vain = |message: &&Message<'_>| *message.sent.dest == *lost && message.is_dropped();
     let own = traffic.with_consequences(&traffic.for_operations(&[last_try.index]));
-    let mut own = own.into_iter().map(|index| &traffic.messages[index]);
-    if let Some(Message { sent, kind, .. }) = own.find(is_in_vain) {
-        let text = format!(
-            "For operation {}, {} turned to {lost}: its `{kind}` of {} was dropped.",
-            last_try.index,
-            sent.src,
-            seconds(sent.time)
-        );
-        reason = reason.because(text, []).about([Subject::Sent(sent.id)]);
-    } else if let Some(Message { sent, kind, .. }) = requests.clone().find(is_in_vain) {
+    let own = own.into_iter().map(|index| &traffic.messages[index]);
+    let mut dropped: Vec<&Message<'_>> = own.filter(is_in_vain).collect();
+    if dropped.is_empty() {
         // A timer may send what a request has queued.
+        dropped.extend(requests.clone().filter(is_in_vain));
+    }
+    // A process may handle several messages in one turn, so any of these types may be the awaited one.
+    let mut types = BTreeSet::new();
+    dropped.retain(|message| types.insert(&message.kind));
+    for Message { sent, kind, .. } in dropped.into_iter().take(MAX_TYPES) {
         let text = format!(
             "{} still turned to {lost}: its `{kind}` of {} was dropped.",
             sent.src,

@@ -71,11 +71,7 @@ fn the_first_request_that_ended_as_the_probes_did_is_followed() {
 
 #[test]
 fn a_failed_failover_names_the_message_of_the_request_and_no_heartbeat() {
-    let said = [
-        "cannot do without n0",
-        "For operation ",
-        "turned to n0: its `permit`",
-    ];
+    let said = ["cannot do without n0", "turned to n0: its `permit`"];
     Failure::new(echoes(&[2.0]).require_failover().run::<Asking>()).assert_shows(&[], &said);
 }
 
