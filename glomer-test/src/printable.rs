@@ -9,7 +9,7 @@ pub fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     let mut rest = text.chars();
     while let Some(next) = rest.next() {
-        if !next.is_control() || matches!(next, '\n' | '\t') {
+        if !next.is_control() && !reorders_text(next) || matches!(next, '\n' | '\t') {
             shown.push(next);
         } else if next == '\x1b'
             && let Some(after) = after_color(rest.as_str())
@@ -20,6 +20,11 @@ pub fn printable(text: &str) -> String {
         }
     }
     shown
+}
+
+/// Returns whether a character overrides or isolates the writing direction.
+fn reorders_text(character: char) -> bool {
+    matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// Skips the rest of a color sequence, such as `[1;31m`.
@@ -37,6 +42,11 @@ mod tests {
     fn colors_vanish_and_a_truncated_sequence_hides_nothing() {
         assert_eq!(printable("\x1b[1;31mred\x1b[m\t►\n"), "red\t►\n");
         assert_eq!(printable("\x1b[3… more\r"), r"\u001b[3… more\u000d");
+    }
+
+    #[test]
+    fn no_character_reverses_a_line() {
+        assert_eq!(printable("a\u{202e}b"), r"a\u202eb");
     }
 
     #[test]

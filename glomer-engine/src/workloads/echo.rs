@@ -46,7 +46,10 @@ fn reason(
     let (sent, at) = (Excerpt(&operation.op.0), operation.invoked);
     let reply = match (&operation.outcome, operation.completed) {
         (Outcome::Ok(_), Some(at)) => format!("replied with {} at {at}", Excerpt(received)),
-        _ => "did not send it back".to_owned(),
+        _ => match &operation.error {
+            Some(error) => format!("did not send it back: it ended with {}", Excerpt(error)),
+            None => "did not send it back".to_owned(),
+        },
     };
     Reason::new("a node did not send back the value that it received").because(
         format!("{node} received {sent} at {at} and {reply} (operation {index})."),

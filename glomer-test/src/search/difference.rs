@@ -18,7 +18,7 @@ pub fn causes() -> String {
 
 fn causes_on(system: &str, processor: &str) -> String {
     let causes = "look for random numbers of the system (`thread_rng`, `rand::rng`, `getrandom`), clocks, \
-        threads, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
+        files, threads, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
     match (system, processor) {
         ("linux", "x86_64" | "aarch64") => format!(
             "{causes}. If a library has them, run the node with `glomer test --clock virtual --traced`; in a \

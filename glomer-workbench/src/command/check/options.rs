@@ -27,7 +27,7 @@ pub struct Args {
     #[arg(short, long, value_name = "NAME")]
     pub workload: Option<String>,
 
-    /// Fraction of operations that must succeed: a number from 0 to 1, or total
+    /// Fraction of operations that must succeed: a number from 0 to 1, a ratio such as 9/10, or total
     #[arg(long, value_name = "EXPECTED", value_parser = forms::availability)]
     pub availability: Option<Availability>,
 

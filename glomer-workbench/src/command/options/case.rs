@@ -133,7 +133,7 @@ pub struct CaseOptions {
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub topology: Option<Topology>,
 
-    /// Fraction of operations that must succeed: a number from 0 to 1, or total
+    /// Fraction of operations that must succeed: a number from 0 to 1, a ratio such as 9/10, or total
     #[arg(long, value_name = "EXPECTED", value_parser = forms::availability)]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub availability: Option<Availability>,

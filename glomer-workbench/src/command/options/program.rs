@@ -26,7 +26,10 @@ pub(crate) fn cargo() -> Command {
 
 /// Explains that [`cargo`] does not start.
 pub(crate) fn no_cargo(error: io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("cargo: {error}"))
+    io::Error::new(
+        error.kind(),
+        format!("cargo: {error}; this command needs Rust, with `cargo` on the PATH"),
+    )
 }
 
 /// A line of Cargo's output in JSON.
