@@ -369,3 +369,13 @@ fn kills_that_spare_a_majority_end_without_a_power_loss() {
     );
     assert!(!sandbox.kept("probes.edn").contains("power-loss"));
 }
+
+#[test]
+fn a_passing_run_says_what_it_survived() {
+    let command = "test -w lin-kv --node-count 3 --time-limit 12 --rate 10 --require-failover --nemesis kill --nemesis-timing shared";
+    let (_, text) = check(command, &[SOLUTION, "lin_kv"], 0, GOOD);
+    assert!(
+        text.contains("6 × served") && text.contains("lost by all nodes"),
+        "{text}"
+    );
+}

@@ -7,10 +7,10 @@ use glomer_test::{Test, Tests};
 use libraries::{on_omnipaxos, on_raft};
 
 use crate::findings::CONTROL_RUNS;
-use crate::searches::three_nodes;
+use crate::searches::{CHORES, three_nodes};
 
 fn search() -> Test {
-    let test = three_nodes(0.0).nemesis(Kill).require_failover();
+    let test = three_nodes(CHORES).nemesis(Kill).require_failover();
     test.seeds(0..CONTROL_RUNS).shrink(Duration::ZERO)
 }
 

@@ -29,9 +29,9 @@ pub struct Epilogue {
     pub failover: Option<Failover>,
     /// When the run killed all nodes after an acknowledged write, in ns on the history's clock.
     pub power_loss: Option<i64>,
-    /// The requests that still lacked a reply at the deadline. A run waits for them only if no fault
-    /// affected a message or a process.
-    pub unanswered: Option<FailedRequests>,
+    /// The requests that timed out before a fault affected a message or a process, and still lacked a reply
+    /// at the deadline although their node kept running. The earliest comes first.
+    pub unanswered: Vec<SentRequest>,
     /// For each request type that never succeeded: the main-phase requests that nodes did not
     /// understand, or answered with a malformed reply.
     pub unusable: Vec<FailedRequests>,

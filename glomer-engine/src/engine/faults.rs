@@ -193,6 +193,7 @@ impl Engine {
         self.nodes[node] = NodeState::Down;
         self.network.take_down(self.address(node));
         self.drop_inbox(now, node);
+        self.replies.note_stop(&self.names[node]);
     }
 
     fn kill(&mut self, now: Duration, node: usize) {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::Address;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Engine;
 use super::clients::Expired;
@@ -17,8 +17,10 @@ use crate::faults::schedule::edits::ScheduleExt;
 
 #[derive(Default)]
 pub(super) struct Replies {
-    /// The requests that timed out before the epilogue and still lack a reply, by client and `msg_id`.
+    /// The requests that timed out before any fault took effect and still lack a reply, by client and `msg_id`.
     overdue: FxHashMap<(Address, u64), SentRequest>,
+    /// The same for those that a fault explains. Their late replies still count as progress.
+    excused: FxHashSet<(Address, u64)>,
     /// The request types that have succeeded.
     working: BTreeSet<String>,
     /// The requests before the epilogue that a node did not understand or answered with a malformed
@@ -36,15 +38,16 @@ impl Replies {
         alike.or_insert(FailedRequests { count: 0, first }).count += 1;
     }
 
-    pub(super) fn unanswered(&self) -> Option<FailedRequests> {
-        let first = self
-            .overdue
-            .values()
-            .min_by_key(|request| request.operation)?;
-        Some(FailedRequests {
-            count: self.overdue.len(),
-            first: first.clone(),
-        })
+    /// Excuses the missing replies of a node that stopped, because they may only have been late.
+    pub(super) fn note_stop(&mut self, node: &str) {
+        let lost = self.overdue.extract_if(|_, request| request.node == node);
+        self.excused.extend(lost.map(|(key, _)| key));
+    }
+
+    pub(super) fn unanswered(&self) -> Vec<SentRequest> {
+        let mut requests: Vec<SentRequest> = self.overdue.values().cloned().collect();
+        requests.sort_by_key(|request| request.operation);
+        requests
     }
 
     /// Returns the rejected requests of each type that never succeeded.
@@ -63,29 +66,33 @@ impl Engine {
                 node: self.names[expired.node].to_string(),
                 kind: expired.request.clone(),
             };
-            self.replies
-                .overdue
-                .insert((expired.client, expired.msg_id), request);
+            let key = (expired.client, expired.msg_id);
+            if self.schedule.changes_messages()
+                || self.impact.faults.iter().any(|fault| fault.disturbs())
+            {
+                self.replies.excused.insert(key);
+            } else {
+                self.replies.overdue.insert(key, request);
+            }
         }
     }
 
     /// Notes a message for which its client does not wait. It may be a late reply.
     pub(super) fn note_stray_reply(&mut self, now: Duration, client: Address, body: &str) {
-        let overdue = &mut self.replies.overdue;
-        if !overdue.is_empty()
+        let Replies {
+            overdue, excused, ..
+        } = &mut self.replies;
+        if !(overdue.is_empty() && excused.is_empty())
             && let Some(id) = in_reply_to(body)
-            && overdue.remove(&(client, id)).is_some()
+            && (overdue.remove(&(client, id)).is_some() || excused.remove(&(client, id)))
         {
             self.renew_deadline(now);
         }
     }
 
-    /// Returns whether a request lacks its reply, and no fault explains that. Even a fault after the
-    /// timeout may have destroyed a late reply.
+    /// Returns whether a request lacks its reply, and no fault explains that.
     pub(super) fn awaits_replies(&self) -> bool {
         !self.replies.overdue.is_empty()
-            && !self.schedule.changes_messages()
-            && !self.impact.faults.iter().any(|fault| fault.disturbs())
     }
 }
 

@@ -201,7 +201,7 @@ impl Engine {
             _ if self.epilogue.power_loss.is_some() => None,
             Step::Settle | Step::ProbeAgain if failover.is_some() => failover,
             Step::ProbeAgain if reads_back => Some(Step::ReadBack),
-            _ if self.needs_replies() && self.epilogue.unanswered.is_none() => {
+            _ if self.needs_replies() && self.epilogue.unanswered.is_empty() => {
                 Some(Step::AwaitReplies)
             }
             _ if !self.epilogue.has_probed => None,

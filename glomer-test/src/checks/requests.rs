@@ -3,6 +3,7 @@
 use glomer_checkers_core::history::Process;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::epilogue::SentRequest;
 use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
 
 use super::answers::Answers;
@@ -18,10 +19,19 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     // fault.
     let reports_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
     let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
+    let mut unanswered: Vec<SentRequest> = Vec::new();
     for (invoked, completed) in run.history.pairs() {
         if let (Process::Client(process), Some(end)) = (invoked.process, completed)
             && let Some(node) = cast.node(process)
         {
+            // The effects of disk faults, and of faults over NATS, are known only after the run.
+            let overdue = &run.epilogue.unanswered;
+            if end.time < fault_free_until
+                && let Ok(index) =
+                    overdue.binary_search_by_key(&invoked.index, |request| request.operation)
+            {
+                unanswered.push(overdue[index].clone());
+            }
             let alike = match Answer::new(invoked, completed) {
                 Answer::Timeout if reports_timeouts && end.time < fault_free_until => &mut timeouts,
                 Answer::Crash if reports_crashes => &mut crashes,
@@ -43,19 +53,19 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             requests.count += 1;
         }
     }
-    // Whether a disk fault took effect is known only after the run.
-    let unanswered = run
-        .epilogue
-        .unanswered
-        .clone()
-        .filter(|_| !answers.has_faults);
     let has_latency = !plan.latency.mean().is_zero();
     let timeouts = timeouts.map(|requests| Finding::TimedOut {
         requests,
         has_latency,
     });
     let caveats = [
-        unanswered.map(Finding::Unanswered).or(timeouts),
+        unanswered
+            .first()
+            .map(|first| Finding::Unanswered {
+                count: unanswered.len(),
+                first: first.clone(),
+            })
+            .or(timeouts),
         crashes.map(Finding::CrashReplies),
         rejections.map(Finding::Unsupported),
     ];

@@ -52,7 +52,7 @@ impl Finding {
                 with_states(reason.of_kind(NO_FAILOVER), &run.last_states, nodes)
             }
             Finding::NotReplicated(node) => not_replicated(node),
-            Finding::Unanswered(requests) => unanswered(requests, run),
+            Finding::Unanswered { count, first } => unanswered(*count, first, run),
             Finding::Unusable(requests) => unusable(requests, run),
             Finding::Unsettled(check) if run.explains_itself() => {
                 incident::assertion_reason(&check.message, "")
@@ -193,14 +193,14 @@ fn not_replicated(
         )
 }
 
-fn unanswered(FailedRequests { count, first, .. }: &FailedRequests, run: &Run) -> Reason {
+fn unanswered(count: usize, first: &SentRequest, run: &Run) -> Reason {
     let headline = format!(
         "{} never got a reply, starting with {}",
-        counted(*count, "request"),
+        counted(count, "request"),
         request(first, run)
     );
     let text = format!(
-        "No fault took effect, and operation {} was still unanswered at the end of the run.",
+        "It timed out without a fault (operation {}), and was still unanswered at the end of the run.",
         first.operation
     );
     Reason::new(headline).because(text, [first.operation])

@@ -4,7 +4,9 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::internal::drivers::run::Unsettled;
-use glomer_engine::internal::engine::epilogue::{FailedRequests, Failover, Late, Stuck};
+use glomer_engine::internal::engine::epilogue::{
+    FailedRequests, Failover, Late, SentRequest, Stuck,
+};
 use glomer_engine::internal::engine::problem::Problem;
 use serde::{Deserialize, Serialize};
 
@@ -55,8 +57,8 @@ pub enum Finding {
     NoOperation,
     /// A value arrived only after the final reads.
     Late(Late),
-    /// Requests never got a reply, in a run without faults.
-    Unanswered(FailedRequests),
+    /// Requests timed out before any fault, and never got a reply.
+    Unanswered { count: usize, first: SentRequest },
     /// Requests timed out before any fault. Their replies may only have been late.
     TimedOut {
         requests: Requests,
@@ -172,7 +174,7 @@ impl Finding {
                 Kind::NoProgress
             }
             Finding::Unusable(_) => Kind::UnusableRequest,
-            Finding::Unanswered(_) => Kind::Unanswered,
+            Finding::Unanswered { .. } => Kind::Unanswered,
             Finding::TimedOut {
                 has_latency: true, ..
             } => Kind::SlowReplies,
@@ -206,7 +208,7 @@ impl Finding {
             Finding::Late(_) => "late",
             Finding::NoFailover { .. } => NO_FAILOVER,
             Finding::NotReplicated(_) => "not replicated",
-            Finding::Unanswered(_) => "unanswered",
+            Finding::Unanswered { .. } => "unanswered",
             Finding::Unusable(_) => "a request type never worked",
             Finding::TimedOut { .. } => "timed out",
             Finding::CrashReplies(_) => "crashed",

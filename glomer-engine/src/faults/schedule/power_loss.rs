@@ -7,7 +7,9 @@ use glomer_checkers_core::edn::Edn;
 use super::{AFTER_PROBES, Meaning, NamedEffect, POWER_LOSS, PlannedFault, Schedule};
 
 impl Schedule {
-    pub(crate) fn has_power_loss(&self) -> bool {
+    /// Returns whether the schedule has the entry for a power loss after the probes.
+    #[doc(hidden)]
+    pub fn has_power_loss(&self) -> bool {
         self.faults
             .iter()
             .any(|fault| fault.meaning() == Meaning::PowerLoss)

@@ -459,10 +459,17 @@ impl Diagram<'_> {
                 Some(effect) => format!("{} {verb}: {}", fault.kind, self.truncate(&effect, BODY)),
                 None => format!("{} {verb}", fault.kind),
             };
-            // The listing has the changes to the network.
+            // The listing has the changes to the network. Failovers follow each other too closely to look them up.
+            let is_outage = self
+                .tested
+                .run
+                .epilogue
+                .cut
+                .is_some_and(|cut| cut < fault.start);
             let is_of_node =
                 |change: &Change| matches!(change, Change::Node(..) | Change::Speed(_));
-            let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
+            let effect =
+                words::effect(fault).filter(|_| is_outage || fault.changes.iter().any(is_of_node));
             rows.push(row(fault.start, note("begins", effect)));
             // A period lasts until its nodes have started again, and they send messages before that.
             let (time, effect) = match (&fault.repair, fault.stop) {

@@ -130,8 +130,12 @@ impl Diagram<'_> {
             format!("{result} at {}", seconds(ended.time))
         });
         let (index, f) = (begun.index, &begun.f);
+        // The size of a smallest run does not count these.
+        let epilogue = &self.tested.run.epilogue;
+        let is_probe = epilogue.has_probed && epilogue.cut < Some(begun.time);
+        let probe = if is_probe { " (probe)" } else { "" };
         format!(
-            "operation {index}{node}: {f}{} → {result}",
+            "operation {index}{node}: {f}{} → {result}{probe}",
             value(&begun.value)
         )
     }

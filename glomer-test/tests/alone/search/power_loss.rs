@@ -200,11 +200,18 @@ fn only_faults_that_may_kill_all_nodes_end_with_a_power_loss() {
 #[test]
 fn a_replay_loses_power_only_if_its_schedule_did_or_kills_all_nodes() {
     run::<GSet>(replay(GSet::default(), 1, &[]), "add").assert_valid();
+    let skipped = replay(GSet::default(), 1, &[power_loss()]).probes(false);
+    let warnings = run::<GSet>(skipped, "add").warnings().join("\n");
+    assert!(
+        warnings.contains("the power loss of the schedule has no effect"),
+        "{warnings}"
+    );
     let kill = json!({"fault": "kill", "value": ":all", "begin": 0, "end": 0.1, "effects": [{"kill": "n0"}]});
     let text = failure(run::<GSet>(replay(GSet::default(), 1, &[kill]), "add"));
     for part in [
         "→ 0 operations, 0 faults, a power loss",
         "power-loss until",
+        "(probe)",
         "n0 killed",
     ] {
         assert!(text.contains(part), "{part}\n{text}");

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_test::Test;
-use glomer_test::faults::Kill;
+use glomer_test::faults::schedule::Schedule;
 use glomer_test::workloads::Kafka;
 use serde_json::{Value, json};
 
@@ -69,9 +69,24 @@ fn a_late_reply_is_a_caveat_only_at_a_latency_that_the_user_chose() {
 }
 
 #[test]
-fn a_kill_excuses_a_missing_reply() {
-    let text = warnings(echoes().nemesis(Kill), FOR_EVER);
-    assert!(!text.contains("never got a reply"), "{text}");
+fn only_a_kill_or_a_fault_before_the_timeout_excuses_a_missing_reply() {
+    for (fault, begin, is_named) in [("kill", 7, false), ("pause", 1, false), ("pause", 7, true)] {
+        let schedule = json!({
+            "workload": "echo", "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 9,
+            "operations": [
+                {"thread": 0, "at": 0, "f": "echo", "value": "\"a\""},
+                {"thread": 1, "at": 0.5, "f": "echo", "value": "\"b\""},
+            ],
+            "faults": [{"fault": fault, "value": ":one", "begin": begin, "end": 8, "effects": [{fault: "n0"}]}],
+        });
+        let test = echoes().schedule(Schedule::from_json(&schedule.to_string()).unwrap());
+        let text = warnings(test, FOR_EVER);
+        assert_eq!(
+            text.contains("never got a reply"),
+            is_named,
+            "{fault} at {begin} s: {text}"
+        );
+    }
 }
 
 /// Logs in memory. An `assign` or a `poll` can succeed without the broken request.

@@ -116,6 +116,22 @@ pub(crate) fn brief(tested: &Tested) -> String {
             "probes", "none,"
         );
     }
+    let epilogue = &tested.run.epilogue;
+    if epilogue.failovers > 0 {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {:>6} served while a node was cut off",
+            "failover",
+            format!("{} ×", epilogue.failovers)
+        );
+    }
+    if epilogue.power_loss.is_some() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {:>6} lost by all nodes, right after a write",
+            "power", "1 ×"
+        );
+    }
     if let Some(states) = tested.run.checked_states.iter().flatten().max() {
         let _ = writeln!(
             text,
