@@ -1,9 +1,11 @@
-//! A user builds each library once: the crates of Glomer agree on the features of their dependencies.
+//! A user builds only the documented libraries, and each of them once.
 
 use std::collections::BTreeSet;
 use std::process::Command;
 
-use super::readme::root;
+use serde_json::Value;
+
+use super::readme::{read, root};
 
 /// Returns the packages that Cargo builds for a node with a disk and this crate, with their features.
 fn built_with(package: &str) -> BTreeSet<String> {
@@ -42,4 +44,48 @@ fn tests_build_nothing_that_only_reads_logs() {
         let has = |built: &BTreeSet<String>| built.iter().any(|package| package.starts_with(name));
         assert!(has(&command) && !has(&tests), "{name}");
     }
+}
+
+#[test]
+fn the_core_builds_without_the_workbench() {
+    for package in ["broadcast", "glomer-ui"] {
+        let built = built_with(package);
+        let names = built.iter().filter_map(|line| line.split(' ').next());
+        let core = ["glomer-macros", "glomer-runtime", "glomer-spread", package];
+        for name in names.filter(|name| name.starts_with("glomer-")) {
+            assert!(core.contains(&name), "{package} builds {name}");
+        }
+    }
+}
+
+#[test]
+fn each_direct_dependency_has_a_row() {
+    let output = Command::new(env!("CARGO"))
+        .args(["metadata", "--format-version=1", "--offline", "--no-deps"])
+        .current_dir(root())
+        .output()
+        .unwrap();
+    let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let page = read("docs/dependencies.md");
+    let first_cells = page.lines().filter_map(|row| row.split('|').nth(1));
+    let listed: BTreeSet<&str> = first_cells.flat_map(|cell| cell.split('`')).collect();
+    let mut count = 0;
+    for package in metadata["packages"].as_array().unwrap() {
+        if package["manifest_path"]
+            .as_str()
+            .unwrap()
+            .replace(metadata["workspace_root"].as_str().unwrap(), "")
+            .contains("/tests/")
+        {
+            continue;
+        }
+        for dependency in package["dependencies"].as_array().unwrap() {
+            if dependency["kind"] != "dev" && dependency["path"].is_null() {
+                count += 1;
+                let name = dependency["name"].as_str().unwrap();
+                assert!(listed.contains(name), "{name} of {}", package["name"]);
+            }
+        }
+    }
+    assert!(count > 50, "found only {count} dependencies");
 }

@@ -79,6 +79,8 @@ fn the_node_of_the_readme_fails_its_test_as_shown() {
 fn documents() -> Vec<(String, String)> {
     let mut files: Vec<String> = [
         "README.md",
+        "ARCHITECTURE.md",
+        "CHANGELOG.md",
         "CONTRIBUTING.md",
         "SECURITY.md",
         "benches/README.md",

@@ -4,6 +4,7 @@
 //! This command regenerates the page of options, and the failure in the README:
 //! `GLOMER_WRITE_DOCS=1 cargo test -p glomer-tests --test manual`.
 
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 use glomer_workbench::internal::Workloads;
 use glomer_workbench::internal::command::cli::grammar;
 
-use crate::readme::as_shown;
+use crate::readme::{as_shown, read};
 
 const OPTIONS: &str = "docs/reference/options.md";
 
@@ -153,6 +154,27 @@ fn the_page_of_options_matches_the_command() {
         fs::read_to_string(&file).unwrap_or_default() == page,
         "{OPTIONS} is out of date; regenerate it with GLOMER_WRITE_DOCS=1"
     );
+}
+
+#[test]
+fn the_page_of_variables_lists_those_in_the_source() {
+    fn variables(text: &str, quote: char) -> BTreeSet<String> {
+        let prefix = format!("{quote}GLOMER_");
+        let names = text.split(&prefix).skip(1);
+        let names = names.filter_map(|rest| rest.split(quote).next());
+        let is_name = |name: &&str| name.chars().all(|c| c.is_ascii_uppercase() || c == '_');
+        names.filter(is_name).map(str::to_owned).collect()
+    }
+    let crates = fs::read_dir(root()).unwrap();
+    let folders = crates.map(|entry| entry.unwrap().path().join("src"));
+    let sources = folders
+        .filter(|folder| folder.is_dir())
+        .flat_map(|folder| files(&folder, "rs"));
+    let used: BTreeSet<String> = sources
+        .flat_map(|file| variables(&fs::read_to_string(file).unwrap(), '"'))
+        .collect();
+    assert!(used.contains("SEED"), "{used:?}");
+    assert_eq!(variables(&read("docs/reference/environment.md"), '`'), used);
 }
 
 #[test]

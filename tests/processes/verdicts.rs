@@ -89,7 +89,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
     let rows = REFERENCE
         .lines()
         .skip_while(|line| !line.starts_with("| the node |"));
-    let rows: Vec<&str> = rows.skip(2).collect();
+    let rows: Vec<&str> = rows.skip(2).take_while(|row| !row.is_empty()).collect();
     assert_eq!(rows.len(), 11);
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();

@@ -1,5 +1,7 @@
 //! Programs that were written for released commits build and work with today's crates.
 //!
+//! Glomer has no tagged version yet, so each commit on `main` counts as released. This test samples them.
+//!
 //! The programs come from the Git history. The package in `commands` checks the lists in this folder.
 
 use std::fs;

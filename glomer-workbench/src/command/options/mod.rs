@@ -28,7 +28,7 @@ const USAGE: &str = "\
     glomer test [OPTIONS]  (in a crate with one binary)\n\n\
     Example: glomer test -w broadcast --bin path/to/node";
 
-/// The options of `glomer test`: those of `maelstrom test`, with the same names and defaults, and
+/// The options of `glomer test`: those of `maelstrom test`, with the same names and meanings, and
 /// some more.
 ///
 /// As with Maelstrom, the last value of a repeated option counts.
