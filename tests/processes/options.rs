@@ -49,6 +49,42 @@ fn another_link_to_a_known_program_needs_consent() {
 }
 
 #[test]
+fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
+    let sandbox = Sandbox::new();
+    symlink(FLOOD, sandbox.0.path().join("node")).unwrap();
+    test(&sandbox, &["--bin=node", "--p-loss=1"]);
+    let run = sandbox
+        .0
+        .path()
+        .join("store/latest")
+        .canonicalize()
+        .unwrap();
+    let shrink = |options: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
+        command.args(["shrink", ".", "--yes"]).args(options);
+        let output = command.current_dir(&run).output().unwrap();
+        let text = String::from_utf8(output.stderr).unwrap();
+        (output.status.code(), text)
+    };
+    let (code, text) = shrink(&[]);
+    let meaning = format!("that means {};", run.join("node").display());
+    assert!(code == Some(255) && text.contains(&meaning), "{text}");
+    let (code, text) = shrink(&["--bin", FLOOD]);
+    assert!(code == Some(1) && !text.contains("that means"), "{text}");
+    assert!(run.join("smallest/schedule.json").exists());
+}
+
+#[test]
+fn a_number_as_the_only_node_name_gets_a_warning() {
+    let sandbox = Sandbox::new();
+    for (nodes, warns) in [("5", true), ("1", false), ("4,5", false), ("n5", false)] {
+        let (code, text) = test(&sandbox, &["--bin", FLOOD, "--nodes", nodes]);
+        assert_eq!(code, Some(0), "{text}");
+        assert_eq!(text.contains("set --node-count"), warns, "{text}");
+    }
+}
+
+#[test]
 fn lists_may_have_spaces_and_numbers_may_be_ratios() {
     let sandbox = Sandbox::new();
     let forms = [

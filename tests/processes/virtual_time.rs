@@ -153,7 +153,7 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
     let why = results["clock"]["unrepeatable"].as_str().unwrap();
     assert!(why.contains("iteration over a HashMap"), "{why}");
     assert!(
-        why.contains("The first difference is event of the network"),
+        why.contains("The first difference is network event"),
         "{why}"
     );
     assert!(why.contains("\"type\": \"gossip\""), "{why}");

@@ -86,6 +86,15 @@ impl Case {
             (given!(self: latency_dist), !has_latency, without("latency")),
         ];
         let mut all = warnings(rules, style);
+        if let Some([name]) = self.nodes.as_deref()
+            && self.node_count.is_none()
+            && name.parse::<usize>().is_ok_and(|count| count > 1)
+        {
+            all.push(format!(
+                "The cluster has one node, called `{name}`. For {name} nodes, set {}.",
+                style.name("node_count")
+            ));
+        }
         let left_out = self
             .faults()
             .filter(|fault| plan.faults.named(fault.name()).is_none());

@@ -17,8 +17,8 @@ pub fn causes() -> String {
 }
 
 fn causes_on(system: &str, processor: &str) -> String {
-    let causes = "look for random numbers of the system (`thread_rng`, `rand::rng`, `getrandom`), clocks, \
-        files, threads, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
+    let causes = "look for random numbers of the system (`thread_rng`, `rand::rng`, `getrandom`), system clocks \
+        (use `cx.now()`), files, threads, `static` variables, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
     match (system, processor) {
         ("linux", "x86_64" | "aarch64") => format!(
             "{causes}. If a library has them, run the node with `glomer test --clock virtual --traced`; in a \
@@ -34,7 +34,7 @@ pub fn between(first: &Run, second: &Run) -> Option<String> {
         .or_else(|| {
             let ops = [first, second].map(|run| run.history.0.iter());
             let [ops, others] = ops.map(|ops| ops.map(|op| op.to_edn()));
-            first_difference("entry of the history", ops, others)
+            first_difference("history entry", ops, others)
         })
         .or_else(|| {
             let sent = |run: &Run| {
@@ -67,7 +67,7 @@ fn events_differ(first: &Journal, second: &Journal) -> Option<String> {
             events => {
                 let [one, other] =
                     [events.0, events.1].map(|event| event.map(|event| describe(&event)));
-                return Some(difference("event of the network", number, one, other));
+                return Some(difference("network event", number, one, other));
             }
         }
     }

@@ -23,7 +23,7 @@ use crate::command::options::program::{self, ProgramOptions};
 use crate::command::options::{Output, SHRINK_LIMIT};
 use crate::command::stored::scratch::Scratch;
 use crate::command::stored::{self, consent, settings};
-use crate::command::terminal::layout::print;
+use crate::command::terminal::layout::{print, print_error};
 use crate::command::test::job::{Job, Logs};
 use crate::command::test::{fit, signals};
 use crate::drivers::NodeKind;
@@ -114,7 +114,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     } else {
         case.state_checks().next().is_some() || !case.args.is_empty()
     };
-    if !args.program.is_empty() {
+    if args.program.is_empty() {
+        note_relative_program(&case)?;
+    } else {
         case.program = (&args.program).into();
     }
     fit::checked_plan(&case, &workload, Some(&dir.join(SCHEDULE)))?;
@@ -201,6 +203,19 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
     ))?;
     Ok(tested.ending().exit_code())
+}
+
+/// Says which file a recorded relative path means, because the run may have started in another directory.
+fn note_relative_program(case: &Case) -> io::Result<()> {
+    let recorded = consent::path_of_program(case).map(Path::new);
+    if let Some(path) = recorded.filter(|path| path.is_relative()) {
+        print_error(&format!(
+            "The run's program is {}. In this directory, that means {}; --bin names another one.",
+            path.display(),
+            std::path::absolute(path)?.display()
+        ));
+    }
+    Ok(())
 }
 
 /// Shrinks the run in `dir`, and describes the result. An earlier smallest run stays if it is smaller, unless it
@@ -302,6 +317,7 @@ fn without_links(dir: &Path) -> PathBuf {
     let here = std::env::current_dir().and_then(|here| here.canonicalize());
     let within = here.ok().and_then(|here| full.strip_prefix(here).ok());
     match within {
+        Some(within) if within.as_os_str().is_empty() => PathBuf::from("."),
         Some(within) => within.to_owned(),
         None => full,
     }

@@ -34,7 +34,7 @@ pub(crate) fn programs(case: &Case) -> String {
 }
 
 /// Returns the path of the program, unless Cargo builds the program.
-fn path_of_program(case: &Case) -> Option<&String> {
+pub(crate) fn path_of_program(case: &Case) -> Option<&String> {
     case.program
         .bin
         .as_ref()
