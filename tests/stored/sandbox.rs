@@ -117,11 +117,12 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 4] = [
+pub(super) const WHOLE: [&str; 5] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
     "8bc24369/whole",
+    "a9fa16f6/whole",
 ];
 
 /// Returns the text between two others.
