@@ -23,8 +23,8 @@ phrases! {
     CHALLENGE_DONE = "Challenge {} is done." from ["Challenge {} is {}.", "{ \"done\" }"];
     IS_STUCK = " is stuck" from ["\"{} is\"", "{} stuck{}"];
     ARE_STUCK = " are stuck" from ["\"{} are\"", "{} stuck{}"];
-    NOT_SERVED = "failed at {} as the probes did was the {} of {} s (operation {})"
-        from ["failed at {} as the probes did was the {}.", "`{}` of {} (operation {})"];
+    NOT_SERVED = "The first such failure at {} was the {} of {} s (operation {})"
+        from ["The first such failure at {} was the {}.", "`{}` of {} (operation {})"];
     CANNOT_DO_WITHOUT = "the cluster cannot do without ";
     NONE_SUCCEEDED = "no `{}` succeeded";
     NEVER_BEGAN = "fault `{}` never began";

@@ -88,7 +88,7 @@ impl<S: 'static> Node<S> {
                 self.registry.every[*index].function
             ),
             Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id).to_string(),
-            Trigger::Sleep => "the end of a sleep".to_owned(),
+            Trigger::Sleep => "the end of a sleep or timeout".to_owned(),
         }
     }
 

@@ -67,7 +67,7 @@ pub(super) fn stuck(
         None => {
             let first = first_failure(symptom, &requests);
             let text = format!(
-                "The first request that failed at {node} as the probes did was the {}.",
+                "The first such failure at {node} was the {}.",
                 cited(first, &requests)
             );
             let mut pairs = run.pairs().into_iter();
@@ -224,16 +224,16 @@ fn with_last_event(reason: Reason, op: &Op, mut until: i64, run: &Run, plan: &Pl
         )
     } else {
         format!(
-            "The last thing on its behalf until {}: the {} {fate} at {time}.",
+            "The last event that it caused until {}: the {} {fate} at {time}.",
             seconds(until.max(message.last_time())),
             name(message)
         )
     };
+    // A reply may still follow after the operation has ended.
+    let lack = format!("had no reply by {}", seconds(until));
     match unanswered {
-        Some(index) if index != last => {
-            text += &format!(" The {} got no reply.", name(&messages[index]))
-        }
-        Some(_) if !message.is_dropped() => text += " It got no reply.",
+        Some(index) if index != last => text += &format!(" The {} {lack}.", name(&messages[index])),
+        Some(_) if !message.is_dropped() => text += &format!(" It {lack}."),
         _ => {}
     }
     let named = [last].into_iter().chain(unanswered);

@@ -33,7 +33,7 @@ enum Flaw {
     Doubles,
     /// Stores some messages but replies with an error.
     Refuses,
-    /// Returns each message to one client only.
+    /// Returns each message to one of its clients only.
     Consumes,
     /// Returns a committed offset for each key.
     Invents,
@@ -121,7 +121,7 @@ fn explains_nodes_that_disagree() {
 Why: offset 0 of key \"10\" has several messages (inconsistent-offsets).
   n0 acknowledged message 1 at offset 0 at 4.507 s (operation 176).
   n1 acknowledged message 2 at offset 0 at 4.574 s (operation 178). The same holds for 19 other cases.
-Also: n0 never delivered message 2 of key \"8\" (undelivered).
+Also: n0 never delivered message 2 of key \"8\" to one of its clients (undelivered).
   n1 acknowledged it with offset 0 at 0.180 s (operation 6).
   A client of n0 polled the key from offset 0, up to 24.951 s (operation 412), and never got it. The same holds for 43 other cases."
     );
@@ -157,7 +157,7 @@ Why: message 1 of key \"10\" is lost (lost-write).
   n0 polled message 4 at offset 3 at 15.003 s (operation 180).
   No poll ever returned it. The same holds for 3 other cases.
 Also: acknowledged messages were never polled (unseen).
-Also: n0 never delivered message 1 of key \"5\" (undelivered).
+Also: n0 never delivered message 1 of key \"5\" to one of its clients (undelivered).
 Also: polls of key \"9\" skipped messages (poll-skip).
   The report and --json have the rest."
     );
@@ -205,7 +205,7 @@ fn explains_messages_that_a_node_never_delivers() {
     assert_eq!(
         why,
         "\
-Why: n0 never delivered message 1 of key \"8\" (undelivered).
+Why: n0 never delivered message 1 of key \"8\" to one of its clients (undelivered).
   n0 acknowledged it with offset 0 at 0.117 s (operation 4).
   A client of n0 polled the key from offset 0, up to 24.822 s (operation 284), and never got it. The same holds for 39 other cases.
   Maelstrom would accept this.

@@ -100,7 +100,7 @@ fn a_reply_follows_from_its_request_and_the_votes_that_counted() {
     assert_eq!(late.messages, [numbers(&tests, "query")[2]]);
     assert_eq!(
         journal.timers()[late.timer.unwrap()].what,
-        "the end of a sleep"
+        "the end of a sleep or timeout"
     );
 }
 

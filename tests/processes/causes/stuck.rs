@@ -19,6 +19,7 @@ fn probing(test: Test, workload: &str, operations: Value) -> Test {
 #[derive(Debug, Default)]
 struct Asking {
     forgets_client: bool,
+    ignores_permits: bool,
 }
 
 #[handler("echo", reply = "echo")]
@@ -35,7 +36,11 @@ async fn echo(node: &Shared<Asking>, cx: &Context, echo: Value) -> Result<Value,
 }
 
 #[handler("permit")]
-fn permit(_: &Asking) {}
+async fn permit(node: &Shared<Asking>) {
+    if node.read(|node| node.ignores_permits) {
+        pending::<()>().await;
+    }
+}
 
 #[every("200ms")]
 fn distract(_: &Asking, cx: &Context) {
@@ -58,15 +63,25 @@ fn echoes(times: &[f64]) -> Test {
 fn the_first_request_that_ended_as_the_probes_did_is_followed() {
     let tests = echoes(&[0.5, 2.0]).run_with(|init| Asking {
         forgets_client: init.node_id == "n1",
+        ..Asking::default()
     });
     let said = [
         "n1 is stuck",
         "the `echo` of 2.000 s",
-        "on its behalf",
+        "The last event that it caused",
         "permit_ok #",
         "from n0 to n1 arrived at 2.320 s",
     ];
     Failure::new(tests).assert_shows(&[], &said);
+}
+
+#[test]
+fn a_missing_reply_is_named_with_the_end_of_the_wait() {
+    let tests = echoes(&[2.0]).run_with(|_| Asking {
+        ignores_permits: true,
+        ..Asking::default()
+    });
+    Failure::new(tests).assert_shows(&[], &["the permit #", "It had no reply by 3.300 s."]);
 }
 
 #[test]

@@ -167,7 +167,11 @@ impl Words<'_> {
             UNDELIVERED => {
                 let reader = event("reader")?;
                 let (who, index) = ((self.who)(reader.process), reader.invoked.index);
-                let reason = new(format!("{who} never delivered {}", message()));
+                // Another client may have got it, for example at a wrong offset.
+                let reason = new(format!(
+                    "{who} never delivered {} to one of its clients",
+                    message()
+                ));
                 let reason = self.sent(reason, event("writer"), case);
                 reason.says(phrase!(
                     "A client of {} polled the key from offset {}, up to {} ({}), and never got it.",

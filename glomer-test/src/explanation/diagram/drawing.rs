@@ -260,8 +260,14 @@ impl Diagram<'_> {
         } else {
             "but dropped for"
         };
+        // The others need not share the fate of a message that is still in flight.
+        let also = if messages[index].ends.is_empty() {
+            "also sent to"
+        } else {
+            "also to"
+        };
         let mut text = String::new();
-        for (words, has_drop) in [("also to", is_dropped), (but, !is_dropped)] {
+        for (words, has_drop) in [(also, is_dropped), (but, !is_dropped)] {
             let has_fate = |twin: &&usize| messages[**twin].is_dropped() == has_drop;
             let alike = hidden.iter().filter(has_fate);
             let receivers: Vec<&str> = alike.map(|twin| &*messages[*twin].sent.dest).collect();
