@@ -62,12 +62,23 @@ impl Epilogue {
         self.failover.is_some() || self.power_loss.is_some()
     }
 
-    /// Returns since when the nodes have had the conditions under which the run ended, in ns.
+    /// Returns since when the nodes had the conditions under which they got stuck or the run ended, in ns.
     #[doc(hidden)]
     pub fn last_change(&self) -> Option<i64> {
         let failover = self.failover.as_ref();
-        let failover = failover.map(|failover| failover.healed.unwrap_or(failover.start));
+        let failover = failover.map(|failover| match failover.healed {
+            Some(healed) if !failover.is_to_blame => healed,
+            _ => failover.start,
+        });
         self.power_loss.or(failover).or(self.cut)
+    }
+
+    /// Returns the failover during which the stuck nodes served nothing, if they recovered after it.
+    #[doc(hidden)]
+    pub fn failed_failover(&self) -> Option<&Failover> {
+        self.failover
+            .as_ref()
+            .filter(|failover| failover.is_to_blame)
     }
 }
 
@@ -83,6 +94,8 @@ pub struct Failover {
     pub start: i64,
     /// When the network healed. `None` if the run ended first.
     pub healed: Option<i64>,
+    /// Whether other nodes were stuck during the period, and served again after it.
+    pub is_to_blame: bool,
 }
 
 /// Client requests that failed in the same way.

@@ -51,7 +51,7 @@ use glomer_runtime::sim::{Address, Held, Network, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
-use self::epilogue::Epilogue;
+use self::epilogue::{Epilogue, Stuck};
 use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::{Journal, NetEvent, StoredEvents};
@@ -204,6 +204,8 @@ pub struct Engine {
     epilogue: Epilogue,
     /// Random numbers for the steps that repeat the probes.
     outage_rng: Rng,
+    /// The nodes that were stuck during a failover, while the run checks whether they recover.
+    stuck_in_failover: Vec<Stuck>,
     replies: Replies,
     /// The functions of which a node did not understand a request.
     rejected: BTreeSet<String>,
@@ -320,6 +322,7 @@ impl Engine {
             history: History::default(),
             epilogue: Epilogue::default(),
             outage_rng: Rng::named(plan.seed, &["outages"]),
+            stuck_in_failover: Vec::new(),
             replies: Replies::default(),
             rejected: BTreeSet::new(),
             history_bytes: 0,

@@ -8,7 +8,7 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 
 use super::Engine;
-use super::epilogue::Failover;
+use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
 use crate::faults::schedule::POWER_LOSS;
 use crate::faults::{Effect, Strike};
@@ -39,6 +39,7 @@ impl Engine {
             is_one_way,
             start: self.history_time(now),
             healed: None,
+            is_to_blame: false,
         });
         let strike = Strike {
             value: Edn::kw(if is_one_way { "deaf" } else { "one" }),
@@ -53,8 +54,21 @@ impl Engine {
         if let Some(failover) = &mut self.epilogue.failover {
             failover.healed = Some(time);
         }
-        self.epilogue.failovers += 1;
         self.end_outage(now, FAILOVER, Strike::network_healed([Effect::Heal]));
+    }
+
+    /// Blames the lost node for those stuck nodes that serve again on the healed network. A node that
+    /// stays stuck may have stopped for another reason.
+    pub(super) fn blame_lost_node(&mut self) {
+        let mut recovered = std::mem::take(&mut self.stuck_in_failover);
+        let Epilogue {
+            stuck, failover, ..
+        } = &mut self.epilogue;
+        recovered.retain(|earlier| stuck.iter().all(|still| still.node != earlier.node));
+        if let Some(failover) = failover.as_mut().filter(|_| !recovered.is_empty()) {
+            failover.is_to_blame = true;
+            *stuck = recovered;
+        }
     }
 
     /// Returns whether the run's faults may kill all nodes at once. In a replay, only the schedule

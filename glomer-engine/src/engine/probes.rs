@@ -105,15 +105,16 @@ impl Engine {
             Step::Reread | Step::ReadBack => (node..count)
                 .step_by(nodes)
                 .any(|thread| self.workload.unseen(thread).is_some()),
-            Step::Probe | Step::ProbeAgain => true,
-            Step::Failover { lost } => node != lost,
+            Step::Probe | Step::Control | Step::ProbeAgain => true,
+            Step::Failover { lost, .. } => node != lost,
             Step::LastWrite { writer } => node == writer,
             Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
         };
         let prober = |thread: usize| Prober {
             due: (thread < nodes && takes_part(thread)).then_some(now + wait),
             // The probes of such a workload only write.
-            must_read: matches!(step, Step::Failover { .. }) && self.workload.has_final_phase(),
+            must_read: matches!(step, Step::Failover { .. } | Step::Control)
+                && self.workload.has_final_phase(),
             ..Prober::default()
         };
         let threads = (0..count).map(prober).collect();

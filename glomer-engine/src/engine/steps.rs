@@ -7,7 +7,8 @@
 //! 1. Retry the final reads that failed or were incomplete, to tell a late value from a lost one.
 //! 2. Perform the workload's probes on each node, and read until their writes are visible.
 //! 3. Wait for the replies to requests that timed out without a fault.
-//! 4. If failover is required, cut off each node in turn, and probe the others.
+//! 4. If failover is required, cut off each node in turn, and probe the others. If they fail, heal the
+//!    network and probe again, to learn whether the lost node was the cause.
 //! 5. If the faults may kill all nodes at once, write, kill all nodes, restart them, and read.
 //!
 //! # Invariants
@@ -41,7 +42,9 @@ pub(super) enum Step {
     Settle,
     /// One node is cut off, and the others perform the probes. They need not see each other's writes,
     /// because the lost node may be their hub.
-    Failover { lost: usize },
+    Failover { lost: usize, round: usize },
+    /// The network heals after a failed failover, and all nodes try the same again.
+    Control,
     /// All nodes perform the probes after a failover or the power loss.
     ProbeAgain,
     /// One node performs the probes alone, so that no later write stores what its last one did not.
@@ -51,6 +54,10 @@ pub(super) enum Step {
     /// The nodes restart.
     PowerOn,
 }
+
+/// Minimum number of times that the probes run during one failover, counted over all serving nodes. Each time has a
+/// new key, so that a sharded store does not pass because the probes missed the lost node's keys.
+const FAILOVER_SAMPLES: usize = 4;
 
 impl Step {
     /// Returns whether clients read until they have seen all writes.
@@ -148,8 +155,15 @@ impl Engine {
     pub(super) fn prepare_step(&mut self, now: Duration, step: Step) {
         match step {
             Step::Probe => self.epilogue.has_probed = true,
-            Step::Failover { lost } => self.cut_off(now, lost),
-            Step::ProbeAgain if self.has_cut_off_node() => self.end_cut_off(now),
+            Step::Failover { lost, round: 0 } => self.cut_off(now, lost),
+            Step::ProbeAgain if self.has_cut_off_node() => {
+                self.epilogue.failovers += 1;
+                self.end_cut_off(now);
+            }
+            Step::Control => {
+                self.stuck_in_failover = std::mem::take(&mut self.epilogue.stuck);
+                self.end_cut_off(now);
+            }
             Step::LastWrite { .. } => self.schedule.add_power_loss(),
             Step::PowerOff => self.power_off(now),
             Step::PowerOn => self.power_on(now),
@@ -157,7 +171,7 @@ impl Engine {
         }
         if matches!(
             step,
-            Step::Failover { .. } | Step::ProbeAgain | Step::LastWrite { .. }
+            Step::Failover { .. } | Step::Control | Step::ProbeAgain | Step::LastWrite { .. }
         ) {
             self.workload.repeat_probes(&self.outage_rng);
         }
@@ -173,6 +187,8 @@ impl Engine {
             Step::Reread => self.check_retried_reads(has_advanced),
             Step::ReadBack if has_final_phase && (has_advanced || is_stuck) => self.check_probes(),
             Step::AwaitReplies => self.epilogue.unanswered = self.replies.unanswered(),
+            Step::Failover { .. } if is_stuck => return self.begin_step(now, Step::Control),
+            Step::Control => self.blame_lost_node(),
             _ => {}
         }
         if !is_stuck
@@ -189,11 +205,19 @@ impl Engine {
 
     fn step_after(&self, step: Step) -> Option<Step> {
         let reads_back = self.workload.has_final_phase();
-        let failover = self.next_failover().map(|lost| Step::Failover { lost });
+        let failover = self.next_failover();
+        let failover = failover.map(|lost| Step::Failover { lost, round: 0 });
         match step {
             Step::Reread if self.needs_probes() => Some(Step::Probe),
             Step::Probe => Some(Step::ReadBack),
+            Step::Failover { lost, round }
+                if (round + 1) * (self.nodes.len() - 1) < FAILOVER_SAMPLES =>
+            {
+                let round = round + 1;
+                Some(Step::Failover { lost, round })
+            }
             Step::Failover { .. } => Some(Step::ProbeAgain),
+            Step::Control => None,
             Step::LastWrite { .. } => Some(Step::PowerOff),
             Step::PowerOff => Some(Step::PowerOn),
             Step::PowerOn if reads_back => Some(Step::ReadBack),

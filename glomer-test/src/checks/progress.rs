@@ -41,7 +41,13 @@ fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
     let cast = plan.setting.cast();
     let is_of_node =
         |op: &Op| matches!(op.process, Process::Client(client) if cast.node(client) == Some(node));
-    let pairs = run.pairs().into_iter().filter(|(op, _)| is_of_node(op));
+    // What a node served after a failed failover says nothing about its symptom.
+    let healed = run
+        .epilogue
+        .failed_failover()
+        .and_then(|failover| failover.healed);
+    let counts = |op: &Op| is_of_node(op) && healed.is_none_or(|healed| op.time < healed);
+    let pairs = run.pairs().into_iter().filter(|(op, _)| counts(op));
     let requests = pairs.filter_map(|(invoked, completed)| {
         let answer = plan.workload.answer(invoked, completed);
         (answer != Answer::NotAsked).then_some(Request {
@@ -190,12 +196,10 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     let symptoms: Vec<Symptom> = in_order
         .filter_map(|stuck| Symptom::new(stuck, run, plan))
         .collect();
-    match run.epilogue.failover.clone() {
+    match run.epilogue.failed_failover().cloned() {
         _ if symptoms.is_empty() => None,
-        Some(failover) if failover.healed.is_none() => {
-            Some(Finding::NoFailover { failover, symptoms })
-        }
-        _ => Some(Finding::Stuck {
+        Some(failover) => Some(Finding::NoFailover { failover, symptoms }),
+        None => Some(Finding::Stuck {
             symptoms,
             requires_progress: plan.setting.requires_progress,
         }),

@@ -34,6 +34,7 @@ pub(super) fn conditions(epilogue: &Epilogue) -> String {
             Some(Failover {
                 node,
                 healed: Some(time),
+                is_to_blame: false,
                 ..
             }),
         ) => {
@@ -70,7 +71,8 @@ pub(super) fn with_waits(
     plan: &Plan,
 ) -> Reason {
     let lost = &*failover.node;
-    let traffic = Traffic::new(run, plan, |event| event.time >= last_try.time);
+    let times = last_try.time..failover.healed.unwrap_or(i64::MAX);
+    let traffic = Traffic::new(run, plan, |event| times.contains(&event.time));
     let requests = traffic.messages.iter().filter(|message| {
         message.request.is_none()
             && !message.involves_client()

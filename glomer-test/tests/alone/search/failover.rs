@@ -134,6 +134,31 @@ mod leader {
     }
 }
 
+mod hanging {
+    use super::*;
+
+    #[derive(Debug, Default)]
+    struct Node;
+
+    /// Needs no peer, but n2 stops while the run waits for the first failover.
+    #[handler("echo", reply = "echo")]
+    async fn echo(_: &Shared<Node>, cx: &Context, echo: String) -> String {
+        if cx.node_id() == "n2" && cx.now() > secs(8) {
+            std::future::pending::<()>().await;
+        }
+        echo
+    }
+
+    #[test]
+    fn a_node_that_stops_by_itself_is_not_blamed_on_the_lost_one() {
+        let test = once(echoes()).shrink(Duration::ZERO);
+        test.clone().require_progress().run::<Node>().assert_valid();
+        let text = failure(test.require_failover().run::<Node>());
+        assert!(text.contains("Why: n2 is stuck"), "{text}");
+        assert!(!text.contains("cannot do without"), "{text}");
+    }
+}
+
 mod sets {
     use super::*;
 
@@ -256,8 +281,8 @@ mod shards {
         from: Option<u64>,
         to: Option<u64>,
     ) -> Result<Option<u64>, Error> {
-        cx.rpc(format!("n{}", key % 3), Swap { key, from, to })
-            .await
+        let owner = key % cx.node_ids().len() as u64;
+        cx.rpc(format!("n{owner}"), Swap { key, from, to }).await
     }
 
     #[handler("read", reply = "value")]
@@ -291,11 +316,15 @@ mod shards {
     fn keys_with_one_owner_fail_with_every_seed() {
         let test = once(Test::new(LinKv::default())).shrink(Duration::ZERO);
         test.clone().require_progress().run::<Node>().assert_valid();
-        for seed in 0..8 {
-            let text = failure(test.clone().seeds([seed]).require_failover().run::<Node>());
+        for (nodes, seed) in (0..8)
+            .map(|seed| (3, seed))
+            .chain((0..40).map(|seed| (2, seed)))
+        {
+            let test = test.clone().nodes(nodes).seeds([seed]);
+            let text = failure(test.require_failover().run::<Node>());
             assert!(
                 text.contains("Why: the cluster cannot do without"),
-                "seed {seed}: {text}"
+                "{nodes} nodes, seed {seed}: {text}"
             );
         }
     }
