@@ -42,13 +42,9 @@ impl Finding {
                 let reason = stuck(symptoms, run, plan, |stuck| {
                     outages::no_failover(failover, &stuck)
                 });
-                let reason = outages::with_waits(
-                    reason,
-                    failover,
-                    &stuck::earliest(symptoms).last,
-                    run,
-                    plan,
-                );
+                let first = stuck::earliest(symptoms);
+                let reason = outages::with_waits(reason, failover, &first.last, run, plan);
+                let reason = outages::with_recovery(reason, failover, &first.node, run);
                 with_states(reason.of_kind(NO_FAILOVER), &run.last_states, nodes)
             }
             Finding::NotReplicated(node) => not_replicated(node),

@@ -62,6 +62,18 @@ pub(super) fn no_failover(failover: &Failover, stuck: &str) -> Reason {
     reason
 }
 
+/// Adds the evidence that the lost node was the cause: this stuck node served again after the failover.
+pub(super) fn with_recovery(reason: Reason, failover: &Failover, node: &str, run: &Run) -> Reason {
+    let Some(healed) = failover.healed.map(seconds) else {
+        return reason;
+    };
+    let mut text = format!("Once the network healed at {healed}, {node} served again.");
+    if !run.last_states.is_empty() {
+        text += " The states below are from after that.";
+    }
+    reason.because(text, [])
+}
+
 /// Adds what the other nodes sent to the lost one since this last try began, and what it still sent them.
 pub(super) fn with_waits(
     mut reason: Reason,

@@ -81,7 +81,8 @@ mod leader {
             "n0 could send to its peers, but received nothing from them",
             "`consent`",
             "`heartbeat`",
-            "failover: n0 drops messages from n1 and n2",
+            "== failover begins: n0 drops messages from n1 and n2 ==",
+            "n1 served again. The states below are from after that.",
         ] {
             assert!(text.contains(part), "{part}\n{text}");
         }
