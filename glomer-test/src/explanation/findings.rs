@@ -65,10 +65,6 @@ impl Finding {
             Finding::IdleInvariant(why) => {
                 Reason::new(self.name()).because(format!("{}.", why.trim_end_matches('.')), [])
             }
-            // The probes alone may have shown the failure that this schedule was shrunk from.
-            Finding::NoOperation if plan.schedule.is_some() && run.epilogue.has_probed => {
-                Reason::new("clients performed no operation apart from the probes")
-            }
             Finding::NoOperation => {
                 Reason::new("clients performed no operation, so the run is inconclusive")
             }
