@@ -90,3 +90,37 @@ fn read_uncommitted_transactions() {
 fn read_committed_transactions() {
     assert_passes("6c", &[SOLUTION, "--", "txn_rw_register"]);
 }
+
+/// Seed 102 draws a latency at which many replies of the `kafka` solutions are late.
+#[test]
+fn default_searches_end_without_a_caveat() {
+    for (solution, workload) in [
+        ("echo", "echo"),
+        ("unique_ids", "unique-ids"),
+        ("g_set", "g-set"),
+        ("g_counter", "g-counter"),
+        ("pn_counter", "pn-counter"),
+        ("kafka", "kafka"),
+        ("kafka_efficient", "kafka"),
+        (
+            "txn_rw_register",
+            "txn-rw-register --consistency-models read-committed",
+        ),
+        ("lin_kv", "lin-kv"),
+        ("txn_list_append", "txn-list-append"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let search = format!("test -w {workload} --clock virtual --seed 100 --runs 5");
+        let output = Command::new(COMMAND)
+            .args(search.split(' '))
+            .args(["--bin", SOLUTION, "--", solution])
+            .current_dir(dir.path())
+            .output()
+            .unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            text.contains("Everything looks good!"),
+            "{solution}: {text}"
+        );
+    }
+}
