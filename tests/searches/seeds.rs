@@ -153,9 +153,9 @@ fn a_search_draws_what_the_options_do_not_set() {
 #[test]
 fn a_search_counts_inconclusive_runs() {
     let sandbox = Sandbox::new();
-    // The node has no disk, so it would rightly fail a power loss.
-    let options = "--nemesis kill --nemesis-targets minority --nemesis-interval 60 --time-limit 2 \
-                   --runs 30 --seed 1";
+    // The node has no disk, so it would rightly fail the power loss that ends the probes.
+    let options =
+        "--nemesis kill --nemesis-interval 60 --time-limit 2 --runs 30 --seed 1 --probes false";
     let output = sandbox.test(&sandbox.node(&[]), options);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
