@@ -4,22 +4,26 @@
 //! it last sent something, and from the message or timer that woke the task. A spawned task inherits the first two.
 //! What travels through the node's state is invisible.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 
 use glomer_runtime::internal::TraceEvent;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::engine::journal::Cause;
 
 /// Follows one incarnation of a node. Messages have the numbers of the journal.
+///
+/// Only the repetition of a run has tracers. So they must create no standard hash table, which would shift the
+/// seeded keys of the nodes' tables.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tracer {
     /// The messages that the node got, in order.
     pub(super) lines: Vec<u64>,
     /// The replies that completed an RPC. The node ignores their copies.
-    accepted: HashSet<u64>,
+    accepted: FxHashSet<u64>,
     /// For each `msg_id`: the reply that completed the RPC, or else its request.
-    rpcs: HashMap<u64, u64>,
+    rpcs: FxHashMap<u64, u64>,
     tasks: Vec<Task>,
     /// The task of the latest step. Only the next step shows which tasks it spawned.
     current: Task,
