@@ -121,7 +121,8 @@ pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {
 #[track_caller]
 pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(workload: impl Workload) {
     let test = Test::new(workload).nodes(3).nemesis(sparing_a_majority());
-    let tests = test.time_limit(secs(10)).seeds(0..200).run::<S>();
+    // Under faults, Raft may wait 5 s before it founds a cluster.
+    let tests = test.time_limit(secs(15)).seeds(0..200).run::<S>();
     println!("{}", tests.evidence());
     assert!(tests.count(Validity::True) >= 180, "{tests}");
     tests.assert_valid();
