@@ -18,6 +18,9 @@
 //! A node stores the known part of the journals and the committed offsets on its disk. After a
 //! restart, it need not read all of lin-kv again, and still has every acknowledged offset.
 //!
+//! A round trip to lin-kv must take less than the default timeout of 1 s. Otherwise a node retries
+//! forever, and its polls stay empty.
+//!
 //! The number of messages per `send` with n nodes: 2 (n-1)/n to the owner, at most 2 to lin-kv.
 //! In addition, each owner sends 10 (n-1) messages per second. A poll needs no message, and a
 //! commit needs none if a segment carries it.
