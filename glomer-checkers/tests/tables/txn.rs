@@ -536,6 +536,7 @@ fn own_writes_are_visible_under_every_model() {
     }
     for (kind, result) in [
         ("internal", "[[:w 1 1] [:r 1 nil]]"),
+        ("internal", "[[:w 1 1] [:r 1 0]]"),
         ("internal", "[[:w 1 1] [:w 1 2] [:r 1 1]]"),
         ("future-read", "[[:r 1 1] [:w 1 1]]"),
     ] {
@@ -769,6 +770,41 @@ fn unwritten_values_of_registers_cause_a_warning() {
         "reads returned 0 for registers that were never written (1 read, the first in operation \
          1): return null instead (Maelstrom accepts this)"
     );
+}
+
+#[test]
+fn a_default_value_is_checked_like_null_under_every_model() {
+    let histories = [
+        "0 invoke txn [[:w 1 1] [:r 1 nil]]\n0 ok txn [[:w 1 1] [:r 1 X]]",
+        "0 invoke txn [[:w 1 1]]\n0 ok txn [[:w 1 1]]\n0 invoke txn [[:r 1 nil]]\n0 ok txn [[:r 1 X]]",
+        "0 invoke txn [[:w 1 1]]\n0 ok txn [[:w 1 1]]\n1 invoke txn [[:r 1 nil]]\n1 ok txn [[:r 1 X]]",
+        "0 invoke txn [[:r 1 nil]]\n0 ok txn [[:r 1 X]]\n1 invoke txn [[:w 1 1]]\n1 ok txn [[:w 1 1]]",
+        "0 invoke txn [[:w 1 1]]\n0 ok txn [[:w 1 1]]
+         1 invoke txn [[:r 1 nil] [:r 1 nil]]\n1 ok txn [[:r 1 1] [:r 1 X]]",
+        "0 invoke txn [[:w 1 1] [:w 2 1]]\n0 ok txn [[:w 1 1] [:w 2 1]]
+         1 invoke txn [[:r 2 nil] [:r 1 nil]]\n1 ok txn [[:r 2 1] [:r 1 X]]",
+        "0 invoke txn [[:r 1 nil] [:w 2 1]]\n0 ok txn [[:r 1 X] [:w 2 1]]
+         1 invoke txn [[:r 2 nil] [:w 1 1]]\n1 ok txn [[:r 2 X] [:w 1 1]]",
+    ];
+    let mut differences = Vec::new();
+    for model in ConsistencyModel::all() {
+        for lines in histories {
+            let [null, default] = ["nil", "0"].map(|initial| {
+                let results = txn(
+                    "txn-rw-register",
+                    model.name(),
+                    &lines.replace('X', initial),
+                );
+                results.get("valid?").unwrap().clone()
+            });
+            if null != default {
+                differences.push(format!(
+                    "{model}: {null} with null, {default} with 0: {lines:?}"
+                ));
+            }
+        }
+    }
+    assert!(differences.is_empty(), "{differences:#?}");
 }
 
 #[test]

@@ -371,6 +371,31 @@ impl Findings {
         }
     }
 
+    /// Adds the anomalies of registers that show only if their default values count as the initial state, which
+    /// Elle knows only as null. Returns whether there are any. A witness rules them out.
+    pub(super) fn add_reads_of_defaults(
+        &mut self,
+        txns: &TxnHistory<'_>,
+        models: &[ConsistencyModel],
+    ) -> bool {
+        if self.unproved.is_empty() || self.register_validity() != Validity::True {
+            return false;
+        }
+        let Some(copy) = txns.with_null_for_defaults() else {
+            return false;
+        };
+        let txns = TxnHistory::new(&copy, txns.write);
+        let mut found = Self::new(&txns, adya::Workload::RwRegister, models);
+        found.anomalies.remove("cycle-search-timeout");
+        let is_invalid = found.valid == Validity::False;
+        if is_invalid {
+            self.accepted_by_elle
+                .extend(found.anomalies.keys().cloned());
+            self.add(found);
+        }
+        is_invalid
+    }
+
     /// Adds an anomaly that no model allows.
     fn forbid(&mut self, kind: &str, cases: impl Iterator<Item = Edn>, first: Evidence) {
         let weakest = "read-uncommitted";

@@ -7,6 +7,8 @@
 //! Elle also ignores all such errors under levels weaker than read atomic. But transactions run in
 //! order at every level, so some results are always impossible: see [`impossible`].
 
+use std::cell::LazyCell;
+
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
@@ -55,9 +57,10 @@ pub(super) struct Impossible {
 ///
 /// - It shows a value that the transaction wrote later.
 /// - It lacks an element that the transaction had appended.
-/// - It shows null after the transaction wrote the register, or a write that the transaction had
-///   itself overwritten.
+/// - After the transaction wrote a register, it shows null, a value that nobody wrote (such as the initial one),
+///   or a write that the transaction had itself overwritten.
 pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
+    let written = LazyCell::new(|| txns.all_writes());
     let cases = txns.oks().filter_map(|ok| {
         let reads = ok.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write);
         let mut found = reads.filter_map(|(index, read)| {
@@ -77,7 +80,10 @@ pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
                 }
                 Some((last, overwritten)) => {
                     let is_impossible = match seen {
-                        [value] => value != last && overwritten.contains(value),
+                        [value] if value == last => false,
+                        [value] => {
+                            overwritten.contains(value) || !written.contains(&(&read.key, value))
+                        }
                         _ => true,
                     };
                     is_impossible.then_some(last)

@@ -318,6 +318,9 @@ where
             findings.add_witness(searched);
         }
     }
+    let notation = findings
+        .add_reads_of_defaults(txns, models)
+        .then(|| "in the reasons, nil stands for the initial value of a key".to_owned());
     let verdict = match (confusion, txns.without_writes()) {
         (Some(confusion), _) if findings.valid != Validity::False => Verdict::unknown(confusion),
         (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
@@ -328,7 +331,7 @@ where
     let who = |process| history.node_phrase(process);
     let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
     let warnings = findings.warnings().chain(unwritten_warning(txns));
-    let warnings = warnings.chain(txns.warning());
+    let warnings = warnings.chain(notation).chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
 }
 

@@ -25,6 +25,7 @@
 //! is allowed. The search then builds each reader's graph, restricted to the accesses on cycles and the
 //! reads that saw them. It gives up after visiting [`MAX_EDGES`] edges.
 
+use std::cell::LazyCell;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -125,6 +126,8 @@ struct Access {
     process: u32,
     key: u32,
     writes: bool,
+    /// Whether this is a read of a register's initial state: null, or a value that nobody wrote.
+    is_initial: bool,
     /// The writes that a read saw, as a range of [`Accesses::seen`].
     seen: Range<u32>,
 }
@@ -269,6 +272,7 @@ impl<'a> Accesses<'a> {
                     process: source.processes.len() as u32 - 1,
                     key,
                     writes: mop.is_write,
+                    is_initial: false,
                     seen: 0..0,
                 });
                 source.mops.push(mop);
@@ -276,11 +280,15 @@ impl<'a> Accesses<'a> {
             source.transactions.push(transaction);
         }
         let mut seen = Vec::new();
+        let attempted = LazyCell::new(|| txns.all_writes());
         for (access, mop) in all.iter_mut().zip(&source.mops) {
             let start = seen.len() as u32;
             if !access.writes {
                 let read = values(mop).iter();
                 seen.extend(read.filter_map(|value| writers.get(&(&mop.key, value))));
+                let is_unwritten =
+                    || seen.len() as u32 == start && !attempted.contains(&(&mop.key, &mop.value));
+                access.is_initial = are_registers && (mop.value.is_nil() || is_unwritten());
             }
             access.seen = start..seen.len() as u32;
         }
@@ -513,7 +521,7 @@ impl<'a> Accesses<'a> {
             edges.add(Some(begin), *write);
         }
         for read in reads {
-            if self.mop(*read).value.is_nil() {
+            if self.all[*read as usize].is_initial {
                 edges.add(Some(*read), begin);
             }
             for write in self.seen_by(*read) {

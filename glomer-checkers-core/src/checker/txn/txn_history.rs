@@ -62,6 +62,12 @@ impl<'a> TxnHistory<'a> {
         entries.filter(|entry| entry.kind == OpType::Ok)
     }
 
+    /// Returns the writes in all requests and completions.
+    pub(super) fn all_writes(&self) -> FxHashSet<WrittenValue<'a>> {
+        let writes = self.entries.iter().flat_map(|entry| entry.writes());
+        writes.collect()
+    }
+
     /// Returns the writes in all completions, including those of failed transactions.
     fn completed_writes(&self) -> FxHashSet<WrittenValue<'a>> {
         let completions = self
@@ -384,8 +390,7 @@ impl<'a> TxnHistory<'a> {
     /// Returns the reads of values that no transaction tried to write, as transaction,
     /// micro-operation and value. Includes only the first value of each micro-operation.
     pub(super) fn unwritten_reads(&self) -> Vec<(&'a Entry, &'a Mop, &'a Edn)> {
-        let written = self.entries.iter().flat_map(|entry| entry.writes());
-        let written: FxHashSet<WrittenValue<'a>> = written.collect();
+        let written = self.all_writes();
         let mut unwritten = Vec::new();
         for ok in self.oks() {
             for mop in ok.reads() {
@@ -396,6 +401,25 @@ impl<'a> TxnHistory<'a> {
             }
         }
         unwritten
+    }
+
+    /// Returns a copy of the transactions in which reads of registers return null instead of values that
+    /// nobody wrote, or `None` if there is no such read.
+    pub(super) fn with_null_for_defaults(&self) -> Option<Vec<Transaction>> {
+        let unwritten = self.unwritten_reads().into_iter();
+        let defaults: FxHashSet<WrittenValue<'a>> =
+            unwritten.map(|(_, mop, value)| (&mop.key, value)).collect();
+        if defaults.is_empty() {
+            return None;
+        }
+        let mut copy = self.transactions.to_vec();
+        let results = copy.iter_mut().filter_map(|txn| txn.completion.as_mut());
+        for mop in results.flat_map(|result| &mut result.mops) {
+            if defaults.contains(&(&mop.key, &mop.value)) {
+                mop.value = Edn::Nil;
+            }
+        }
+        Some(copy)
     }
 
     /// Returns the reads of registers that no initial value explains: nobody wrote the value, and
