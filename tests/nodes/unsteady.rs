@@ -119,7 +119,8 @@ fn txn(state: &mut State, cx: &Context, mut txn: Vec<Access>) -> Result<Vec<Acce
     }
     for (f, key, value) in &mut txn {
         if f == "r" {
-            *value = state.registers.get(key).copied().flatten();
+            let default = does("defaults-to-0").then_some(0);
+            *value = state.registers.get(key).copied().flatten().or(default);
         } else {
             state.registers.insert(*key, *value);
         }

@@ -188,6 +188,7 @@ fn slow_a_challenge_needs_storage_and_replication() {
     );
     check("challenge 6a", &[UNSTEADY], 0, "is done");
     check("challenge 6b", &[UNSTEADY], 1, missed);
+    check("challenge 6b", &[UNSTEADY, "defaults-to-0"], 1, missed);
     check("challenge 6c", &[UNSTEADY, "chats"], 1, missed);
 }
 
@@ -331,6 +332,21 @@ fn replicas_that_exchange_no_write_get_a_caveat_if_progress_is_required() {
         "{text}"
     );
     check(&required, &[SOLUTION, "txn_rw_register"], 0, GOOD);
+}
+
+#[test]
+fn a_default_value_does_not_pass_for_a_write() {
+    let weak = format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
+    let node = [UNSTEADY, "defaults-to-0"];
+    check(&weak, &node, 0, GOOD);
+    check(
+        &format!("{weak} --node-count 2"),
+        &node,
+        0,
+        " never reached n",
+    );
+    let forgetful = [UNSTEADY, "defaults-to-0", "forgets"];
+    check(&weak, &forgetful, 1, "lacks the write to key ");
 }
 
 #[test]

@@ -106,8 +106,8 @@ trait FromMicroOp: NotedMop {
     /// Returns the value that the operation writes.
     fn written(&self) -> Option<&Edn>;
 
-    /// Returns whether the operation is a read that found a value.
-    fn has_found(&self) -> bool;
+    /// Returns the values that the operation has read.
+    fn found(&self) -> &[Edn];
 }
 
 impl FromMicroOp for ListOp<Edn, Edn> {
@@ -130,8 +130,11 @@ impl FromMicroOp for ListOp<Edn, Edn> {
         }
     }
 
-    fn has_found(&self) -> bool {
-        matches!(self, ListOp::Read(_, Some(list)) if !list.is_empty())
+    fn found(&self) -> &[Edn] {
+        match self {
+            ListOp::Read(_, Some(list)) => list,
+            _ => &[],
+        }
     }
 }
 
@@ -155,8 +158,11 @@ impl FromMicroOp for RegisterOp<Edn, Edn> {
         }
     }
 
-    fn has_found(&self) -> bool {
-        matches!(self, RegisterOp::Read(_, Some(value)) if !value.is_nil())
+    fn found(&self) -> &[Edn] {
+        match self {
+            RegisterOp::Read(_, value) => value.as_slice(),
+            RegisterOp::Write(..) => &[],
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::checker::ConsistencyModel;
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::Operation;
 use glomer_checkers_core::internal::objects::Txn;
 
@@ -14,7 +15,9 @@ pub(super) struct TxnReads {
     written: BTreeMap<usize, u64>,
     /// The index of the operation that first wrote each of these keys.
     writes: BTreeMap<u64, usize>,
-    /// Pairs of a thread and a key whose value it has read.
+    /// The values that probes tried to write, by key. Another value, such as a default of 0, shows no write.
+    values: BTreeSet<(Edn, Edn)>,
+    /// Pairs of a thread and a key from which it has read such a value.
     seen: BTreeSet<(usize, u64)>,
     /// Whether a write must reach the other nodes. Weaker models allow reads that lag behind for ever.
     is_strict: bool,
@@ -28,6 +31,7 @@ impl TxnReads {
         TxnReads {
             written: BTreeMap::new(),
             writes: BTreeMap::new(),
+            values: BTreeSet::new(),
             seen: BTreeSet::new(),
             is_strict: setting
                 .consistency_models
@@ -41,6 +45,13 @@ impl TxnReads {
 
 impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Txn<Mop>, Txn<Mop>>) {
+        if stage == Stage::Probe {
+            // The result counts, too, because a node may return numbers as strings.
+            let txns = [&operation.op].into_iter().chain(operation.output());
+            let mops = txns.flat_map(|txn| &txn.0);
+            self.values
+                .extend(mops.filter_map(|mop| Some((mop.key().clone(), mop.written()?.clone()))));
+        }
         match (stage, operation.output()) {
             (Stage::Probe, Some(_)) => {
                 if let Some(key) = operation.op.0.first().and_then(|mop| number(mop.key())) {
@@ -49,7 +60,11 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
                 }
             }
             (Stage::Final, Some(Txn(mops))) => {
-                let found = mops.iter().filter(|mop| mop.has_found());
+                let found = mops.iter().filter(|mop| {
+                    let is_written =
+                        |value: &Edn| self.values.contains(&(mop.key().clone(), value.clone()));
+                    mop.found().iter().any(is_written)
+                });
                 self.seen
                     .extend(found.filter_map(|mop| Some((thread, number(mop.key())?))));
             }
