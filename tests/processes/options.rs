@@ -85,6 +85,65 @@ fn a_number_as_the_only_node_name_gets_a_warning() {
 }
 
 #[test]
+fn a_list_item_after_a_space_gets_a_warning() {
+    let sandbox = Sandbox::new();
+    for (options, warning) in [
+        (
+            "--nemesis duplicate kill",
+            Some("`kill` is not part of --nemesis"),
+        ),
+        (
+            "--consistency-models read-committed serializable",
+            Some("`serializable` is not part of --consistency-models"),
+        ),
+        ("--nemesis duplicate -- kill", None),
+        ("--nemesis duplicate fast", None),
+        ("kill serializable", None),
+    ] {
+        let options = ["--bin", FLOOD].into_iter().chain(options.split(' '));
+        let (code, text) = test(&sandbox, &Vec::from_iter(options));
+        assert_eq!(code, Some(0), "{text}");
+        match warning {
+            Some(warning) => assert!(text.contains(warning), "{text}"),
+            None => assert!(!text.contains("is not part of"), "{text}"),
+        }
+    }
+}
+
+#[test]
+fn a_variable_that_the_command_ignores_gets_a_warning() {
+    let sandbox = Sandbox::new();
+    let home = sandbox.0.path().to_str().unwrap();
+    for (name, value, warns) in [
+        ("GLOMER_SEED", "5", true),
+        ("GLOMER_WHAT_IF", "drop:n0:n1:1", true),
+        ("GLOMER_SHRINK", "0", true),
+        ("GLOMER_HOME", "relative", true),
+        ("GLOMER_HOME", "", false),
+        ("GLOMER_HOME", home, false),
+    ] {
+        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+            .args("test -w broadcast --clock virtual --time-limit 2 --seed 1".split(' '))
+            .args(["--bin", FLOOD])
+            .envs([
+                ("XDG_STATE_HOME", home),
+                ("XDG_CACHE_HOME", home),
+                (name, value),
+            ])
+            .current_dir(home)
+            .output()
+            .unwrap();
+        let text = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.success(), "{text}");
+        assert_eq!(
+            text.contains(&format!("{name} has no effect")),
+            warns,
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn lists_may_have_spaces_and_numbers_may_be_ratios() {
     let sandbox = Sandbox::new();
     let forms = [

@@ -13,6 +13,13 @@ pub(crate) fn cache() -> Option<PathBuf> {
     folder("XDG_CACHE_HOME", ".cache")
 }
 
+/// Returns a warning if `GLOMER_HOME` has a path that [`folder`] ignores.
+pub(crate) fn warning() -> Option<String> {
+    let path = PathBuf::from(env::var_os("GLOMER_HOME")?);
+    (path.is_relative() && !path.as_os_str().is_empty())
+        .then(|| "GLOMER_HOME has no effect, because it is not an absolute path".to_owned())
+}
+
 /// Returns `GLOMER_HOME`, or a folder of the XDG Base Directory Specification. A relative path counts as
 /// unset, since it may lead into the folder of another person.
 fn folder(variable: &str, default: &str) -> Option<PathBuf> {

@@ -11,9 +11,9 @@ pub(super) mod seeds;
 mod series;
 pub(super) mod signals;
 
-use std::io;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::{env, io};
 
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
 use glomer_test::internal::case::{Case, Style};
@@ -24,6 +24,7 @@ use glomer_test::internal::stored::schedule::StoredSchedule;
 use self::job::{Job, Logs};
 use self::seeds::Seeds;
 use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions, program};
+use crate::command::stored::home;
 use crate::command::terminal::layout::print_error;
 use crate::command::terminal::shell::shell_command;
 use crate::command::usage;
@@ -168,6 +169,8 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     }
     notes.extend(fit::size_warning(&plan).filter(|_| file.is_none()));
     notes.extend(given.ignored(&plan, Style::Options));
+    notes.extend(typed.missing_commas());
+    notes.extend(ignored_variables());
     notes.extend(typed.always.iter().rev().skip(1).map(|program| {
         format!(
             "--always {} has no effect, because a later --always replaces it",
@@ -180,6 +183,20 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     }
     notes.iter().for_each(print_error);
     Ok((workload.clone(), case))
+}
+
+/// Returns a warning for each environment variable that the user may expect to affect the command.
+fn ignored_variables() -> impl Iterator<Item = String> {
+    let of_tests = [
+        ("GLOMER_SEED", "--seed NUM --runs 1"),
+        ("GLOMER_WHAT_IF", "--what-if"),
+        ("GLOMER_SHRINK", "--no-shrink"),
+    ];
+    of_tests
+        .into_iter()
+        .filter(|(name, _)| env::var_os(name).is_some_and(|value| !value.is_empty()))
+        .map(|(name, option)| format!("{name} has no effect outside of `cargo test`; use {option}"))
+        .chain(home::warning())
 }
 
 fn runs(
