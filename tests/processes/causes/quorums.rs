@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use glomer_runtime::sim::{Latency, ms};
+use glomer_runtime::sim::{Latency, Turn, ms};
 use glomer_runtime::{prelude::*, quorum};
+use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::internal::engine::journal::{EventKind, NetEvent};
 use glomer_workbench::{Test, Tests, workloads};
 use serde_json::{Value, json};
@@ -146,4 +147,25 @@ fn a_large_run_draws_the_votes_of_the_failing_read_and_sums_up_others() {
             "query_ok found=",
         ],
     );
+}
+
+#[test]
+fn a_multicast_in_flight_does_not_claim_that_its_copies_arrived() {
+    let mut writes = vec![json!({"thread": 2, "at": 0, "f": "write", "value": "[7 0]"}); 20];
+    writes.push(json!({"thread": 0, "at": 1, "f": "write", "value": "[3 1]"}));
+    // With so many receivers, the diagram has no row for each.
+    let nodes = Vec::from_iter((0..12).map(|index| format!("n{index}")));
+    let schedule = json!({
+        "workload": "lin-kv", "seed": 1, "nodes": nodes, "concurrency": 24, "time-limit": 5,
+        "operations": writes, "faults": [],
+    });
+    let tests = Test::new(workloads::LinKv::default())
+        .schedule(Schedule::from_json(&schedule.to_string()).unwrap())
+        .shrink(ms(0))
+        .latency(Latency::constant(ms(10)))
+        .always(|_: &mut (), turn: &Turn<'_, Replica>| {
+            assert!(turn.node != "n0" || turn.now < ms(1000));
+        })
+        .run::<Replica>();
+    Failure::new(tests).assert_shows(&["store key=3", "(also sent to n"], &[]);
 }
