@@ -144,6 +144,19 @@ fn options_apply_or_say_that_they_do_not() {
 }
 
 #[test]
+fn a_store_that_began_empty_has_no_default_value() {
+    let history = ["[:w 1 1]", "[:r 1 1]", "[:r 1 999]"].map(|mop| {
+        let entry = |kind| format!("{{:process 0, :type :{kind}, :f :txn, :value [{mop}]}}\n");
+        entry("invoke") + &entry("ok")
+    });
+    let (history, model) = (history.concat(), "--consistency-models serializable");
+    expect(&history, model, VALID, "values that were never written");
+    let empty = format!("{model} --initial-value null");
+    expect(&history, &empty, INVALID, "never got that value");
+    expect(&history.replace("999", "nil"), &empty, VALID, "");
+}
+
+#[test]
 fn a_store_may_not_have_been_empty() {
     let (a, b) = (
         r#"get "key": "a", "value": 4"#,

@@ -15,6 +15,9 @@ pub struct Expected {
     pub bank: Bank,
     /// The value of each register at the start. Default: null.
     pub initial_value: Edn,
+    /// Whether the user gave the initial value, even if it is null. Otherwise, transactions may read a default such
+    /// as 0 from a register without a write, as under Maelstrom. Default: `false`.
+    pub is_initial_value_given: bool,
     /// Whether each register may begin with any value, as in a store that was not empty. Default:
     /// `false`.
     pub unknown_initial_values: bool,
@@ -26,6 +29,7 @@ impl Default for Expected {
             consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
             bank: Bank::new(),
             initial_value: Edn::Nil,
+            is_initial_value_given: false,
             unknown_initial_values: false,
         }
     }

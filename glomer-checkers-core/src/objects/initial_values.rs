@@ -62,6 +62,7 @@ pub(super) fn with_initial_values(
 ) -> Verdict {
     let initial: FxHashMap<&Edn, &Edn> = match &expected.initial_value {
         _ if expected.unknown_initial_values => unwritten(history),
+        Edn::Nil if expected.is_initial_value_given => FxHashMap::default(),
         Edn::Nil => return check(history),
         value => reads(history).map(|(key, _)| (key, value)).collect(),
     };

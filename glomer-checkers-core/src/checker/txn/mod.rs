@@ -569,7 +569,7 @@ fn unwritten_warning(txns: &TxnHistory<'_>) -> Option<String> {
     let unwritten = txns.unwritten_reads();
     let (first, mop, value) = *unwritten.first()?;
     let at = first.at.index;
-    if unwritten.iter().all(|(_, _, other)| *other == value) {
+    if unwritten.iter().all(|(_, _, other)| *other == value) && !txns.follows_a_write(first, mop) {
         return Some(format!(
             "reads returned {} for registers that were never written ({}, the first in operation \
              {at}): return null instead (Maelstrom accepts this)",

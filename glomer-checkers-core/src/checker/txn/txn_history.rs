@@ -5,7 +5,7 @@
 //! write that made another one intermediate. It stops with an assertion if a list contains an
 //! element that no completion wrote. For the other cases, this module creates a warning.
 
-use std::iter;
+use std::{iter, ptr};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -401,6 +401,17 @@ impl<'a> TxnHistory<'a> {
             }
         }
         unwritten
+    }
+
+    /// Returns whether a write to the key of a read certainly came first: in its own transaction, or in one that
+    /// succeeded before it began.
+    pub(super) fn follows_a_write(&self, reader: &Entry, read: &Mop) -> bool {
+        let is_write = |mop: &Mop| mop.is_write && mop.key == read.key;
+        let mut own = reader.mops.iter().take_while(|mop| !ptr::eq(*mop, read));
+        let request = self.results().find(|(_, ok)| ptr::eq(*ok, reader));
+        let start = request.map_or(reader.at, |(request, _)| request.at);
+        let earlier = self.oks().filter(|ok| ok.at < start);
+        own.any(is_write) || earlier.flat_map(|ok| &ok.mops).any(is_write)
     }
 
     /// Returns a copy of the transactions in which reads of registers return null instead of values that

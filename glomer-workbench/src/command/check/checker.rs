@@ -25,8 +25,6 @@ pub(super) struct Requirements {
     pub(super) availability: Option<Availability>,
     /// Whether the user gave the consistency models.
     pub(super) has_models: bool,
-    /// Whether the user gave an initial value, perhaps null.
-    pub(super) has_initial_value: bool,
     /// Whether the user gave an option for banks.
     pub(super) has_bank: bool,
     /// Whether the history is that of a run, whose verdict must stay the same.
@@ -117,7 +115,7 @@ impl<'a> Checker<'a> {
             ("`--consistency-models`", given.has_models, may_have_models),
             (
                 "`--initial-value`",
-                given.has_initial_value,
+                given.expected.is_initial_value_given,
                 has(Object::has_initial_value),
             ),
             (
@@ -156,6 +154,7 @@ impl<'a> Checker<'a> {
         has_values
             || match object.name() {
                 LinKv::NAME => given.has_models || !given.is_run,
+                _ if object.has_initial_value() && given.expected.is_initial_value_given => true,
                 _ => !given.is_run && object.has_keys(history),
             }
     }
@@ -290,7 +289,7 @@ impl<'a> Checker<'a> {
             return Err(TRUNCATED_WRITE.to_owned());
         }
         if given.expected.unknown_initial_values
-            || given.has_initial_value && validity != Validity::True
+            || given.expected.is_initial_value_given && validity != Validity::True
         {
             return Ok(None);
         }

@@ -160,7 +160,6 @@ impl Args {
             expected: self.expected(),
             availability: self.availability,
             has_models: !self.has_default_models,
-            has_initial_value: self.initial_value.is_some(),
             has_bank: self.total_amount.is_some() || self.allow_negative_balances,
             is_run,
             is_guessed: self.workload.is_none() && !is_run,
@@ -181,6 +180,7 @@ impl Args {
             .clone_from(&self.consistency_models);
         expected.bank = bank;
         expected.unknown_initial_values = self.unknown_initial_values;
+        expected.is_initial_value_given = self.initial_value.is_some();
         if let Some(value) = &self.initial_value {
             expected.initial_value = match Edn::parse(value) {
                 _ if value == "null" => Edn::Nil,
