@@ -96,6 +96,8 @@ fn a_list_item_after_a_space_gets_a_warning() {
             "--consistency-models read-committed serializable",
             Some("`serializable` is not part of --consistency-models"),
         ),
+        ("--nodes a b", Some("`b` is not part of --nodes")),
+        ("--nodes a,b fast", None),
         ("--nemesis duplicate -- kill", None),
         ("--nemesis duplicate fast", None),
         ("kill serializable", None),
@@ -114,32 +116,28 @@ fn a_list_item_after_a_space_gets_a_warning() {
 fn a_variable_that_the_command_ignores_gets_a_warning() {
     let sandbox = Sandbox::new();
     let home = sandbox.0.path().to_str().unwrap();
-    for (name, value, warns) in [
-        ("GLOMER_SEED", "5", true),
-        ("GLOMER_WHAT_IF", "drop:n0:n1:1", true),
-        ("GLOMER_SHRINK", "0", true),
-        ("GLOMER_HOME", "relative", true),
-        ("GLOMER_HOME", "", false),
-        ("GLOMER_HOME", home, false),
+    let (test, challenge) = ("test -w broadcast --time-limit 2", "challenge 3a");
+    for (command, name, value, warns) in [
+        (test, "GLOMER_SEED", "5", true),
+        (challenge, "GLOMER_SEED", "5", true),
+        (test, "GLOMER_WHAT_IF", "drop:n0:n1:1", true),
+        (test, "GLOMER_SHRINK", "0", true),
+        (test, "GLOMER_HOME", "relative", true),
+        (test, "GLOMER_HOME", "", false),
+        (test, "GLOMER_HOME", home, false),
     ] {
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-            .args("test -w broadcast --clock virtual --time-limit 2 --seed 1".split(' '))
-            .args(["--bin", FLOOD])
-            .envs([
-                ("XDG_STATE_HOME", home),
-                ("XDG_CACHE_HOME", home),
-                (name, value),
-            ])
+            .args(command.split(' '))
+            .args(["--clock=virtual", "--seed=1", "--bin", FLOOD])
+            .envs([("XDG_STATE_HOME", home), ("XDG_CACHE_HOME", home)])
+            .env(name, value)
             .current_dir(home)
             .output()
             .unwrap();
         let text = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.success(), "{text}");
-        assert_eq!(
-            text.contains(&format!("{name} has no effect")),
-            warns,
-            "{text}"
-        );
+        let warning = format!("{name} has no effect");
+        assert_eq!(text.contains(&warning), warns, "{text}");
     }
 }
 

@@ -29,13 +29,13 @@ use serde::{Deserialize, Serialize};
 use self::table::{CHALLENGES, Challenge};
 use crate::command::options::Output;
 use crate::command::options::program::{self, ProgramOptions};
-use crate::command::terminal::layout::{fitted, print};
+use crate::command::terminal::layout::{fitted, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::{Job, Logs};
 use crate::command::test::output::warn_of_unrepeatable;
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
-use crate::command::test::{fit, signals};
+use crate::command::test::{fit, ignored_variables, signals};
 use crate::drivers::process::Launch;
 use crate::drivers::{NodeKind, terminal};
 
@@ -218,6 +218,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         .collect();
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
+    ignored_variables().for_each(|warning| print_error(&warning));
     let interrupt = signals::interrupt()?;
     let mut outcomes = Vec::new();
     let mut worst = Ending::Valid;

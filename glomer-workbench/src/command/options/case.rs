@@ -295,6 +295,8 @@ impl CaseOptions {
                 "--nemesis"
             } else if self.consistency_models.is_some() && word.parse::<ConsistencyModel>().is_ok() {
                 "--consistency-models"
+            } else if self.nodes.len() == 1 && node_name(word).is_ok() {
+                "--nodes"
             } else {
                 return None;
             };

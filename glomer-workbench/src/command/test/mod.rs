@@ -186,16 +186,18 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
 }
 
 /// Returns a warning for each environment variable that the user may expect to affect the command.
-fn ignored_variables() -> impl Iterator<Item = String> {
+pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
     let of_tests = [
-        ("GLOMER_SEED", "--seed NUM --runs 1"),
+        ("GLOMER_SEED", "--seed"),
         ("GLOMER_WHAT_IF", "--what-if"),
         ("GLOMER_SHRINK", "--no-shrink"),
     ];
     of_tests
         .into_iter()
         .filter(|(name, _)| env::var_os(name).is_some_and(|value| !value.is_empty()))
-        .map(|(name, option)| format!("{name} has no effect outside of `cargo test`; use {option}"))
+        .map(|(name, option)| {
+            format!("{name} has no effect outside of `cargo test`; `glomer test` has {option}")
+        })
         .chain(home::warning())
 }
 
