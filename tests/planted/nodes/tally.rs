@@ -54,7 +54,8 @@ fn add(tally: &mut Tally, cx: &Context, delta: u64) {
 
 #[handler("read", reply = "value")]
 fn read(tally: &Tally) -> u64 {
-    tally.parts.values().sum()
+    // Parts that count twice grow without bound, and an overflow would be a second bug.
+    tally.parts.values().copied().fold(0, u64::saturating_add)
 }
 
 #[every("500ms")]
