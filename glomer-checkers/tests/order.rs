@@ -467,6 +467,31 @@ fn a_read_of_an_unwritten_value_is_explained() {
 }
 
 #[test]
+fn the_states_before_an_operation_include_those_of_concurrent_ones() {
+    let last_line = |history: Vec<_>| {
+        let verdict = linearizable(&history.into_iter().collect(), &REGISTER);
+        verdict.reasons()[0].lines().pop().unwrap()
+    };
+    // The second write surrounds the read, lies within it, or overlaps one of its ends.
+    for (start, end) in [(15, 60), (30, 35), (15, 30), (30, 60)] {
+        let history = vec![write(1, 0, 10), write(2, start, end), read(7, 20, 50)];
+        let expected = "In every possible order, the state before it is 1 or 2.";
+        assert_eq!(last_line(history), expected, "{start} to {end}");
+    }
+    // The second cas is possible only after the first.
+    let chain = vec![
+        write(1, 0, 10),
+        cas(1, 2, 15, 60),
+        cas(2, 3, 16, 70),
+        read(7, 20, 50),
+    ];
+    assert!(last_line(chain).ends_with("the state before it is 1 or 2 or 3."));
+    let writes = (1..5).map(|value| write(value, value.into(), 60));
+    let many = writes.chain([read(7, 20, 50)]).collect();
+    assert!(!last_line(many).contains("every possible order"));
+}
+
+#[test]
 fn two_cas_from_the_same_value_are_explained() {
     let history = [write(1, 0, 10), cas(1, 2, 20, 40), cas(1, 3, 30, 50)];
     assert_why(

@@ -160,4 +160,7 @@ pub mod __private {
     pub use std::result::Result;
     pub use std::time::Duration;
     pub use std::vec::Vec;
+
+    /// A second `#[handlers]` for a type implements this twice. The compiler's message then shows the name.
+    pub trait WriteOneHandlersImplPerTypeAndFreeFunctionsElsewhere {}
 }

@@ -346,12 +346,8 @@ fn a_type_receives_only_the_header_fields_that_it_declares() {
         "`query`: 2 fields, expected one, named like a variant of Query"
     );
     assert_eq!(
-        text(r#"{"type":"query","msg_id":1,"All":null}"#)
-            .split(": ")
-            .nth(1),
-        Some(
-            "a body is an object with fields, but this serializes as a string; use a struct or a map, or name a field for it with `reply = \"…\"`"
-        )
+        value(r#"{"type":"query","msg_id":1,"All":null}"#),
+        json!({"type": "query_ok", "in_reply_to": 1, "All": null})
     );
 }
 

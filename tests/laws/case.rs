@@ -104,6 +104,9 @@ impl Case {
         if matches!(way, Way::Run | Way::Search) {
             case.draw_command(rng);
         }
+        if matches!(way, Way::Run | Way::Search | Way::Test) {
+            case.draw_client_nodes();
+        }
         case
     }
 
@@ -166,6 +169,19 @@ impl Case {
             "nodes-file" => self.set(option, NODES_FILE),
             _ => self.set(option, self.nodes.join(",")),
         }
+    }
+
+    /// Leaves the first node without clients. A planted bug may need its clients, and `eventually` its set-up.
+    fn draw_client_nodes(&mut self) {
+        let is_possible = self.nodes.len() > 2 && !self.is_wrong() && !self.has("eventually");
+        if is_possible && Rng::named(self.seed, &["client nodes"]).chance(0.2) {
+            self.set("client-nodes", self.nodes[1..].join(","));
+        }
+    }
+
+    /// Returns the nodes that serve clients.
+    pub(crate) fn client_nodes(&self) -> &[String] {
+        &self.nodes[usize::from(self.has("client-nodes"))..]
     }
 
     fn draw_workload(&mut self, rng: &Rng) {

@@ -127,9 +127,10 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         }
         "node-count" => test.nodes(number() as usize),
         "concurrency" => test.concurrency(match value.strip_suffix('n') {
-            Some(each) => each.parse::<usize>().expect("a number") * case.nodes.len(),
+            Some(each) => each.parse::<usize>().expect("a number") * case.client_nodes().len(),
             None => number() as usize,
         }),
+        "client-nodes" => test.client_nodes(value.split(',')),
         "rate" => test.rate(number()),
         "time-limit" => test.time_limit(seconds()),
         "latency" => test.latency(latency(case.get("latency-dist"), millis())),

@@ -87,14 +87,22 @@ impl Stored {
         let history = json_lines(&read(folder, "history.jsonl"));
         let probes =
             json_lines(&fs::read_to_string(folder.join("probes.jsonl")).unwrap_or_default());
+        let arguments = schedule["arguments"].as_array().into_iter().flatten();
+        let named = arguments
+            .skip_while(|word| *word != "--client-nodes")
+            .nth(1);
+        let client_nodes: Vec<String> = match named {
+            Some(names) => text(names).split(',').map(str::to_owned).collect(),
+            None => nodes.clone(),
+        };
         let smallest = folder.join("smallest");
         let has_smallest = smallest.join("run.json").exists();
         Stored {
             folder: folder.to_owned(),
             summary: json("run.json"),
             results: json("results.json"),
-            operations: operations(&history, &nodes, number(&schedule["concurrency"])),
-            probes: operations(&probes, &nodes, number(&schedule["concurrency"])),
+            operations: operations(&history, &client_nodes, number(&schedule["concurrency"])),
+            probes: operations(&probes, &client_nodes, number(&schedule["concurrency"])),
             messages: messages.collect(),
             smallest: has_smallest.then(|| Box::new(Stored::open(&smallest))),
             schedule,

@@ -32,6 +32,7 @@ pub(crate) fn parse(line: &str) -> Test {
         "recovery_time" => test.recovery_time(duration(code)),
         "delivery" if code == "Delivery::InTurn" => test.delivery(Delivery::InTurn),
         "links" => test.links(string(code).parse().unwrap()),
+        "client_nodes" => test.client_nodes(code.split('"').skip(1).step_by(2)),
         "require_progress" => test.require_progress(),
         "require_failover" => test.require_failover(),
         "probes" => test.probes(code == "true"),

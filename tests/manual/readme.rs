@@ -433,3 +433,23 @@ fn the_page_of_the_lock_service_matches_its_programs() {
         );
     }
 }
+
+#[test]
+fn the_page_of_roles_and_retries_matches_its_example() {
+    let page = read("docs/how-to/roles-and-retries.md");
+    let files = [
+        "src/lib.rs",
+        "src/shardd.rs",
+        "src/workload.rs",
+        "tests/shards.rs",
+    ];
+    let sources = files.map(|file| read(format!("examples/shards/{file}")));
+    let code = blocks(&page, "rust");
+    assert_eq!(code.len(), 7);
+    for block in code {
+        assert!(
+            sources.iter().any(|source| source.contains(block)),
+            "no program contains these lines:\n{block}"
+        );
+    }
+}

@@ -19,6 +19,7 @@ mod options;
 mod probes;
 mod replay;
 mod replicas;
+mod roles;
 mod same_run;
 mod search;
 mod searched;

@@ -361,7 +361,7 @@ fn between_sums<Op, Output>(
     read: &Read,
 ) -> Reason {
     let Read { sum, end, .. } = *read;
-    let who = history.node(read.process).unwrap_or("A read");
+    let who = history.only_node(read.process).unwrap_or("A read");
     let allowed = match sums::possible_during(adds, read) {
         Some(sums) => format!(
             "At that time, the additions allowed {}.",
@@ -424,7 +424,7 @@ fn out_of_bounds<Op, Output>(
                 max += i128::from(delta.max(0));
             }
             CounterOp::Read(sum) if sum < min || max < sum => {
-                let (who, index) = (history.who(operation.process), operation.invoked.index);
+                let (who, index) = (history.who_got(operation), operation.invoked.index);
                 let text = format!(
                     "{who} returned {sum} at {at} (operation {index}). By then, the additions \
                      allowed {min} to {max}."
@@ -439,7 +439,7 @@ fn out_of_bounds<Op, Output>(
                     let text = format!(
                         "An addition of {delta} would explain it, but {} refused it with a definite error, which \
                          guarantees that nothing changed.",
-                        history.who(addition.process)
+                        history.who_got(addition)
                     );
                     reason = reason.because(text, [addition.invoked.index]);
                 }
@@ -462,7 +462,7 @@ fn why<Op, Output>(
     let reader = history
         .iter()
         .find(|operation| operation.completed == Some(at))?;
-    let (node, index) = (history.node(reader.process), reader.invoked.index);
+    let (node, index) = (history.node_of(reader), reader.invoked.index);
     let ends = acceptable
         .iter()
         .flat_map(|(lower, upper)| [*lower, *upper]);
@@ -496,16 +496,15 @@ fn why<Op, Output>(
             "The sum is correct with the {} that failed with a definite error, which guarantees that \
              nothing changed. {} refused to add {delta} at {}.",
             counted(refused.len(), "addition"),
-            history.who(first.process),
+            history.who_got(first),
             first.completed.unwrap_or(first.invoked)
         );
         return Some(reason.because(text, [first.invoked.index]));
     }
     // The ends of the ranges say nothing about which indeterminate additions took effect.
     let is_certain = |difference| acceptable == [(sum, sum)] && has_one_subset(added, difference);
-    let is_remote = |operation: &Operation<Op, Output>| {
-        history.node(operation.process) != history.node(reader.process)
-    };
+    let is_remote =
+        |operation: &Operation<Op, Output>| history.node_of(operation) != history.node_of(reader);
     let missing = come_to(
         history,
         |delta| contains(acceptable, read + delta),
@@ -596,7 +595,7 @@ fn come_to<Op, Output>(
     let added = || added.iter().filter(|(operation, _)| may_be(operation));
     let mut sums: BTreeMap<&str, i128> = BTreeMap::new();
     for (operation, delta) in added() {
-        if let Some(node) = history.node(operation.process) {
+        if let Some(node) = history.node_of(operation) {
             *sums.entry(node).or_default() += delta;
         }
     }
@@ -606,7 +605,7 @@ fn come_to<Op, Output>(
         let mut cited: Vec<usize> = added()
             .filter(|(addition, _)| {
                 history
-                    .node(addition.process)
+                    .node_of(addition)
                     .is_some_and(|node| nodes.contains(&node))
             })
             .map(|(addition, _)| addition.invoked.index)
@@ -623,7 +622,7 @@ fn come_to<Op, Output>(
     let same: Vec<_> = added().filter(|(_, delta)| fits(*delta)).collect();
     if (1..=MAX_NAMED).contains(&same.len()) {
         let named = same.iter().map(|(operation, delta)| {
-            let (node, index) = (history.node(operation.process), operation.invoked.index);
+            let (node, index) = (history.node_of(operation), operation.invoked.index);
             let by = node.map(|node| format!(" by {node}")).unwrap_or_default();
             format!("{delta}{by} at {} (operation {index})", operation.invoked)
         });

@@ -289,7 +289,7 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
     let error = error.map(|error| format!(" with {}", Excerpt(error)));
     let refusal = phrase!(
         "{} refused it{} at {} ({}). A definite error guarantees that nothing changed.",
-        history.node_phrase(addition.process),
+        history.who_got(addition),
         error.unwrap_or_default(),
         addition.completed.unwrap_or(added),
         aside(added.index)
@@ -413,10 +413,7 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     let value = edn(element.value);
     let shown = Excerpt(&value).to_string();
     let known = ended_at(history, known.at).map(|operation| {
-        let (who, index) = (
-            history.node_phrase(operation.process),
-            operation.invoked.index,
-        );
+        let (who, index) = (history.who_got(operation), operation.invoked.index);
         let did = if known.by_a_read {
             "first returned"
         } else {
@@ -447,7 +444,7 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         reason = reason.says(was_read(history, read));
     }
     if let Some(read) = read {
-        if let Some(node) = history.node(read.process) {
+        if let Some(node) = history.node_of(read) {
             reason = reason.carried(Carried {
                 value,
                 node: node.to_owned(),
@@ -457,7 +454,7 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         reason = reason.says(phrase!(
             "The {} from {} at {} ({}) lacks it.",
             if read.is_final { "final read" } else { "read" },
-            history.node_phrase(read.process),
+            history.who_got(read),
             *absent,
             aside(absent.index)
         ));
@@ -507,7 +504,7 @@ fn was_read<Op, Output>(
     history: &TypedHistory<Op, Output>,
     read: &Operation<Op, Output>,
 ) -> Phrase {
-    let (who, at) = (history.node_phrase(read.process), read.invoked);
+    let (who, at) = (history.who_got(read), read.invoked);
     phrase!(
         "A client read it from {} at {} ({}).",
         who,

@@ -92,7 +92,7 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
     let shown = |(at, operation): (Moment, &Operation<Op, Output>)| {
         phrase!(
             "{} gave out {} at {} ({}).",
-            history.node_phrase(operation.process),
+            history.who_got(operation),
             Excerpt(&id).to_string(),
             at,
             aside(operation.invoked.index)

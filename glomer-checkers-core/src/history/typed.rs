@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use self::cast::Cast;
+use self::cast::{Cast, sent_to};
 use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::typed::cast::TypedHistoryExt;
@@ -63,6 +63,9 @@ pub struct Operation<Op, Output> {
     pub partial: Option<Output>,
     /// Whether the operation belongs to the final phase, after recovery.
     pub is_final: bool,
+    /// The node that got the request, if that is not the node of the process.
+    #[doc(hidden)]
+    pub sent_to: Option<Box<str>>,
 }
 
 impl<Op, Output> Operation<Op, Output> {
@@ -78,6 +81,7 @@ impl<Op, Output> Operation<Op, Output> {
             error: None,
             partial: None,
             is_final: false,
+            sent_to: None,
         }
     }
 
@@ -163,21 +167,43 @@ impl<Op, Output> TypedHistory<Op, Output> {
         self.cast.threads == 0
     }
 
-    /// Returns the node that a process sends requests to, if known.
+    /// Returns the node that a process belongs to, if known. Its client may also send requests to other
+    /// nodes; see [`node_of`](TypedHistory::node_of).
     pub fn node(&self, process: u64) -> Option<&str> {
         self.cast.node(process)
     }
 
-    /// Returns that node for use in a sentence: `n2`, or `the node of process 7` if it is unknown,
-    /// as in histories of other tools.
+    /// Returns the node that got the request of an operation, if known. Of several requests, the last one
+    /// counts. If the operation did not succeed, the last one that failed counts.
+    pub fn node_of<'a, O, P>(&'a self, operation: &'a Operation<O, P>) -> Option<&'a str> {
+        let sent_to = operation.sent_to.as_deref();
+        sent_to.or_else(|| self.node(operation.process))
+    }
+
+    /// Returns the node that got all requests of a process, if there is one.
+    pub(crate) fn only_node(&self, process: u64) -> Option<&str> {
+        self.cast.only_node(process)
+    }
+
+    /// Returns [`node_of`](TypedHistory::node_of) as a phrase.
+    pub(crate) fn who_got<O, P>(&self, operation: &Operation<O, P>) -> Phrase {
+        match self.node_of(operation) {
+            Some(node) => node.into(),
+            None => self.node_phrase(operation.process),
+        }
+    }
+
+    /// Returns the node that got the requests of a process, for use in a sentence: `n2`. Returns `the node of
+    /// process 7` if it is unknown, as in histories of other tools, and `a node` if there were several.
     pub fn who(&self, process: u64) -> String {
         self.node_phrase(process).to_string()
     }
 
     /// Returns the words of [`who`](TypedHistory::who) as a phrase.
     pub(crate) fn node_phrase(&self, process: u64) -> Phrase {
-        match (self.node(process), self.client(process)) {
+        match (self.only_node(process), self.client(process)) {
             (Some(node), _) => node.into(),
+            (None, _) if self.node(process).is_some() => "a node".into(),
             (None, Some(Edn::String(name))) => format!("the node of client {name}").into(),
             (None, Some(name)) => format!("the node of client {name}").into(),
             (None, None) => phrase!("the node of {}", Part::Process(process)),
@@ -270,6 +296,7 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
             error: completion.and_then(|op| op.error.clone()),
             partial,
             is_final: invocation.is_final,
+            sent_to: completion.and_then(sent_to).map(Into::into),
         }))
     }
 }

@@ -91,6 +91,7 @@ fn locks<Output>(
             error: None,
             partial: None,
             is_final: operation.is_final,
+            sent_to: operation.sent_to.clone(),
         }
     });
     history.same_cast(operations.collect())

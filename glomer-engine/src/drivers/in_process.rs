@@ -112,7 +112,8 @@ pub fn run_with(
     run.cases = nodes.host.take_cases();
     run.unsettled = nodes.unsettled;
     if run.fails_in_the_end() {
-        run.last_states = nodes.host.state_excerpts(0);
+        let stuck = run.stuck_nodes();
+        run.last_states = nodes.host.state_excerpts(&stuck);
     }
     run.note_choices(&chooser, nodes.host.choices());
     run.checked_states = nodes.host.checked_states();
@@ -362,7 +363,7 @@ impl InProcess<'_> {
                         time: 0,
                         node: name.clone(),
                         step: None,
-                        states: self.host.state_excerpts(node),
+                        states: self.host.state_excerpts(&[node]),
                         explains_itself: false,
                     };
                     (now, incident)

@@ -5,6 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use glomer_checkers_core::history::{History, Op, OpType};
+use glomer_checkers_core::internal::SENT_TO;
 use glomer_runtime::sim::{Chooser, Chosen};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
@@ -224,6 +225,23 @@ impl Run {
         let mut last = self.history.0.iter().rev().take_while(|op| op.is_final);
         !self.epilogue.stuck.is_empty()
             || last.any(|op| matches!(op.kind, OpType::Fail | OpType::Info))
+    }
+
+    /// Returns the indices of the nodes that refused or ignored the last tries of the epilogue.
+    #[doc(hidden)]
+    pub fn stuck_nodes(&self) -> Vec<usize> {
+        let pairs = self.epilogue.history.pairs();
+        let names = self.epilogue.stuck.iter().map(|stuck| {
+            let mut tries = pairs.iter();
+            let last = tries.find(|(invoked, _)| Some(&invoked.index) == stuck.tries.last());
+            let sent_to = last.and_then(|(_, completed)| (*completed)?.beside(SENT_TO)?.name());
+            sent_to.unwrap_or(&stuck.node)
+        });
+        let names: Vec<&str> = names.collect();
+        let nodes = &self.schedule.nodes;
+        (0..nodes.len())
+            .filter(|node| names.contains(&&*nodes[*node]))
+            .collect()
     }
 
     /// Describes each option that nodes asked for: `pre_vote = true`.

@@ -82,9 +82,11 @@ impl StateRecorder {
         states.last = text;
     }
 
-    /// Returns the names of the first five nodes whose last states are known, with these states.
-    pub fn last(&self) -> Vec<(String, String)> {
-        let all = self.names.iter().zip(&self.nodes);
+    /// Returns the names of five nodes whose last states are known, with these states. The `first` nodes come first.
+    pub fn last(&self, first: &[usize]) -> Vec<(String, String)> {
+        let others = (0..self.nodes.len()).filter(|node| !first.contains(node));
+        let indices = first.iter().copied().chain(others);
+        let all = indices.map(|node| (&self.names[node], &self.nodes[node]));
         let known = all.filter(|(_, states)| states.left_out.is_none() && !states.last.is_empty());
         let named = known.map(|(name, states)| (name.as_str().to_owned(), states.last.clone()));
         named.take(5).collect()

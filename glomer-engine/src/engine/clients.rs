@@ -32,6 +32,8 @@ struct OpenClient {
     given_up: FxHashSet<u64>,
     /// What the client received instead of the reply to its last request that expired.
     mismatch: Option<Mismatch>,
+    /// When its sleep ends, or its operation has to.
+    alarm: Option<Duration>,
 }
 
 struct PendingRequest {
@@ -81,6 +83,8 @@ pub(super) struct Expired {
     pub(super) client: Address,
     pub(super) owner: Owner,
     pub(super) msg_id: u64,
+    /// Number that the owner gave the request.
+    pub(super) number: u64,
     pub(super) node: usize,
     /// The message type.
     pub(super) request: String,
@@ -92,6 +96,7 @@ pub struct Clients {
     opened: u64,
     open: FxHashMap<Address, OpenClient>,
     deadlines: BTreeSet<(Duration, Address, u64)>,
+    alarms: BTreeSet<(Duration, Address)>,
 }
 
 impl fmt::Debug for Clients {
@@ -114,6 +119,7 @@ impl Clients {
             waiting: FxHashMap::default(),
             given_up: FxHashSet::default(),
             mismatch: None,
+            alarm: None,
         };
         self.open.insert(address, client);
         address
@@ -136,8 +142,31 @@ impl Clients {
         }
     }
 
-    /// Ends the waits of a client for replies.
+    /// Replaces the alarm of a client.
+    pub(super) fn set_alarm(&mut self, address: Address, alarm: Option<Duration>) {
+        let Some(client) = self
+            .open
+            .get_mut(&address)
+            .filter(|client| client.alarm != alarm)
+        else {
+            return;
+        };
+        if let Some(old) = std::mem::replace(&mut client.alarm, alarm) {
+            self.alarms.remove(&(old, address));
+        }
+        self.alarms.extend(alarm.map(|time| (time, address)));
+    }
+
+    /// Takes the next alarm that is due, and returns its client.
+    pub(super) fn take_alarm(&mut self, now: Duration) -> Option<(Address, Owner)> {
+        let (_, address) = *self.alarms.first().filter(|(time, _)| *time <= now)?;
+        self.set_alarm(address, None);
+        Some((address, self.owner(address)?))
+    }
+
+    /// Ends the waits of a client for replies and for its alarm.
     pub fn forget(&mut self, address: Address) {
+        self.set_alarm(address, None);
         if let Some(client) = self.open.get_mut(&address) {
             for (id, wait) in std::mem::take(&mut client.waiting) {
                 client.given_up.insert(id);
@@ -179,12 +208,13 @@ impl Clients {
         self.deadlines.insert((deadline, address, id));
     }
 
-    /// Sets the deadline of all requests for which a client waits.
-    pub(super) fn set_deadline(&mut self, address: Address, deadline: Duration) {
+    /// Sets the deadline of the requests of a client that have none yet.
+    pub(super) fn start_timeouts(&mut self, address: Address, deadline: Duration) {
         let Some(client) = self.open.get_mut(&address) else {
             return;
         };
-        for (id, wait) in &mut client.waiting {
+        let waits = client.waiting.iter_mut();
+        for (id, wait) in waits.filter(|(_, wait)| wait.deadline == Duration::MAX) {
             self.deadlines.remove(&(wait.deadline, address, *id));
             self.deadlines.insert((deadline, address, *id));
             wait.deadline = deadline;
@@ -275,14 +305,17 @@ impl Clients {
             client: address,
             owner: client.owner,
             msg_id: id,
+            number: request.number,
             node: request.node,
             request: request.kind,
         })
     }
 
-    /// Returns when the next timeout expires.
+    /// Returns when the next timeout expires, or the next alarm is due.
     pub fn next_deadline(&self) -> Option<Duration> {
-        self.deadlines.first().map(|(deadline, ..)| *deadline)
+        let timeout = self.deadlines.first().map(|(deadline, ..)| *deadline);
+        let alarm = self.alarms.first().map(|(time, _)| *time);
+        timeout.into_iter().chain(alarm).min()
     }
 }
 

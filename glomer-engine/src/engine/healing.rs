@@ -17,6 +17,9 @@ impl Engine {
         self.network.set_latency(Latency::constant(latency));
         self.network.set_loss(0.0);
         self.network.set_duplicate(0.0);
+        if self.workload.clients_retry() {
+            self.network.shelter_clients();
+        }
         let last = self.network.last_due();
         last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
     }

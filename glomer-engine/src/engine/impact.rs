@@ -40,7 +40,7 @@ use crate::faults::{Duplicate, Effect, Fault, Loss};
 pub struct Impact {
     /// The faults that the user asked for.
     pub faults: Vec<FaultUse>,
-    /// Whether a node sent a message to another node. Services and clients do not count.
+    /// Whether a node sent a message to another node. Services do not count, and clients only if they retry.
     pub nodes_talked: bool,
     /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
@@ -359,13 +359,17 @@ impl Engine {
 
     /// Credits the faults that affected a message which has just been sent, or dropped.
     pub(super) fn count_message(&mut self, kind: EventKind, src: Address, dest: Address) {
+        let is_to_client = self.network.role(dest) == Role::Client;
+        // A client that retries shares the links of a node.
+        let is_loop = src == dest;
+        let [src, dest] = [src, dest].map(|end| self.network.site(end));
         let roles = [src, dest].map(|end| self.network.role(end));
         // Nodes were the first on the network, in their order.
         let (src, dest) = (src.index(), dest.index());
         let (impact, hits) = (&mut self.impact, &mut self.hits);
         match kind {
             EventKind::Send if !roles.contains(&Role::Client) => {
-                impact.nodes_talked |= roles == [Role::Server; 2] && src != dest;
+                impact.nodes_talked |= roles == [Role::Server; 2] && !is_loop;
                 let got = self.network.last_treatment();
                 let is_delayed = impact.credit(|kind| match kind {
                     TrapKind::Latency | TrapKind::Slow => true,
@@ -384,7 +388,7 @@ impl Engine {
                 hits.duplicated += u64::from(got.is_duplicated || got.is_copied);
             }
             // No fault drops a reply to a client that has timed out.
-            EventKind::Drop(why) if roles[1] != Role::Client => {
+            EventKind::Drop(why) if !is_to_client || why != Dropped::Down => {
                 hits.dropped += 1;
                 if why == Dropped::Partition {
                     impact.credit(

@@ -133,10 +133,14 @@ impl Engine {
         };
         let link = delay.links.entry((sender, node)).or_insert_with(|| {
             // These names stay the same when shrinking removes other parts of the run.
-            let (names, count) = (&self.names, self.nodes.len());
+            let (names, count) = (&self.names, self.client_nodes.len());
             let name = match sender {
                 Sender::Thread(thread) => {
-                    format!("client {} of {}", thread / count, names[thread % count])
+                    format!(
+                        "client {} of {}",
+                        thread / count,
+                        names[self.client_nodes[thread % count]]
+                    )
                 }
                 Sender::SetUp => "init".to_owned(),
                 Sender::Other(src) => names[src.index()].to_string(),

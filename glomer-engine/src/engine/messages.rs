@@ -14,7 +14,7 @@ use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
 use super::problem::{NonReply, ProblemKind};
 use super::{Action, Engine, NodeState, Phase, nanos, wire};
-use crate::workloads::client::ClientRequest;
+use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
 use crate::workloads::received::{ReceivedReply, is_error};
 use crate::workloads::run::SetUp;
 use crate::workloads::text::{excerpt, json_text};
@@ -37,6 +37,7 @@ impl Engine {
             number: 0,
             node,
             body: init,
+            timeout: None,
         };
         self.request(now, client, request, self.plan.setting.init_timeout);
     }
@@ -44,12 +45,15 @@ impl Engine {
     /// Sets up a node for the workload.
     pub(super) fn set_up_node(&mut self, now: Duration, node: usize) {
         let client = self.open(Owner::Setup(node));
-        let set_up = self.workload.set_up(node);
+        self.set_up_deadlines[node] = now.saturating_add(self.grace());
+        self.workload
+            .set_up(node, self.names[client.index()].clone());
+        let set_up = self.workload.continue_set_up(now, node, ClientEvent::Wake);
         self.handle_set_up(now, client, node, set_up, None);
     }
 
     /// Sends the requests of a set-up, or ends it. `last` is the last reply of the node.
-    fn handle_set_up(
+    pub(super) fn handle_set_up(
         &mut self,
         now: Duration,
         client: Address,
@@ -58,7 +62,10 @@ impl Engine {
         last: Option<&Edn>,
     ) {
         match set_up {
-            SetUp::Send(requests) => {
+            SetUp::Wait(Wait { requests, wake }) => {
+                let deadline = self.set_up_deadlines[node];
+                let alarm = wake.map_or(deadline, |wake| wake.min(deadline));
+                self.clients.set_alarm(client, Some(alarm));
                 for request in requests {
                     let kind = request.body["type"].as_str().unwrap_or_default();
                     kind.clone_into(&mut self.set_up_with[node]);
@@ -69,6 +76,14 @@ impl Engine {
                 self.clients.close(&mut self.network, client);
                 self.set_up_with[node].clear();
                 self.unready.remove(&node);
+            }
+            SetUp::TimedOut => {
+                let mut problem = format!("no reply within {:?}", self.workload.timeout());
+                if let Some(mismatch) = self.clients.take_mismatch(client) {
+                    problem += &format!("; {mismatch}");
+                }
+                self.clients.close(&mut self.network, client);
+                self.setup_failed(node, problem);
             }
             SetUp::Failed(problem) => {
                 self.clients.close(&mut self.network, client);
@@ -112,13 +127,14 @@ impl Engine {
             number,
             node,
             mut body,
+            timeout: own_timeout,
         } = request;
         if let Some(count) = &mut self.message_count {
             count.add_request(now);
         }
         let deadline = match self.restart_timeout(client) {
-            Some(_) => Duration::MAX,
-            None => now + timeout,
+            Some(_) if own_timeout.is_none() => Duration::MAX,
+            _ => now.saturating_add(own_timeout.unwrap_or(timeout)),
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
@@ -196,7 +212,12 @@ impl Engine {
 
     pub(super) fn arrived(&mut self, now: Duration, passage: Passage<Arc<str>>) {
         if let Some(timeout) = self.restart_timeout(passage.src) {
-            self.clients.set_deadline(passage.src, now + timeout);
+            self.clients.start_timeouts(passage.src, now + timeout);
+            // The wait behind slow messages does not count for the whole set-up either.
+            if let Some(Owner::Setup(node)) = self.clients.owner(passage.src) {
+                self.set_up_deadlines[node] =
+                    self.set_up_deadlines[node].saturating_add(now.saturating_sub(passage.sent));
+            }
         }
         if let Fate::Dropped(why) = passage.fate {
             if self.network.role(passage.dest) == Role::Client {
@@ -234,7 +255,10 @@ impl Engine {
                     self.handle_reply(now, dest, owner, request, reply);
                 } else {
                     self.note_stray_reply(now, dest, &body);
-                    self.clients.note_mismatch(dest, src.index(), &read);
+                    // The reply to a copy repeats an `in_reply_to`.
+                    if !self.workload.clients_retry() || self.hits.duplicated == 0 {
+                        self.clients.note_mismatch(dest, src.index(), &read);
+                    }
                 }
             }
             Role::Service => {
@@ -287,7 +311,11 @@ impl Engine {
                 }
             }
             Owner::Setup(node) => {
-                let set_up = self.workload.continue_set_up(node, number, reply.clone());
+                let set_up = self.workload.continue_set_up(
+                    now,
+                    node,
+                    ClientEvent::Reply(number, reply.clone()),
+                );
                 self.handle_set_up(now, client, node, set_up, Some(&reply.body));
             }
             Owner::Thread(thread) => self.continue_operation(now, thread, number, kind, reply),
@@ -296,9 +324,9 @@ impl Engine {
 
     pub(super) fn expired(&mut self, now: Duration, expired: Expired) {
         let client = expired.client;
-        let mismatch = self.clients.take_mismatch(client);
         match expired.owner {
             Owner::Init(node) => {
+                let mismatch = self.clients.take_mismatch(client);
                 let instead = mismatch.map(|mismatch| json_text(&mismatch.body));
                 let problem = ProblemKind::NoInit {
                     after: self.plan.setting.init_timeout,
@@ -307,36 +335,38 @@ impl Engine {
                 self.failed(node, problem);
             }
             Owner::Setup(node) => {
-                self.clients.close(&mut self.network, client);
-                let mut problem = format!("no reply within {:?}", self.workload.timeout());
-                if let Some(mismatch) = mismatch {
-                    problem += &format!("; {mismatch}");
-                }
-                self.setup_failed(node, problem);
+                let event = ClientEvent::Timeout(expired.number);
+                let set_up = self.workload.continue_set_up(now, node, event);
+                self.handle_set_up(now, client, node, set_up, None);
             }
             Owner::Thread(thread) => {
-                if let Some(mismatch) = mismatch {
-                    self.explain_timeout(thread, mismatch);
-                }
-                self.note_timeout(thread, &expired);
-                self.time_out_operation(now, thread);
+                let mismatch = self.clients.take_mismatch(client);
+                self.time_out_request(now, thread, &expired, mismatch);
             }
         }
     }
 
     /// Warns of a request without a reply to which the node wrote something else, once for each type
-    /// of request.
-    fn explain_timeout(&mut self, thread: usize, mismatch: Mismatch) {
+    /// of request. `has_usual_timeout` says that the call had none of its own.
+    pub(super) fn explain_timeout(
+        &mut self,
+        thread: usize,
+        mismatch: Mismatch,
+        has_usual_timeout: bool,
+    ) {
         let Some(operation) = &self.invoked[thread] else {
             return;
+        };
+        let when = if has_usual_timeout {
+            format!("within {:?}", self.workload.timeout())
+        } else {
+            "in time".to_owned()
         };
         let reply = MissingReply {
             operation: operation.invoked.index,
             text: format!(
-                "{} did not reply to `{}` within {:?}: {mismatch}",
-                self.names[mismatch.node],
-                mismatch.request,
-                self.workload.timeout(),
+                "{} did not reply to `{}` {when}: {mismatch}",
+                self.names[mismatch.node], mismatch.request,
             ),
             request: mismatch.request,
         };
@@ -346,7 +376,7 @@ impl Engine {
         }
     }
 
-    fn setup_failed(&mut self, node: usize, problem: String) {
+    pub(super) fn setup_failed(&mut self, node: usize, problem: String) {
         let request = self.set_up_with[node].clone();
         self.failed(node, ProblemKind::SetupFailed { request, problem });
     }

@@ -23,6 +23,7 @@ mod phases;
 mod probes;
 pub mod problem;
 mod replies;
+mod retries;
 mod steps;
 mod storm;
 mod unread;
@@ -139,6 +140,8 @@ enum NodeState {
 struct InvokedOp {
     op: Invocation,
     invoked: Moment,
+    /// When the run gives it up.
+    deadline: Duration,
 }
 
 struct ThreadClient {
@@ -163,6 +166,8 @@ pub struct Engine {
     unready: BTreeSet<usize>,
     /// Type of the request that sets up each node; empty before and after the set-up.
     set_up_with: Vec<String>,
+    /// When the run gives up the set-up of each node.
+    set_up_deadlines: Vec<Duration>,
     services: FxHashMap<Address, Box<dyn Service>>,
     /// Random numbers of each service, for each client of the service.
     service_rngs: FxHashMap<(Address, Address), Rng>,
@@ -170,6 +175,8 @@ pub struct Engine {
 
     workload: Box<dyn WorkloadRun>,
     threads: Threads,
+    /// The indices of the nodes that serve clients. Thread `t` belongs to the one at `t` modulo their number.
+    client_nodes: Vec<usize>,
     clients: Clients,
     thread_clients: Vec<Option<ThreadClient>>,
     invoked: Vec<Option<InvokedOp>>,
@@ -295,11 +302,13 @@ impl Engine {
             keeps_order: schedule.keeps_order(),
             unready: BTreeSet::new(),
             set_up_with: vec![String::new(); count],
+            set_up_deadlines: vec![Duration::ZERO; count],
             services,
             service_rngs: FxHashMap::default(),
             service_seed,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
+            client_nodes: plan.setting.client_indices(),
             clients: Clients::default(),
             thread_clients: (0..concurrency).map(|_| None).collect(),
             invoked: (0..concurrency).map(|_| None).collect(),
@@ -566,6 +575,11 @@ impl Engine {
                 })
     }
 
+    /// Returns the index of the node that a thread belongs to.
+    fn node_of_thread(&self, thread: usize) -> usize {
+        self.client_nodes[thread % self.client_nodes.len()]
+    }
+
     /// Returns the name of a node.
     pub fn node_name(&self, node: usize) -> &str {
         &self.names[node]
@@ -615,6 +629,9 @@ impl Engine {
             }
             while with_timeouts && let Some(request) = self.clients.take_expired(now) {
                 self.expired(now, request);
+            }
+            while with_timeouts && let Some((client, owner)) = self.clients.take_alarm(now) {
+                self.wake(now, client, owner);
             }
             let progressed = self.advance(now);
             self.reconnect(now);

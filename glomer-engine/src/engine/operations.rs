@@ -6,13 +6,15 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_runtime::Error;
+use glomer_runtime::sim::Address;
 
-use super::clients::Owner;
+use super::clients::{Expired, Mismatch, Owner};
 use super::epilogue::SentRequest;
 use super::problem::Problem;
 use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, shorten};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
+use crate::workloads::client_task::{ClientEvent, Wait};
 use crate::workloads::received::{MalformedReply, ReceivedReply, is_error};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
 
@@ -28,7 +30,12 @@ impl Engine {
         let process = self.threads.process(thread);
         let value = op.notation.value.clone();
         let invoked = self.note(now, OpType::Invoke, process, &op, value, None);
-        self.invoked[thread] = Some(InvokedOp { op, invoked });
+        let deadline = self.operation_deadline(now);
+        self.invoked[thread] = Some(InvokedOp {
+            op,
+            invoked,
+            deadline,
+        });
         let reusable = match &self.thread_clients[thread] {
             Some(client) => client.process == process || self.workload.keeps_clients(),
             None => false,
@@ -37,12 +44,15 @@ impl Engine {
             if let Some(old) = self.thread_clients[thread].take() {
                 self.clients.close(&mut self.network, old.address);
             }
-            self.thread_clients[thread] = Some(ThreadClient {
-                address: self.open(Owner::Thread(thread)),
-                process,
-            });
+            let address = self.open(Owner::Thread(thread));
+            self.expose_client(address, thread, process);
+            self.thread_clients[thread] = Some(ThreadClient { address, process });
         }
-        let mut action = self.workload.invoke(thread, process, invoked);
+        let name = self.names[self.client_of(thread).index()].clone();
+        self.workload.invoke(thread, process, name, invoked);
+        let mut action = self
+            .workload
+            .continue_operation(now, thread, ClientEvent::Wake);
         if let Ok(ClientAction::End(end)) = &mut action
             && end.kind == OpType::Ok
         {
@@ -64,7 +74,9 @@ impl Engine {
         // A custom workload may provoke these errors on purpose.
         let mut is_rejected =
             has_failed && is_rejection(&reply.body) && !self.plan.workload.is_own();
-        let action = self.workload.continue_operation(thread, number, reply);
+        let action =
+            self.workload
+                .continue_operation(now, thread, ClientEvent::Reply(number, reply));
         if let Ok(ClientAction::End(end)) = &action
             && let Some(MalformedReply {
                 from,
@@ -91,11 +103,42 @@ impl Engine {
         self.perform_action(now, thread, action);
     }
 
-    /// Ends the operation of a thread after a timeout.
-    pub(super) fn time_out_operation(&mut self, now: Duration, thread: usize) {
-        if let Some(end) = self.workload.time_out(thread) {
+    /// Continues or ends the operation of a thread after the timeout of a request.
+    pub(super) fn time_out_request(
+        &mut self,
+        now: Duration,
+        thread: usize,
+        expired: &Expired,
+        mismatch: Option<Mismatch>,
+    ) {
+        let event = ClientEvent::Timeout(expired.number);
+        let action = self.workload.continue_operation(now, thread, event);
+        let ends_operation = matches!(&action, Ok(ClientAction::End(end)) if end.has_timed_out);
+        if let Some(mismatch) = mismatch {
+            self.explain_timeout(thread, mismatch, ends_operation);
+        }
+        if ends_operation {
+            self.note_timeout(thread, expired);
+        }
+        self.perform_action(now, thread, action);
+    }
+
+    /// Continues the operation of a thread after a sleep, or ends it at its deadline.
+    pub(super) fn wake_operation(&mut self, now: Duration, thread: usize) {
+        let operation = self.invoked[thread].as_ref();
+        if operation.is_some_and(|operation| now < operation.deadline) {
+            let action = self
+                .workload
+                .continue_operation(now, thread, ClientEvent::Wake);
+            self.perform_action(now, thread, action);
+        } else if let Some(end) = self.workload.give_up(thread) {
             self.complete(now, thread, end);
         }
+    }
+
+    fn client_of(&self, thread: usize) -> Address {
+        let client = self.thread_clients[thread].as_ref();
+        client.expect("the thread has a client").address
     }
 
     fn perform_action(
@@ -105,15 +148,23 @@ impl Engine {
         action: Result<ClientAction, String>,
     ) {
         match action {
-            Ok(ClientAction::Send(requests)) => {
-                let client = self.thread_clients[thread].as_ref();
-                let address = client.expect("the thread has a client").address;
-                let timeout = self.workload.timeout();
+            Ok(ClientAction::Wait(Wait { requests, wake })) => {
+                let Some(InvokedOp {
+                    invoked, deadline, ..
+                }) = self.invoked[thread]
+                else {
+                    return;
+                };
+                let address = self.client_of(thread);
+                let alarm = wake.map_or(deadline, |wake| wake.min(deadline));
+                self.clients.set_alarm(address, Some(alarm));
                 for request in requests {
-                    if let Some(InvokedOp { invoked, .. }) = &self.invoked[thread] {
-                        self.journal.add_request(self.network.sent(), invoked.index);
+                    self.journal.add_request(self.network.sent(), invoked.index);
+                    self.request(now, address, request, self.workload.timeout());
+                    let treatment = self.network.last_treatment();
+                    if treatment.is_duplicated || treatment.is_copied {
+                        self.workload.note_copy(thread);
                     }
-                    self.request(now, address, request, timeout);
                 }
             }
             Ok(ClientAction::End(end)) => self.complete(now, thread, end),
@@ -122,12 +173,20 @@ impl Engine {
     }
 
     fn complete(&mut self, now: Duration, thread: usize, end: Completion) {
-        let Some(InvokedOp { mut op, invoked }) = self.invoked[thread].take() else {
+        let Some(InvokedOp {
+            mut op, invoked, ..
+        }) = self.invoked[thread].take()
+        else {
             return;
         };
         op.notation.extra.extend(end.extra);
         if let Some(client) = &self.thread_clients[thread] {
             self.clients.forget(client.address);
+        }
+        // The new session counts its requests from the start, so it needs a new name.
+        let needs_name = end.has_crashed && self.workload.clients_retry();
+        if let Some(client) = self.thread_clients[thread].take_if(|_| needs_name) {
+            self.clients.close(&mut self.network, client.address);
         }
         let process = self.threads.process(thread);
         let value = end.value.unwrap_or_else(|| op.notation.value.clone());

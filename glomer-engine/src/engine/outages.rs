@@ -24,14 +24,27 @@ impl Engine {
 
     /// Returns the node that the next failover cuts off, if one remains. Each node has two turns.
     pub(super) fn next_failover(&self) -> Option<usize> {
-        let (done, nodes) = (self.epilogue.failovers, self.nodes.len());
-        (self.plan.setting.requires_failover && done < 2 * nodes).then_some(done % nodes)
+        if !self.plan.setting.requires_failover {
+            return None;
+        }
+        let mut turns = self.dispensable_nodes().chain(self.dispensable_nodes());
+        turns.nth(self.epilogue.failovers)
+    }
+
+    /// Returns all nodes, except one that alone serves clients. Without it, no probe could run.
+    fn dispensable_nodes(&self) -> impl Iterator<Item = usize> {
+        (0..self.nodes.len()).filter(|node| self.client_nodes != [*node])
+    }
+
+    /// Returns the number of the other nodes that serve clients.
+    pub(super) fn serving_without(&self, lost: usize) -> usize {
+        self.client_nodes.len() - usize::from(self.client_nodes.contains(&lost))
     }
 
     pub(super) fn cut_off(&mut self, now: Duration, node: usize) {
         // The one-way cuts come first. After a full cut, leadership could move to a node that has had
         // its turn, and a leader that never notices its deafness would pass.
-        let is_one_way = self.epilogue.failovers < self.nodes.len();
+        let is_one_way = self.epilogue.failovers < self.dispensable_nodes().count();
         let mut grudge = isolation(node, self.nodes.len());
         grudge.retain(|receiver, _| !is_one_way || *receiver == node);
         self.epilogue.failover = Some(Failover {

@@ -35,8 +35,12 @@ impl Engine {
                 Some(progressed) => return progressed,
                 None => Phase::Draining,
             },
-            Phase::Draining if self.threads.all_free() && self.nemesis_completion.is_none() => {
-                if self.recovers() {
+            // A client that retries may wait for the end of a fault.
+            Phase::Draining
+                if (self.threads.all_free() || self.workload.clients_retry())
+                    && self.nemesis_completion.is_none() =>
+            {
+                if self.heals_before_epilogue() {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
                 } else {
                     self.close_history(now)
@@ -48,6 +52,8 @@ impl Engine {
                     return true;
                 }
                 None if self.epilogue.cut.is_some() => self.begin_step(now, Step::Reread),
+                None if !self.threads.all_free() => return false,
+                None if !self.recovers() => self.close_history(now),
                 None if self.plan.setting.calms_down => {
                     Phase::Recovering(self.heal_network(now) + self.plan.recovery_time)
                 }
@@ -60,7 +66,7 @@ impl Engine {
             }),
             Phase::Final(_) => return self.final_ops(now),
             Phase::BeforeEpilogue(until) if *until <= now => {
-                if self.recovers() {
+                if self.heals_before_epilogue() {
                     self.begin_step(now, Step::Reread)
                 } else {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
@@ -73,7 +79,11 @@ impl Engine {
         true
     }
 
-    /// Returns whether the faults end before the epilogue.
+    fn heals_before_epilogue(&self) -> bool {
+        self.recovers() || self.workload.clients_retry()
+    }
+
+    /// Returns whether the nodes get their recovery time before the epilogue.
     pub(super) fn recovers(&self) -> bool {
         self.workload.has_final_phase() || self.plan.setting.calms_down
     }

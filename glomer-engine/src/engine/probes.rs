@@ -95,7 +95,7 @@ impl Engine {
     /// Returns the phase of a step that begins now.
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
         self.prepare_step(now, step);
-        let (threads, nodes) = (self.threads.count(), self.nodes.len());
+        let (threads, nodes) = (self.threads.count(), self.client_nodes.len());
         let (count, wait) = match step {
             Step::Reread => (threads, TICK),
             Step::ReadBack => (threads.min(nodes), PAUSE.0),
@@ -106,8 +106,8 @@ impl Engine {
                 .step_by(nodes)
                 .any(|thread| self.workload.unseen(thread).is_some()),
             Step::Probe | Step::Control | Step::ProbeAgain => true,
-            Step::Failover { lost, .. } => node != lost,
-            Step::LastWrite { writer } => node == writer,
+            Step::Failover { lost, .. } => self.client_nodes[node] != lost,
+            Step::LastWrite { writer } => self.client_nodes[node] == writer,
             Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
         };
         let prober = |thread: usize| Prober {
@@ -181,7 +181,7 @@ impl Engine {
             Ok(Some(op)) => self.invoke(now, thread, op),
             // The threads of a node take turns, because their retries together could overload it.
             Ok(None) => {
-                let next = probing.threads.get_mut(thread + self.nodes.len());
+                let next = probing.threads.get_mut(thread + self.client_nodes.len());
                 if let Some(next) = next.filter(|next| !next.has_given_up) {
                     next.due = Some(now);
                 }
@@ -200,6 +200,7 @@ impl Engine {
         answer: Answer,
     ) {
         let (patience, time) = (self.patience(), self.history_time(now));
+        let node = &self.plan.setting.nodes[self.node_of_thread(thread)];
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
@@ -207,7 +208,6 @@ impl Engine {
         if prober.has_given_up {
             return;
         }
-        let node = &self.plan.setting.nodes[thread % self.nodes.len()];
         let before = prober.unseen.take();
         let unseen = before.as_ref().and_then(|_| self.workload.unseen(thread));
         let has_advanced = match &before {
@@ -267,7 +267,7 @@ impl Engine {
                 if !answer.is_result() {
                     let node_threads = probing.threads[thread..]
                         .iter_mut()
-                        .step_by(self.nodes.len());
+                        .step_by(self.client_nodes.len());
                     node_threads.for_each(|prober| prober.has_given_up = true);
                 }
             }

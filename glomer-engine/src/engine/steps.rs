@@ -211,7 +211,7 @@ impl Engine {
             Step::Reread if self.needs_probes() => Some(Step::Probe),
             Step::Probe => Some(Step::ReadBack),
             Step::Failover { lost, round }
-                if (round + 1) * (self.nodes.len() - 1) < FAILOVER_SAMPLES =>
+                if (round + 1) * self.serving_without(lost) < FAILOVER_SAMPLES =>
             {
                 let round = round + 1;
                 Some(Step::Failover { lost, round })
@@ -236,9 +236,9 @@ impl Engine {
 
     /// Returns the first step of the power loss, if the run has one.
     fn last_write(&self) -> Option<Step> {
-        let nodes_with_clients = self.threads.count().min(self.nodes.len());
+        let nodes_with_clients = self.threads.count().min(self.client_nodes.len());
         (self.may_lose_power() && self.checks_probes()).then(|| Step::LastWrite {
-            writer: self.outage_rng.below(nodes_with_clients as u64) as usize,
+            writer: self.client_nodes[self.outage_rng.below(nodes_with_clients as u64) as usize],
         })
     }
 

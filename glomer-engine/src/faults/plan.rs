@@ -182,6 +182,7 @@ impl Plan {
                 "{goal} needs the probes; turn them on, or do not require {goal}"
             ));
         }
+        let nodes = self.setting.client_nodes().len();
         if self.setting.requires_progress && self.setting.concurrency < nodes {
             return Err(format!(
                 "{goal} needs a client for each node; raise the concurrency to {nodes}"

@@ -73,6 +73,8 @@ impl Schedule {
         };
         plan.setting.nodes.clone_from(&self.nodes);
         plan.setting.concurrency = self.concurrency;
+        let client_nodes = plan.setting.check_client_nodes();
+        client_nodes.map_err(|problem| ScheduleError::new("nodes", problem))?;
         let can_run = plan.workload.can_run(&plan.setting);
         can_run.map_err(|problem| ScheduleError::new("concurrency", problem))?;
         for (index, op) in self.operations.iter().enumerate() {

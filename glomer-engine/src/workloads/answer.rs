@@ -10,6 +10,7 @@ pub(super) const ERROR_NAME: &str = "error-name";
 pub(crate) const WITHOUT_REQUEST: &str = "without-request?";
 
 pub(super) const TIMEOUT: &str = "net-timeout";
+pub(super) const UNFINISHED: &str = "unfinished";
 pub(super) const MALFORMED_REPLY: &str = "malformed-reply";
 
 /// The function of Jepsen's histories that only replaces a client.
@@ -34,6 +35,8 @@ pub enum Answer {
     Rejected,
     /// No reply came before the timeout, or before the run ended.
     Timeout,
+    /// The client still retried or slept at the operation's deadline.
+    Unfinished,
     /// Error 13, which a handler gives for a panic, or for an error without a code.
     Crash,
     /// Any other error.
@@ -66,6 +69,7 @@ impl Answer {
             (_, Some("temporarily-unavailable")) => Answer::Unavailable,
             (_, Some("not-supported" | "malformed-request" | MALFORMED_REPLY)) => Answer::Rejected,
             (_, Some(TIMEOUT)) => Answer::Timeout,
+            (_, Some(UNFINISHED)) => Answer::Unfinished,
             (_, Some("crash")) => Answer::Crash,
             _ => Answer::Error,
         }

@@ -53,7 +53,7 @@ impl Workload for Broadcast {
     type Session = ();
 
     fn begin(&mut self, setting: &Setting) {
-        self.neighbours = setting.topology.neighbours(&setting.nodes);
+        self.neighbours = setting.topology.neighbours(setting.client_nodes());
     }
 
     async fn set_up(&self, client: &Client) -> Result<(), Error> {

@@ -12,6 +12,6 @@ pub trait SettingExt {
 
 impl SettingExt for Setting {
     fn cast(&self) -> Cast {
-        Cast::new(self.nodes.clone(), self.concurrency)
+        Cast::new(self.client_nodes().to_vec(), self.concurrency)
     }
 }

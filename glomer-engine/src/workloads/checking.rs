@@ -15,6 +15,7 @@ pub(super) struct Checking<W: Workload> {
     /// A copy of the workload that performs no operation.
     checker: W,
     cast: Cast,
+    is_skipped: bool,
     /// A verdict uses up an onlooker that cannot be copied, so the probes need a second one.
     onlookers: Vec<Box<dyn Onlooker<W::Op, W::Output>>>,
     ended: Vec<Ended<W>>,
@@ -37,6 +38,7 @@ impl<W: Workload> Checking<W> {
         Checking {
             checker,
             cast: setting.cast(),
+            is_skipped: setting.skips_checker,
             onlookers,
             ended: Vec::new(),
             main: None,
@@ -83,6 +85,9 @@ impl<W: Workload> Checking<W> {
 
     /// Returns the verdict on all operations so far.
     pub(super) fn verdict(&mut self, unfinished: Vec<Ended<W>>) -> Verdict {
+        if self.is_skipped {
+            return Verdict::new(true);
+        }
         let mut operations = std::mem::take(&mut self.ended);
         operations.extend(unfinished);
         operations.sort_by_key(|operation| operation.invoked);

@@ -1,37 +1,40 @@
-//! The client that `Workload::perform` sends requests with, and the state of its operation.
+//! The client that `Workload::perform` sends requests with.
 
 use std::cell::RefCell;
 use std::fmt;
-use std::future::{Future, pending};
+use std::future::{Future, pending, poll_fn};
 use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Context, Poll, Waker};
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::internal::with_fields_of_body;
 use glomer_runtime::{Error, Message, client};
-use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::received::{MalformedReply, ReceivedReply, is_error};
+use super::client_task::{Abort, Mailbox};
+use super::received::{MalformedReply, ReceivedReply};
 use super::reply_form::ReplyForm;
-use super::request_error::RequestError;
 use super::text::json_text;
 
 /// A client on the network. It sends requests to nodes and waits for their replies.
 ///
 /// Every client belongs to a node and sends its requests there, unless [`node`](Client::node)
-/// chooses another. When the workload's [`timeout`](super::Workload::timeout) expires, the run
-/// drops the waiting future. Several requests may be in flight at once: join their futures. A
-/// client can wait for replies alone, not for timers or other futures.
+/// chooses another. If a request has no reply within the workload's [`timeout`](super::Workload::timeout),
+/// the run drops the waiting future. To continue instead, give the call a [`timeout`](Call::timeout).
+///
+/// Several requests may be in flight at once: join their futures. A client can wait only for replies and
+/// for its own [`sleep`](Client::sleep), not for other timers or futures.
 ///
 /// `Client` is not `Send`, and futures that use it need not be either, because a run has a single
 /// thread.
 #[derive(Clone)]
 pub struct Client {
-    mailbox: Rc<RefCell<Mailbox>>,
+    pub(super) mailbox: Rc<RefCell<Mailbox>>,
+    id: Arc<str>,
     nodes: Rc<[String]>,
     /// The node that gets the requests; `None` if no node has the given name.
     node: Option<usize>,
@@ -40,50 +43,28 @@ pub struct Client {
 impl fmt::Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Client")
+            .field("id", &self.id)
             .field("nodes", &self.nodes)
             .field("node", &self.node)
             .finish_non_exhaustive()
     }
 }
 
-/// Requests and replies of one operation.
-#[derive(Default)]
-struct Mailbox {
-    outgoing: Vec<ClientRequest>,
-    /// Requests whose replies the operation waits for.
-    waiting: FxHashSet<u64>,
-    replies: FxHashMap<u64, ReceivedReply>,
-    /// Number of requests sent.
-    sent: u64,
-    /// The last reply, if it was an error: the error that `perform` gets, and its cause.
-    last_error: Option<(Error, RequestError)>,
-    /// The reason why the client ended the operation, if it did.
-    abort: Option<Abort>,
-}
-
-enum Abort {
-    Crash,
-    Malformed(MalformedReply),
-}
-
-/// A request to a node.
-#[derive(Clone, Debug)]
-pub(crate) struct ClientRequest {
-    /// Number among the requests of the operation.
-    pub number: u64,
-    /// Number of the node.
-    pub node: usize,
-    /// Body without its `msg_id`.
-    pub body: Value,
-}
-
 impl Client {
-    pub(super) fn new(nodes: Rc<[String]>, node: usize) -> Client {
+    pub(super) fn new(id: Arc<str>, nodes: Rc<[String]>, node: usize) -> Client {
         Client {
             mailbox: Rc::default(),
+            id,
             nodes,
             node: Some(node),
         }
+    }
+
+    /// Returns the name of the client, such as `c7`, which nodes see as the sender. No other client of the
+    /// run has this name. It lasts as long as the [session](super::Workload::Session), so the name and a counter in
+    /// the session identify a request.
+    pub fn id(&self) -> &str {
+        &self.id
     }
 
     /// Returns the names of all nodes.
@@ -109,15 +90,11 @@ impl Client {
     ///
     /// # Errors
     /// The error that the node replies with.
-    pub async fn call<M>(&self, message: M) -> Result<M::Reply, Error>
+    pub fn call<M>(&self, message: M) -> Call<'static, M::Reply>
     where
         M: Message<Reply: DeserializeOwned> + Serialize,
     {
-        let received = self.send(client::request(&message)?)?.await?;
-        match client::reply::<M>(&received.text) {
-            Ok(reply) => Ok(reply),
-            Err(error) => self.malformed(error.text(), &received).await,
-        }
+        self.send(client::request(&message), typed(client::reply::<M>))
     }
 
     /// Sends a JSON body and returns the body of the reply, which may have any form. The request
@@ -125,9 +102,8 @@ impl Client {
     ///
     /// # Errors
     /// The error that the node replies with.
-    pub async fn json(&self, body: Value) -> Result<Value, Error> {
-        let reply = self.send(body)?.await?;
-        Ok(serde_json::from_str(&reply.text)?)
+    pub fn json(&self, body: Value) -> Call<'static, Value> {
+        self.send(Ok(body), typed(|text| Ok(serde_json::from_str(text)?)))
     }
 
     /// Sends a JSON body and returns the reply, which must have exactly the given form, as for
@@ -136,12 +112,28 @@ impl Client {
     ///
     /// # Errors
     /// The error that the node replies with.
-    pub async fn ask(&self, body: Value, form: &ReplyForm) -> Result<Edn, Error> {
-        let reply = self.send(body)?.await?;
-        match form.check(&reply.body) {
-            Ok(()) => Ok(reply.body),
-            Err(problem) => self.malformed(&problem, &reply).await,
-        }
+    pub fn ask<'a>(&self, body: Value, form: &'a ReplyForm) -> Call<'a, Edn> {
+        let read = |reply: &mut ReceivedReply| {
+            form.check(&reply.body)?;
+            Ok(std::mem::take(&mut reply.body))
+        };
+        self.send(Ok(body), Box::new(read))
+    }
+
+    /// Waits for this time on the run's clock, such as before a retry.
+    pub async fn sleep(&self, duration: Duration) {
+        let until = self.mailbox.borrow().now.saturating_add(duration);
+        let mut has_waited = false;
+        poll_fn(|_| {
+            let mut mailbox = self.mailbox.borrow_mut();
+            // Even a sleep of no time returns to the run once, so that the run can end a loop around it.
+            if std::mem::replace(&mut has_waited, true) && mailbox.now >= until {
+                return Poll::Ready(());
+            }
+            mailbox.wake_at(until);
+            Poll::Pending
+        })
+        .await;
     }
 
     /// Crashes the client. Its operation ends with an unknown outcome, and a new client with a new
@@ -151,138 +143,94 @@ impl Client {
         pending().await
     }
 
-    async fn malformed<T>(&self, problem: &str, reply: &ReceivedReply) -> T {
-        let malformed = MalformedReply {
-            from: reply.from.clone(),
-            problem: problem.to_owned(),
-            body: json_text(&reply.body),
-        };
-        self.mailbox.borrow_mut().abort = Some(Abort::Malformed(malformed));
-        pending().await
-    }
-
-    fn send(&self, body: Value) -> Result<PendingReply, Error> {
+    fn send<'a, T>(&self, body: Result<Value, Error>, read: ReadReply<'a, T>) -> Call<'a, T> {
         let node = self
             .node
-            .ok_or_else(|| Error::node_not_found("no node has this name"))?;
-        Ok(PendingReply {
+            .ok_or_else(|| Error::node_not_found("no node has this name"));
+        Call {
             mailbox: self.mailbox.clone(),
-            unsent: Some((node, body)),
+            unsent: Some(body.and_then(|body| Ok((node?, body)))),
+            timeout: None,
             number: 0,
-        })
+            read,
+        }
     }
 }
 
-/// The reply to a request. The request leaves when the future is first polled.
-struct PendingReply {
-    mailbox: Rc<RefCell<Mailbox>>,
-    unsent: Option<(usize, Value)>,
-    number: u64,
+/// Returns the result in a reply, or says why the reply is malformed.
+type ReadReply<'a, T> = Box<dyn Fn(&mut ReceivedReply) -> Result<T, String> + 'a>;
+
+fn typed<T: 'static>(read: fn(&str) -> Result<T, Error>) -> ReadReply<'static, T> {
+    Box::new(move |reply| read(&reply.text).map_err(|error| error.text().to_owned()))
 }
 
-impl Future for PendingReply {
-    type Output = Result<ReceivedReply, Error>;
+/// The future of a [`Client`]'s request. The request leaves when the future is first polled.
+#[must_use = "a call sends nothing unless awaited"]
+pub struct Call<'a, T> {
+    mailbox: Rc<RefCell<Mailbox>>,
+    unsent: Option<Result<(usize, Value), Error>>,
+    timeout: Option<Duration>,
+    number: u64,
+    read: ReadReply<'a, T>,
+}
+
+impl<T> Call<'_, T> {
+    /// Lets the call fail with error 0 (timeout) if it has no reply within this time. The operation then
+    /// continues, so it can retry. The request may still take effect.
+    ///
+    /// This replaces the workload's [`timeout`](super::Workload::timeout) for the request.
+    ///
+    /// # Panics
+    /// If the call has already been polled.
+    #[track_caller]
+    pub fn timeout(mut self, timeout: Duration) -> Self {
+        assert!(
+            self.unsent.is_some(),
+            "the request has already left; call `timeout` before the first poll"
+        );
+        self.timeout = Some(timeout);
+        self
+    }
+}
+
+impl<T> fmt::Debug for Call<'_, T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Call")
+            .field("timeout", &self.timeout)
+            .finish_non_exhaustive()
+    }
+}
+
+impl<T> Future for Call<'_, T> {
+    type Output = Result<T, Error>;
 
     fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
         let mut mailbox = this.mailbox.borrow_mut();
-        if let Some((node, body)) = this.unsent.take() {
-            mailbox.sent += 1;
-            this.number = mailbox.sent;
-            mailbox.waiting.insert(this.number);
-            mailbox.outgoing.push(ClientRequest {
-                number: this.number,
-                node,
-                body,
-            });
+        if let Some(request) = this.unsent.take() {
+            let (node, body) = request?;
+            this.number = mailbox.send(node, body, this.timeout);
         }
-        match mailbox.replies.remove(&this.number) {
-            None => Poll::Pending,
-            Some(reply) if !is_error(&reply.body) => Poll::Ready(Ok(reply)),
-            Some(reply) => {
-                let cause = RequestError::of(&reply.body);
-                let error = with_fields_of_body(cause.to_error(), &reply.text);
-                mailbox.last_error = Some((error.clone(), cause));
-                Poll::Ready(Err(error))
+        let Some(reply) = mailbox.take_reply(this.number) else {
+            return Poll::Pending;
+        };
+        let mut reply = reply?;
+        match (this.read)(&mut reply) {
+            Ok(result) => Poll::Ready(Ok(result)),
+            Err(problem) => {
+                mailbox.abort = Some(Abort::Malformed(MalformedReply {
+                    body: json_text(&reply.body),
+                    from: reply.from,
+                    problem,
+                }));
+                Poll::Pending
             }
         }
     }
 }
 
-impl Drop for PendingReply {
+impl<T> Drop for Call<'_, T> {
     fn drop(&mut self) {
-        let mut mailbox = self.mailbox.borrow_mut();
-        mailbox.waiting.remove(&self.number);
-        mailbox.replies.remove(&self.number);
-    }
-}
-
-/// An operation of a client, or its set-up of a node.
-pub(super) struct ClientTask<T> {
-    future: Pin<Box<dyn Future<Output = Result<T, Error>>>>,
-    client: Client,
-}
-
-/// The state of a client's operation.
-pub(super) enum TaskState<T> {
-    /// The operation waits for replies. These requests have to be sent.
-    Waiting(Vec<ClientRequest>),
-    /// The operation succeeded.
-    Done(T),
-    /// The operation failed, after this number of earlier requests that may have taken effect.
-    Failed(RequestError, u64),
-    /// The client crashed.
-    Crashed,
-    /// The client got a malformed reply.
-    Malformed(MalformedReply),
-    /// The operation waits for something other than a reply, so it can never continue.
-    Stuck,
-}
-
-impl<T> ClientTask<T> {
-    pub(super) fn new(
-        client: Client,
-        future: impl Future<Output = Result<T, Error>> + 'static,
-    ) -> ClientTask<T> {
-        ClientTask {
-            future: Box::pin(future),
-            client,
-        }
-    }
-
-    /// Stores the reply to a request for [`resume`](ClientTask::resume).
-    pub(super) fn receive(&mut self, number: u64, reply: ReceivedReply) {
-        let mut mailbox = self.client.mailbox.borrow_mut();
-        if mailbox.waiting.remove(&number) {
-            mailbox.last_error = None;
-            mailbox.replies.insert(number, reply);
-        }
-    }
-
-    /// Continues the operation as far as possible.
-    pub(super) fn resume(&mut self) -> TaskState<T> {
-        let polled = self
-            .future
-            .as_mut()
-            .poll(&mut Context::from_waker(Waker::noop()));
-        let mut mailbox = self.client.mailbox.borrow_mut();
-        match polled {
-            Poll::Ready(Ok(output)) => TaskState::Done(output),
-            Poll::Ready(Err(error)) => match mailbox.last_error.take() {
-                Some((last, cause)) if last == error => TaskState::Failed(cause, mailbox.sent - 1),
-                last => {
-                    // After an indefinite error, the request may have taken effect, even if
-                    // `perform` returns a definite one.
-                    let refused = last.is_some_and(|(_, cause)| cause.is_definite());
-                    TaskState::Failed(RequestError::from(error), mailbox.sent - u64::from(refused))
-                }
-            },
-            Poll::Pending => match mailbox.abort.take() {
-                Some(Abort::Crash) => TaskState::Crashed,
-                Some(Abort::Malformed(reply)) => TaskState::Malformed(reply),
-                None if mailbox.waiting.is_empty() => TaskState::Stuck,
-                None => TaskState::Waiting(std::mem::take(&mut mailbox.outgoing)),
-            },
-        }
+        self.mailbox.borrow_mut().forget(self.number);
     }
 }

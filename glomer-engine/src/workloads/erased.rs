@@ -89,6 +89,7 @@ impl AnyWorkload {
     /// # Errors
     /// If the workload cannot: the reason, and what to change.
     pub fn can_run(&self, setting: &Setting) -> Result<(), String> {
+        setting.check_client_nodes()?;
         self.0.can_run(setting)
     }
 
@@ -209,7 +210,8 @@ impl<W: Workload> Erased for W {
     fn has_probes(&self, setting: &Setting) -> bool {
         let mut workload = self.clone();
         workload.begin(setting);
-        workload.probe(0, 0).is_some()
+        let first = setting.client_indices().first().copied();
+        workload.probe(first.unwrap_or(0), 0).is_some()
     }
 
     fn ends_with_a_phase(&self, setting: &Setting) -> bool {

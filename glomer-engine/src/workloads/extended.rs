@@ -26,7 +26,8 @@ const INNER: &str = "inner-";
 /// lead". These are in the history and the schedule, so shrinking can remove them.
 ///
 /// Each workload checks its own operations. The name and the description are those of the second workload.
-/// The choice of the next thread, the timeout, the final phase and the probes are those of the first.
+/// The choice of the next thread, the timeout, the final phase and the probes are those of the first. If
+/// [its clients retry](Workload::clients_retry), network faults also reach the requests of the second.
 ///
 /// **Set the concurrency.** Seeds do not draw it, because the second workload may expect one client for each
 /// node. With so few clients, a node seldom handles two requests at once.
@@ -106,7 +107,7 @@ impl<W: Workload, A: Workload> Extended<W, A> {
     /// Creates a workload in which this share of the operations comes from `added`, and the rest from `base`.
     ///
     /// # Panics
-    /// If the share is not between 0 and 1, or `added` has a final phase.
+    /// If the share is not between 0 and 1, if `added` has a final phase, or if only its clients retry.
     #[track_caller]
     pub fn new(base: W, added: A, share: f64) -> Extended<W, A> {
         assert!(
@@ -117,6 +118,12 @@ impl<W: Workload, A: Workload> Extended<W, A> {
             !added.has_final_phase(),
             "the final phase of {} would not run; only the first workload can have one",
             A::NAME
+        );
+        assert!(
+            base.clients_retry() || !added.clients_retry(),
+            "the clients of {} retry, but they are also those of {}, which must not get faults; let both retry",
+            A::NAME,
+            W::NAME
         );
         Extended {
             base,
@@ -156,6 +163,7 @@ fn part<O, P, Op: Clone, Output: Clone>(
     part.error.clone_from(&whole.error);
     part.partial = whole.partial.as_ref().and_then(output).cloned();
     part.is_final = whole.is_final;
+    part.sent_to.clone_from(&whole.sent_to);
     Some(part)
 }
 
@@ -294,6 +302,10 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
 
     fn keeps_clients(&self) -> bool {
         self.base.keeps_clients()
+    }
+
+    fn clients_retry(&self) -> bool {
+        self.base.clients_retry()
     }
 
     fn timeout(&self) -> Duration {

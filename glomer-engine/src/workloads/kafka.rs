@@ -123,7 +123,7 @@ impl Workload for Kafka {
             crash_interval: CRASH_INTERVAL / setting.concurrency.max(1) as u32,
             assigned_at: vec![Duration::ZERO; setting.concurrency],
             concurrency: setting.concurrency,
-            nodes: setting.nodes.len(),
+            nodes: setting.client_nodes().len(),
             latency: setting.latency,
             probes: ProbeKeys::new(setting),
             ..Kafka::default()

@@ -114,7 +114,7 @@ impl Workload for LinKv {
     type Session = ();
 
     fn can_run(setting: &Setting) -> Result<(), String> {
-        let (concurrency, size) = (setting.concurrency, 2 * setting.nodes.len());
+        let (concurrency, size) = (setting.concurrency, 2 * setting.client_nodes().len());
         if concurrency % size == 0 {
             return Ok(());
         }
@@ -126,7 +126,7 @@ impl Workload for LinKv {
     }
 
     fn begin(&mut self, setting: &Setting) {
-        let size = 2 * setting.nodes.len();
+        let size = 2 * setting.client_nodes().len();
         *self = LinKv {
             size,
             timeout: (10 * setting.latency).max(Duration::from_secs(1)),

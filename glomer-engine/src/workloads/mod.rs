@@ -57,8 +57,8 @@
 //!
 //! # How a run performs operations
 //!
-//! A run has a fixed number of threads, and each thread belongs to a node. When an operation is
-//! due:
+//! A run has a fixed number of threads, and each thread belongs to one of the
+//! [nodes that serve clients](Setting::client_nodes). When an operation is due:
 //!
 //! 1. [`Workload::thread`] chooses a free thread.
 //! 2. [`Workload::next`] chooses its operation.
@@ -98,7 +98,8 @@ pub(crate) mod answer;
 mod broadcast;
 pub(crate) mod cast;
 mod checking;
-pub(crate) mod client;
+mod client;
+pub(crate) mod client_task;
 mod counter;
 mod echo;
 pub(crate) mod erased;
@@ -137,7 +138,7 @@ use self::link_kind::LinkKind;
 
 pub use self::threads::Threads;
 pub use broadcast::Broadcast;
-pub use client::Client;
+pub use client::{Call, Client};
 pub use counter::{GCounter, PnCounter};
 pub use echo::{Echo, EchoOp};
 pub use erased::AnyWorkload;
@@ -186,7 +187,8 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Receives the setting of the run, or of the recorded run to check.
     fn begin(&mut self, _: &Setting) {}
 
-    /// Sets up the client's node, after the node has replied to `init`. An error ends the run.
+    /// Sets up the client's node, after the node has replied to `init`. An error ends the run. Only the
+    /// [nodes that serve clients](Setting::client_nodes) get a set-up.
     ///
     /// # Errors
     /// If the node replies with an error.
@@ -203,8 +205,13 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Returns the next operation of a thread, or `None` to skip this turn.
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Self::Op>;
 
-    /// Performs an operation, with one request or several, to one node or several. After a timeout,
-    /// the run drops the future.
+    /// Performs an operation, with one request or several, to one node or several.
+    ///
+    /// The run drops the future when a request exceeds the [`timeout`](Workload::timeout). It also drops an
+    /// operation that does not end, such as one that retries for ever. That happens 60 s or twelve timeouts,
+    /// whichever is longer, after the end of the main phase, or after the operation's start if that is later.
+    /// The outcome is then unknown, and the run gets a caveat. An operation that has had 100,000 replies,
+    /// timeouts and sleeps only waits for that moment.
     ///
     /// # Errors
     /// If the operation did not succeed: the error that a node replied with, or one of the
@@ -271,7 +278,21 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
         false
     }
 
-    /// Returns the timeout of an operation. Default: 5 s.
+    /// Returns whether clients retry their requests, so that the nodes must cope with copies. Default: `false`;
+    /// as under Maelstrom, the messages of clients then arrive at once, and exactly once.
+    ///
+    /// If clients retry, their requests and replies have the latency of the nodes' messages, and network
+    /// faults lose, copy and delay them. In a partition, a client is on the side of one node: for half of
+    /// the clients their own, otherwise a random one. The faults end with the main phase, so that the last
+    /// operations can finish. Probes have fault-free links.
+    ///
+    /// To retry, [`perform`](Workload::perform) uses [`Call::timeout`], [`Client::sleep`] and [`Client::id`].
+    fn clients_retry(&self) -> bool {
+        false
+    }
+
+    /// Returns the timeout of each request, unless its call has [its own](Call::timeout). A request that exceeds
+    /// it ends the operation. An operation with several requests may take longer. Default: 5 s.
     fn timeout(&self) -> Duration {
         Duration::from_secs(5)
     }
@@ -352,6 +373,9 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
 pub struct Setting {
     /// Names of the nodes.
     pub nodes: Vec<String>,
+    /// The [`client_nodes`](Setting::client_nodes), if the user named them.
+    #[doc(hidden)]
+    pub named_client_nodes: Option<Vec<String>>,
     /// Number of threads that perform operations; 0 if unknown, as for a history from elsewhere.
     pub concurrency: usize,
     /// Mean latency between nodes.
@@ -378,6 +402,9 @@ pub struct Setting {
     /// What the run asks the nodes after the main phase and its final reads.
     #[doc(hidden)]
     pub asks: Asks,
+    /// Whether the run accepts any history, because only what the nodes report matters.
+    #[doc(hidden)]
+    pub skips_checker: bool,
     /// Whether the user set the recovery time, even if to its default.
     #[doc(hidden)]
     pub limits_recovery: bool,
@@ -398,6 +425,7 @@ impl Setting {
     pub fn new(nodes: usize) -> Setting {
         Setting {
             nodes: (0..nodes).map(|number| format!("n{number}")).collect(),
+            named_client_nodes: None,
             concurrency: nodes,
             latency: Duration::ZERO,
             topology: Topology::Grid,
@@ -410,12 +438,54 @@ impl Setting {
             requires_progress: false,
             requires_failover: false,
             asks: Asks::Probes,
+            skips_checker: false,
             limits_recovery: false,
             init_timeout: Duration::from_secs(10),
             choices: BTreeMap::new(),
             draws_choices: false,
             faults_share_time: false,
         }
+    }
+
+    /// Returns the names of the nodes that serve clients: all nodes, unless the user named some. Thread `t` belongs
+    /// to the one at index `t` modulo their number.
+    pub fn client_nodes(&self) -> &[String] {
+        self.named_client_nodes.as_ref().unwrap_or(&self.nodes)
+    }
+
+    /// Returns the indices of the [`client_nodes`](Setting::client_nodes) among all nodes.
+    pub(crate) fn client_indices(&self) -> Vec<usize> {
+        let Some(named) = &self.named_client_nodes else {
+            return (0..self.nodes.len()).collect();
+        };
+        let index = |name| self.nodes.iter().position(|node| node == name);
+        named.iter().filter_map(index).collect()
+    }
+
+    /// Checks that the nodes named for clients exist.
+    pub(crate) fn check_client_nodes(&self) -> Result<(), String> {
+        let Some(named) = &self.named_client_nodes else {
+            return Ok(());
+        };
+        let nodes = self.nodes.join(", ");
+        if named.is_empty() {
+            return Err(format!(
+                "the list of client nodes is empty; name some of {nodes}"
+            ));
+        }
+        for (index, name) in named.iter().enumerate() {
+            if !self.nodes.contains(name) {
+                return Err(format!(
+                    "the client node `{name}` does not exist; name some of {nodes}"
+                ));
+            }
+            if named[..index].contains(name) {
+                return Err(format!(
+                    "the client node `{name}` is named twice; name it once"
+                ));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -2,17 +2,21 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::history::typed::{Moment, Operation, Outcome};
+use glomer_checkers_core::internal::SENT_TO;
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Rng;
 
+use super::answer::UNFINISHED;
 use super::checking::Checking;
-use super::client::{Client, ClientRequest, ClientTask, TaskState};
-use super::received::{MalformedReply, ReceivedReply};
+use super::client::Client;
+use super::client_task::{ClientEvent, ClientTask, TaskState, Wait};
+use super::received::MalformedReply;
 use super::request_error::RequestError;
 use super::threads::Threads;
 use super::{
@@ -48,8 +52,8 @@ pub(crate) enum FinalChoice {
 }
 
 pub(crate) enum ClientAction {
-    /// The client sends these requests and waits for replies.
-    Send(Vec<ClientRequest>),
+    /// The client sends requests or sleeps, and waits.
+    Wait(Wait),
     /// The operation of the client has ended.
     End(Completion),
 }
@@ -64,14 +68,32 @@ pub(crate) struct Completion {
     pub(crate) error: Option<Edn>,
     /// The malformed reply that ended the operation, if one did.
     pub(crate) malformed_reply: Option<MalformedReply>,
+    pub(crate) has_timed_out: bool,
+    pub(crate) has_crashed: bool,
+}
+
+impl Completion {
+    fn new(kind: OpType) -> Completion {
+        Completion {
+            kind,
+            value: None,
+            extra: Vec::new(),
+            error: None,
+            malformed_reply: None,
+            has_timed_out: false,
+            has_crashed: false,
+        }
+    }
 }
 
 /// The state of a node's set-up.
 pub(crate) enum SetUp {
-    /// The client sends these requests and waits for replies.
-    Send(Vec<ClientRequest>),
+    /// The client sends requests or sleeps, and waits.
+    Wait(Wait),
     /// The set-up succeeded.
     Done,
+    /// A request got no reply in time.
+    TimedOut,
     /// The set-up failed, for this reason.
     Failed(String),
 }
@@ -79,11 +101,10 @@ pub(crate) enum SetUp {
 /// A workload during a run, without its types. It has a client for each thread. Errors say how the
 /// workload broke the rules for workloads.
 pub(crate) trait WorkloadRun {
-    /// Starts the set-up of a node.
-    fn set_up(&mut self, node: usize) -> SetUp;
+    /// Prepares the set-up of a node by the client with this name.
+    fn set_up(&mut self, node: usize, client: Arc<str>);
 
-    /// Continues the set-up of a node after a reply.
-    fn continue_set_up(&mut self, node: usize, number: u64, reply: ReceivedReply) -> SetUp;
+    fn continue_set_up(&mut self, now: Duration, node: usize, event: ClientEvent) -> SetUp;
 
     fn next(&mut self, threads: &Threads, at: Duration, rng: &Rng) -> Result<NextChoice, String>;
 
@@ -109,19 +130,21 @@ pub(crate) trait WorkloadRun {
     /// Chooses the read that should show it.
     fn read_unseen(&mut self, thread: usize) -> Result<Option<Invocation>, String>;
 
-    /// Starts the operation that was chosen for a thread.
-    fn invoke(&mut self, thread: usize, process: u64, at: Moment) -> Result<ClientAction, String>;
+    /// Prepares the operation that was chosen for a thread, for the client with this name.
+    fn invoke(&mut self, thread: usize, process: u64, client: Arc<str>, at: Moment);
 
-    /// Continues the operation of a thread after a reply.
     fn continue_operation(
         &mut self,
+        now: Duration,
         thread: usize,
-        number: u64,
-        reply: ReceivedReply,
+        event: ClientEvent,
     ) -> Result<ClientAction, String>;
 
-    /// Ends the operation of a thread after a timeout.
-    fn time_out(&mut self, thread: usize) -> Option<Completion>;
+    /// Notes that the network copied a request of a thread's operation.
+    fn note_copy(&self, thread: usize);
+
+    /// Ends the operation of a thread at its deadline.
+    fn give_up(&mut self, thread: usize) -> Option<Completion>;
 
     /// Hands an operation that has ended to the workload, and stores it for the checker.
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment);
@@ -132,12 +155,16 @@ pub(crate) trait WorkloadRun {
 
     fn keeps_clients(&self) -> bool;
 
+    fn clients_retry(&self) -> bool;
+
     fn timeout(&self) -> Duration;
 }
 
 pub(super) struct TypedRun<W: Workload> {
     workload: W,
     nodes: Rc<[String]>,
+    /// The indices of the nodes that serve clients.
+    client_nodes: Vec<usize>,
     threads: Vec<ClientThread<W>>,
     set_ups: Vec<Option<ClientTask<()>>>,
     checking: Checking<W>,
@@ -166,6 +193,7 @@ struct PendingOp<W: Workload> {
     task: Option<ClientTask<W::Output>>,
     outcome: Outcome<W::Output>,
     error: Option<Edn>,
+    sent_to: Option<Box<str>>,
 }
 
 impl<W: Workload> TypedRun<W> {
@@ -176,6 +204,7 @@ impl<W: Workload> TypedRun<W> {
         TypedRun {
             workload,
             nodes: setting.nodes.as_slice().into(),
+            client_nodes: setting.client_indices(),
             threads: (0..setting.concurrency)
                 .map(|_| ClientThread::default())
                 .collect(),
@@ -199,7 +228,7 @@ impl<W: Workload> TypedRun<W> {
     }
 
     fn node(&self, thread: usize) -> usize {
-        thread % self.nodes.len()
+        self.client_nodes[thread % self.client_nodes.len()]
     }
 
     /// Stores the next operation of a thread.
@@ -220,62 +249,19 @@ impl<W: Workload> TypedRun<W> {
             task: None,
             outcome: Outcome::Info,
             error: None,
+            sent_to: None,
         });
         Ok(Invocation { notation, is_final })
     }
 
-    /// Continues the operation of a thread as far as possible.
-    fn resume(&mut self, thread: usize) -> Result<ClientAction, String> {
-        const IDLE: &str = "the thread performs no operation";
-        let ClientThread { session, operation } = &mut self.threads[thread];
-        let operation = operation.as_mut().ok_or(IDLE)?;
-        let state = operation.task.as_mut().ok_or(IDLE)?.resume();
-        if let TaskState::Waiting(requests) = state {
-            return Ok(ClientAction::Send(requests));
+    /// Notes which node got the request that ended the operation of a thread, unless it is the thread's node.
+    fn note_node(&mut self, thread: usize, node: Option<usize>, end: &mut Completion) {
+        let node = node.filter(|node| *node != self.node(thread));
+        if let (Some(node), Some(operation)) = (node, &mut self.threads[thread].operation) {
+            let name = self.nodes[node].as_str();
+            operation.sent_to = Some(name.into());
+            end.extra.push((SENT_TO.to_owned(), name.into()));
         }
-        operation.task = None;
-        Ok(ClientAction::End(match state {
-            TaskState::Done(output) => {
-                let value = output
-                    .note()
-                    .map_err(|error| invalid_notation::<W>("an output", &error))?;
-                let extra = output.extra_keys();
-                operation.outcome = Outcome::Ok(output);
-                Completion {
-                    kind: OpType::Ok,
-                    value: Some(value),
-                    extra,
-                    error: None,
-                    malformed_reply: None,
-                }
-            }
-            TaskState::Failed(error, earlier) => operation.failed(&error, earlier),
-            TaskState::Crashed => {
-                *session = None;
-                Completion {
-                    kind: OpType::Info,
-                    value: None,
-                    extra: Vec::new(),
-                    error: None,
-                    malformed_reply: None,
-                }
-            }
-            TaskState::Malformed(reply) => {
-                let text = format!("{}, and the reply is {}", reply.problem, reply.body);
-                Completion {
-                    malformed_reply: Some(reply),
-                    ..operation.failed(&RequestError::Malformed(text), 0)
-                }
-            }
-            TaskState::Stuck => {
-                return Err(format!(
-                    "`perform` of workload {} waits for something other than a reply from a \
-                     node, which would never wake it; await only requests of the client",
-                    W::NAME
-                ));
-            }
-            TaskState::Waiting(_) => unreachable!("this state returns above"),
-        }))
     }
 }
 
@@ -292,6 +278,7 @@ impl<W: Workload> PendingOp<W> {
         ended.outcome = self.outcome;
         ended.error = self.error;
         ended.is_final = self.is_final;
+        ended.sent_to = self.sent_to;
         ended
     }
 
@@ -304,11 +291,9 @@ impl<W: Workload> PendingOp<W> {
         }
         self.error = Some(noted.clone());
         Completion {
-            kind,
-            value: None,
             extra: error.beside(&noted),
             error: Some(noted),
-            malformed_reply: None,
+            ..Completion::new(kind)
         }
     }
 }
@@ -321,20 +306,32 @@ fn invalid_notation<W: Workload>(what: &str, error: &str) -> String {
 }
 
 impl<W: Workload> WorkloadRun for TypedRun<W> {
-    fn set_up(&mut self, node: usize) -> SetUp {
-        let client = Client::new(self.nodes.clone(), node);
+    fn set_up(&mut self, node: usize, client: Arc<str>) {
+        let client = Client::new(client, self.nodes.clone(), node);
         let workload = self.workload.clone();
         let task_client = client.clone();
         let future = async move { workload.set_up(&task_client).await };
-        self.set_ups[node] = Some(ClientTask::new(client, future));
-        self.resume_set_up(node)
+        let serves_clients = self.client_nodes.contains(&node);
+        self.set_ups[node] = serves_clients.then(|| ClientTask::new(client, future));
     }
 
-    fn continue_set_up(&mut self, node: usize, number: u64, reply: ReceivedReply) -> SetUp {
-        if let Some(task) = &mut self.set_ups[node] {
-            task.receive(number, reply);
-        }
-        self.resume_set_up(node)
+    fn continue_set_up(&mut self, now: Duration, node: usize, event: ClientEvent) -> SetUp {
+        let Some(task) = &mut self.set_ups[node] else {
+            return SetUp::Done;
+        };
+        let end = match task.resume(now, event) {
+            TaskState::Waiting(wait) => return SetUp::Wait(wait),
+            TaskState::Done(()) => SetUp::Done,
+            TaskState::TimedOut => SetUp::TimedOut,
+            TaskState::Failed(error, _) => SetUp::Failed(error.to_string()),
+            TaskState::Crashed => SetUp::Failed("the client crashed".to_owned()),
+            TaskState::Malformed(reply) => SetUp::Failed(reply.problem),
+            TaskState::Stuck => SetUp::Failed(
+                "`set_up` waits for something other than a reply from a node".to_owned(),
+            ),
+        };
+        self.set_ups[node] = None;
+        end
     }
 
     fn next(&mut self, threads: &Threads, at: Duration, rng: &Rng) -> Result<NextChoice, String> {
@@ -406,11 +403,11 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
             .transpose()
     }
 
-    fn invoke(&mut self, thread: usize, process: u64, at: Moment) -> Result<ClientAction, String> {
-        let client = Client::new(self.nodes.clone(), self.node(thread));
+    fn invoke(&mut self, thread: usize, process: u64, client: Arc<str>, at: Moment) {
+        let client = Client::new(client, self.nodes.clone(), self.node(thread));
         let session = self.session(thread, process);
         let Some(operation) = &mut self.threads[thread].operation else {
-            return Err("no operation was chosen for the thread".to_owned());
+            return;
         };
         self.checking
             .begins(&operation.op, at, operation.stage == Stage::Main);
@@ -424,27 +421,88 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
             W::perform(&mut session, &task_client, &op).await
         };
         operation.task = Some(ClientTask::new(client, future));
-        self.resume(thread)
     }
 
     fn continue_operation(
         &mut self,
+        now: Duration,
         thread: usize,
-        number: u64,
-        reply: ReceivedReply,
+        event: ClientEvent,
     ) -> Result<ClientAction, String> {
-        let operation = self.threads[thread].operation.as_mut();
-        if let Some(task) = operation.and_then(|operation| operation.task.as_mut()) {
-            task.receive(number, reply);
-        }
-        self.resume(thread)
-    }
-
-    fn time_out(&mut self, thread: usize) -> Option<Completion> {
-        let operation = self.threads[thread].operation.as_mut()?;
+        const IDLE: &str = "the thread performs no operation";
+        let ClientThread { session, operation } = &mut self.threads[thread];
+        let operation = operation.as_mut().ok_or(IDLE)?;
+        let task = operation.task.as_mut().ok_or(IDLE)?;
+        let state = task.resume(now, event);
+        let node = match state {
+            TaskState::Waiting(wait) => return Ok(ClientAction::Wait(wait)),
+            TaskState::Failed(..) | TaskState::TimedOut => task.failed_node(),
+            _ => task.last_node(),
+        };
         // Dropping the future releases the session.
         operation.task = None;
-        Some(operation.failed(&RequestError::Timeout, 0))
+        let mut end = match state {
+            TaskState::Done(output) => {
+                let value = output
+                    .note()
+                    .map_err(|error| invalid_notation::<W>("an output", &error))?;
+                let extra = output.extra_keys();
+                operation.outcome = Outcome::Ok(output);
+                Completion {
+                    value: Some(value),
+                    extra,
+                    ..Completion::new(OpType::Ok)
+                }
+            }
+            TaskState::Failed(error, earlier) => operation.failed(&error, earlier),
+            TaskState::TimedOut => Completion {
+                has_timed_out: true,
+                ..operation.failed(&RequestError::Timeout, 0)
+            },
+            TaskState::Crashed => {
+                *session = None;
+                Completion {
+                    has_crashed: true,
+                    ..Completion::new(OpType::Info)
+                }
+            }
+            TaskState::Malformed(reply) => {
+                let text = format!("{}, and the reply is {}", reply.problem, reply.body);
+                Completion {
+                    malformed_reply: Some(reply),
+                    ..operation.failed(&RequestError::Malformed(text), 0)
+                }
+            }
+            TaskState::Stuck => {
+                return Err(format!(
+                    "`perform` of workload {} waits for something other than a reply from a \
+                     node, which would never wake it; await only requests of the client, and `Client::sleep`",
+                    W::NAME
+                ));
+            }
+            TaskState::Waiting(_) => unreachable!("this state returns above"),
+        };
+        self.note_node(thread, node, &mut end);
+        Ok(ClientAction::End(end))
+    }
+
+    fn note_copy(&self, thread: usize) {
+        let operation = self.threads[thread].operation.as_ref();
+        if let Some(task) = operation.and_then(|operation| operation.task.as_ref()) {
+            task.note_copy();
+        }
+    }
+
+    fn give_up(&mut self, thread: usize) -> Option<Completion> {
+        let operation = self.threads[thread].operation.as_mut()?;
+        let task = operation.task.take()?;
+        operation.error = Some(Edn::vector([Edn::kw(UNFINISHED), task.describe().into()]));
+        let mut end = Completion {
+            error: operation.error.clone(),
+            ..Completion::new(OpType::Info)
+        };
+        self.note_node(thread, task.failed_node(), &mut end);
+        Some(end)
     }
 
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment) {
@@ -480,30 +538,11 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         self.workload.keeps_clients()
     }
 
+    fn clients_retry(&self) -> bool {
+        self.workload.clients_retry()
+    }
+
     fn timeout(&self) -> Duration {
         self.workload.timeout()
-    }
-}
-
-impl<W: Workload> TypedRun<W> {
-    /// Continues the set-up of a node as far as possible.
-    fn resume_set_up(&mut self, node: usize) -> SetUp {
-        let Some(task) = &mut self.set_ups[node] else {
-            return SetUp::Done;
-        };
-        let state = task.resume();
-        if let TaskState::Waiting(requests) = state {
-            return SetUp::Send(requests);
-        }
-        self.set_ups[node] = None;
-        match state {
-            TaskState::Done(()) => SetUp::Done,
-            TaskState::Failed(error, _) => SetUp::Failed(error.to_string()),
-            TaskState::Crashed => SetUp::Failed("the client crashed".to_owned()),
-            TaskState::Malformed(reply) => SetUp::Failed(reply.problem),
-            TaskState::Stuck | TaskState::Waiting(_) => SetUp::Failed(
-                "`set_up` waits for something other than a reply from a node".to_owned(),
-            ),
-        }
     }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 /// A fixed number of threads, each of which performs one operation at a time.
 ///
-/// As in Jepsen, thread `t` belongs to node `t mod n` and starts as process `t`. When the outcome
+/// As in Jepsen, thread `t` belongs to node `t mod n` of those that serve clients, and starts as process `t`. When the outcome
 /// of its operation is unknown (`:info`), that process ends, and the thread continues as a new one.
 #[derive(Debug)]
 pub struct Threads {

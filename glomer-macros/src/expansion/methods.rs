@@ -248,6 +248,7 @@ fn table(
     quote! {
         #[allow(unused_imports)]
         use __private::NoParts as _;
+        impl #parameters __private::WriteOneHandlersImplPerTypeAndFreeFunctionsElsewhere for #ty #bounds {}
         impl #parameters __private::Part for #ty #bounds {
             const TABLE: __private::Table = __private::Table::new::<Self>(
                 const { &__private::as_text!(Self) },

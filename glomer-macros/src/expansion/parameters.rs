@@ -153,6 +153,9 @@ impl Reader<'_> {
             && !self.is_borrowed_field(ty, lent)
         {
             self.state(parameter, lent);
+        } else if let Some(instead) = self.instead_of_extractor(parameter) {
+            self.errors.at(&*parameter, instead);
+            self.incomplete = true;
         } else if self.parameters.is_empty() && is_state_by_value(parameter) {
             let message = if self.is_async {
                 "the runtime lends the state: take `&Shared<State>`; a field of the message that is \
@@ -217,6 +220,39 @@ impl Reader<'_> {
             }
         }
         (docs, serde)
+    }
+
+    /// Says what to write instead of an extractor of axum: `State(app): State<App>` or `Json(body): Json<T>`.
+    fn instead_of_extractor(&self, parameter: &PatType) -> Option<String> {
+        let Pat::TupleStruct(pattern) = &*parameter.pat else {
+            return None;
+        };
+        let (name, ty) = (show(&pattern.elems), types::bare(&parameter.ty));
+        if let Some(body) = types::argument_of(ty, "Json") {
+            return Some(format!(
+                "to take the whole body, write `Body({name}): Body<{}>`; or write a parameter for each field",
+                show(body)
+            ));
+        }
+        let mut state = types::argument_of(ty, "State")?;
+        let wrappers = ["Arc", "Mutex", "RwLock"];
+        while let Some(inner) = wrappers
+            .iter()
+            .find_map(|wrapper| types::argument_of(state, wrapper))
+        {
+            state = inner;
+        }
+        let state = show(state);
+        Some(if self.is_async {
+            format!(
+                "the runtime lends the state: write `{name}: &Shared<{state}>`, or `{name}: &mut {state}` in a \
+                 plain `fn`"
+            )
+        } else {
+            format!(
+                "the runtime lends the state: write `{name}: &{state}` or `{name}: &mut {state}`"
+            )
+        })
     }
 
     fn context(&mut self, parameter: &PatType) {

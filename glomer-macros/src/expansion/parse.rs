@@ -139,6 +139,16 @@ pub(crate) fn function(
              which may call the first one",
         );
     }
+    for serde in function
+        .attrs
+        .extract_if(.., |attribute| attribute.path().is_ident("serde"))
+    {
+        errors.at(
+            serde,
+            "a function takes no `#[serde]`: put it on a parameter, as in `#[serde(rename = \"byHowMuch\")]`, \
+             or on a struct that the handler takes as `Body(body): Body<…>`",
+        );
+    }
     let sig = &function.sig;
     if !matches!(sig.safety, Safety::Default) {
         errors.at(

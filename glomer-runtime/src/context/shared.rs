@@ -1,11 +1,12 @@
 //! The state of a node, as `async` handlers see it.
 
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::task::{self, Poll, Waker};
 
 /// The state of a node, for `async fn` handlers.
@@ -228,6 +229,17 @@ impl<S> Shared<S> {
             find,
             number,
         }
+    }
+}
+
+impl<S: 'static> Shared<S> {
+    pub(crate) fn downgrade(&self) -> Weak<dyn Any> {
+        Rc::<Inner<S>>::downgrade(&self.0)
+    }
+
+    /// Returns `None` if the state has another type, or no longer exists.
+    pub(super) fn upgrade(state: &Weak<dyn Any>) -> Option<Self> {
+        state.upgrade()?.downcast().ok().map(Self)
     }
 }
 

@@ -1,6 +1,8 @@
 //! The scopes of a state: the whole state, and each of its parts.
 
-use std::cell::Cell;
+use std::any::Any;
+use std::cell::{Cell, OnceCell};
+use std::rc::Weak;
 
 use super::unsealed::FunctionLines;
 
@@ -20,6 +22,8 @@ pub(crate) struct Scope {
     pub(crate) type_name: &'static str,
     /// Its address, once the state exists. The state never moves.
     pub(crate) address: Cell<usize>,
+    /// Its shared state, once that exists. The state may hold a context, and so this scope.
+    pub(crate) state: OnceCell<Weak<dyn Any>>,
     /// The names of the types that only point to a part of this type, such as its reference.
     pub(crate) pointers: Vec<&'static str>,
     /// Whether the part declares that all its code uses its own context.

@@ -18,8 +18,9 @@ use super::error::Error;
     message = "`{Self}` cannot be a field of a message",
     label = "needs `Clone`, `Debug`, `serde::Serialize` and `serde::Deserialize`",
     note = "add `#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]` to the type, or \
-            take a type that has all four; a handler whose message no node sends can take \
-            `Body(body): Body<T>`, where `T` has only `Deserialize`"
+            take a type that has all four; a parameter is one field of the body, so for a type that \
+            stands for the whole body, write `Body(body): Body<{Self}>`, which needs only `Deserialize` \
+            unless a node sends the message"
 )]
 pub trait Field: Clone + Debug + Serialize + DeserializeOwned {}
 

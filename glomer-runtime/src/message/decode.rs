@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use serde::de::value::StrDeserializer;
+use serde::de::value::{StrDeserializer, UnitDeserializer};
 use serde::de::{self, DeserializeOwned, DeserializeSeed, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use serde_json::Value;
@@ -83,12 +83,22 @@ impl<'de, M: Message<Reply: DeserializeOwned>> Deserialize<'de> for OnlyField<M>
                 None => "",
             }]
         };
-        Fields(names).values(input).map(|(reply,)| Self(reply))
+        Fields(names)
+            .values(input, false)
+            .map(|(reply,)| Self(reply))
     }
 }
 
 fn parse<T: DeserializeOwned>(reader: Reader<'_, '_>) -> Result<T, String> {
-    T::deserialize(reader).map_err(|error| fault::<T>(reader, error))
+    T::deserialize(reader)
+        .or_else(|error| untagged_unit(reader).ok_or_else(|| fault::<T>(reader, error)))
+}
+
+/// Reads a body without fields as the unit variant of an untagged enum, which is written in that way.
+#[cold]
+fn untagged_unit<T: DeserializeOwned>(reader: Reader<'_, '_>) -> Option<T> {
+    let is_empty = reader.body.fields(Shown::Nothing).next().is_none();
+    is_empty.then(|| T::deserialize(UnitDeserializer::<serde_json::Error>::new()).ok())?
 }
 
 /// Describes an error and names its field. Reads the body a second time to find the field.

@@ -197,7 +197,7 @@ impl Error {
         self
     }
 
-    /// Sends the fields of a struct or a map in the `error` body, beside `code` and `text`. They
+    /// Sends the fields of a struct or a map, or any variant of an enum, in the `error` body, beside `code` and `text`. They
     /// replace any earlier ones. The caller reads them with [`fields`](Self::fields).
     ///
     /// ```
@@ -215,7 +215,7 @@ impl Error {
     ///
     /// # Panics
     ///
-    /// If `fields` does not serialize as a JSON object, or has a field that the runtime writes:
+    /// If `fields` is neither an enum variant nor a JSON object, or has a field that the runtime writes:
     /// `type`, `msg_id`, `in_reply_to`, `code`, `text` or `definite`.
     #[must_use]
     #[track_caller]

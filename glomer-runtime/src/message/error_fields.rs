@@ -9,6 +9,7 @@ use serde_json::value::RawValue;
 use super::decode::decode_fields;
 use super::error::Error;
 use super::read::{RawBody, Shown, cause, is_header};
+use super::write::unit_variant;
 
 /// The values stay JSON text, because a `Value` would round integers of more than 64 bits.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -22,10 +23,13 @@ impl ErrorFields {
     pub(super) const NONE: Self = Self(BTreeMap::new());
 
     pub(super) fn new(fields: &impl Serialize) -> Result<Self, String> {
-        let json = serde_json::to_string(fields).map_err(|error| cause(&error))?;
-        let fields = serde_json::from_str(&json)
-            .map(Self)
-            .map_err(|_| "it does not serialize as a JSON object; use a struct or a map")?;
+        let mut json = serde_json::to_string(fields).map_err(|error| cause(&error))?;
+        if json.starts_with('"') {
+            json = unit_variant(fields).unwrap_or(json);
+        }
+        let fields = serde_json::from_str(&json).map(Self).map_err(|_| {
+            "it does not serialize as a JSON object; use a struct, a map, or an enum without `#[serde(untagged)]`"
+        })?;
         match fields.0.keys().find(|name| is_reserved(name)) {
             Some(name) => Err(format!(
                 "the runtime writes the field `{name}` itself; rename it"

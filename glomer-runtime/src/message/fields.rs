@@ -46,16 +46,18 @@ macro_rules! fields {
                 self,
                 input: In,
             ) -> Result<($($T,)*), In::Error> {
-                self.values(input)
+                self.values(input, $count == 1)
             }
 
             /// Reads the values like [`read`](Fields::read), for types that implement only
-            /// `Deserialize`.
+            /// `Deserialize`. `is_only_parameter` says that the field is the only one of a handler.
             pub(crate) fn values<'de, $($T: DeserializeOwned,)* In: Deserializer<'de>>(
                 self,
                 input: In,
+                is_only_parameter: bool,
             ) -> Result<($($T,)*), In::Error> {
-                struct Values<$($T,)*>(&'static [&'static str; $count], PhantomData<($($T,)*)>);
+                #[allow(dead_code, reason = "a message may have no fields")]
+                struct Values<$($T,)*>(&'static [&'static str; $count], bool, PhantomData<($($T,)*)>);
 
                 impl<'de, $($T: DeserializeOwned,)*> Visitor<'de> for Values<$($T,)*> {
                     type Value = ($($T,)*);
@@ -83,13 +85,13 @@ macro_rules! fields {
                         Ok(($(
                             match $T {
                                 Some(value) => value,
-                                None => $T::deserialize(Missing::new(names[$index]))?,
+                                None => $T::deserialize(Missing::new(names[$index], self.1))?,
                             },
                         )*))
                     }
                 }
 
-                input.deserialize_struct("message", self.0, Values(self.0, PhantomData))
+                input.deserialize_struct("message", self.0, Values(self.0, is_only_parameter, PhantomData))
             }
         }
     };
@@ -144,13 +146,15 @@ impl Visitor<'_> for Index<'_> {
 /// The value of a missing field: `None` for an `Option`, an error for any other type.
 struct Missing<E> {
     name: &'static str,
+    is_only_parameter: bool,
     error: PhantomData<E>,
 }
 
 impl<E> Missing<E> {
-    fn new(name: &'static str) -> Self {
+    fn new(name: &'static str, is_only_parameter: bool) -> Self {
         Missing {
             name,
+            is_only_parameter,
             error: PhantomData,
         }
     }
@@ -167,8 +171,25 @@ impl<'de, E: Error> Deserializer<'de> for Missing<E> {
         visitor.visit_none()
     }
 
+    /// In other frameworks, such a parameter stands for the whole body.
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        ty: &'static str,
+        _: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, E> {
+        if !self.is_only_parameter {
+            return self.deserialize_any(visitor);
+        }
+        let name = self.name;
+        Err(E::custom(format_args!(
+            "missing field `{name}`; if the body itself has the fields of `{ty}`, the handler must take \
+             `Body({name}): Body<{ty}>`"
+        )))
+    }
+
     serde::forward_to_deserialize_any! {
         bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf unit
-        unit_struct newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
     }
 }

@@ -106,7 +106,7 @@ impl<M: Message> Message for &M {
 /// - A struct sees the fields that it names. So one with `#[serde(deny_unknown_fields)]` need not
 ///   name the header.
 /// - An enum in serde's default representation sees no header. It reads the one field whose name is
-///   that of a variant.
+///   that of a variant. For a unit variant, that field is `null`.
 /// - A type that accepts any field sees the whole header: a map, a `Value`, a struct with
 ///   `#[serde(flatten)]`, an untagged enum or one with `#[serde(tag = "…")]`. The tag may be
 ///   `type`. If such a type also has `deny_unknown_fields`, it rejects every message, since each

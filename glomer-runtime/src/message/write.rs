@@ -190,6 +190,14 @@ fn append<T: Serialize + ?Sized>(
     Ok(())
 }
 
+/// Returns the object that stands for a unit variant in a body, or `None` for a string.
+pub(super) fn unit_variant(value: &impl Serialize) -> Option<String> {
+    let mut out = Vec::new();
+    append(&mut out, &Header::Error { in_reply_to: "" }, value).ok()?;
+    let field = str::from_utf8(out.strip_prefix(b",")?).ok()?;
+    Some(format!("{{{field}}}"))
+}
+
 /// Writes the raw value from `start` on again, without its header.
 #[cold]
 fn rewrite(out: &mut Vec<u8>, start: usize) -> serde_json::Result<()> {
@@ -333,7 +341,6 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
         serialize_none() -> ();
         serialize_unit() -> ();
         serialize_unit_struct(name: &'static str) -> ();
-        serialize_unit_variant(name: &'static str, index: u32, variant: &'static str) -> ();
         serialize_seq(len: Option<usize>) -> Self::SerializeSeq;
         serialize_tuple(len: usize) -> Self::SerializeTuple;
         serialize_tuple_struct(name: &'static str, len: usize) -> Self::SerializeTupleStruct;
@@ -349,6 +356,16 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
         value: &T,
     ) -> serde_json::Result<()> {
         value.serialize(self)
+    }
+
+    /// A body has no room for a bare string, so the name becomes a field, as that of other variants does.
+    fn serialize_unit_variant(
+        self,
+        name: &'static str,
+        index: u32,
+        variant: &'static str,
+    ) -> serde_json::Result<()> {
+        self.serialize_newtype_variant(name, index, variant, &())
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(

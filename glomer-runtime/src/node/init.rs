@@ -30,6 +30,10 @@ impl<S: 'static> Node<S> {
                 .core
                 .reply_with_error(request, &Error::precondition_failed(text));
         }
+        if let Err(error) = self.take_role(&init) {
+            return self.core.reply_with_error(&self.context.request, &error);
+        }
+        let request = &self.context.request;
         let make = &mut self.make;
         let state = match self.core.catch(|| make(&init)) {
             Ok(state) => state,

@@ -3,6 +3,7 @@
 mod due;
 mod init;
 mod periodic;
+mod role;
 mod running;
 mod search;
 mod states;
@@ -10,6 +11,7 @@ mod step;
 mod trigger;
 
 pub(crate) use self::due::DueTimers;
+pub(crate) use self::role::Role;
 pub use self::running::log_to_running_node;
 pub use self::states::StateBudget;
 pub(crate) use self::states::StateChanges;
@@ -24,6 +26,7 @@ use std::task::Waker;
 use std::time::Duration;
 
 use self::periodic::Schedule;
+use self::role::ChooseRole;
 use crate::context::{Context, Shared};
 use crate::core::{Contents, Core, Output, Storage, TraceEvent};
 use crate::log::{Level, Record, excerpt};
@@ -102,6 +105,8 @@ pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the
 pub struct Node<S: 'static> {
     registry: Registry,
     make: MakeState,
+    /// Chooses the state type, if that depends on `init`.
+    choose_role: Option<ChooseRole>,
     /// The whole state, and then its parts. Empty before `init`.
     states: Vec<Box<dyn AnyShared>>,
     /// The line of the last `init`, for the `init` handlers that have not run yet.
@@ -211,16 +216,21 @@ impl<S: 'static> Node<S> {
         make: MakeState,
     ) -> Result<Self, StartError> {
         let registry = Registry::collect(state, table)?;
+        Ok(Self::from_registry(seed, registry, make))
+    }
+
+    fn from_registry(seed: u64, registry: Registry, make: MakeState) -> Self {
         let core = Core::new(seed, registry.scopes.clone());
         if let Some(warning) = registry.explain_generic() {
             core.log(Level::Warn, || warning);
         }
         let later_inits = registry.inits.len().saturating_sub(1);
         core.life.later_inits.set(later_inits);
-        Ok(Self {
+        Self {
             schedules: registry.every.iter().map(Schedule::new).collect(),
             registry,
             make,
+            choose_role: None,
             states: Vec::new(),
             init_line: String::new(),
             state_type: PhantomData,
@@ -231,7 +241,7 @@ impl<S: 'static> Node<S> {
             room: Room::default(),
             names: None,
             recorded_timers: None,
-        })
+        }
     }
 
     /// Attaches a disk with these contents. Call this before the first line. From now on, the
@@ -591,6 +601,10 @@ impl<S: 'static> Node<S> {
     /// state types.
     #[doc(hidden)]
     pub fn warn_of_other_states(&self) {
+        // Other state types are other roles.
+        if self.choose_role.is_some() {
+            return;
+        }
         let strays = self.registry.strays();
         for other in strays.filter(|other| other.without_state().is_none()) {
             self.core.log(Level::Warn, || {

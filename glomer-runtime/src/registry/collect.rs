@@ -1,7 +1,7 @@
 //! The annotated functions of a program, and which node they belong to.
 
 use std::any::{Any, TypeId};
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
@@ -75,14 +75,10 @@ pub(crate) struct Registry {
 }
 
 impl Registry {
-    /// `given` is the table of a generic state type, which `inventory` cannot register.
-    pub(crate) fn collect(state: StateType, given: Option<Table>) -> Result<Self, StartError> {
-        // `#[handlers]` and `#[derive(Parts)]` both register the parts of a type.
-        let tables = inventory::iter::<Table>().filter(|table| (table.state)().id == state.id);
-        let table = given.or_else(|| tables.max_by_key(|table| table.methods.len()).copied());
-        let mut registry = Self {
+    pub(crate) fn empty(state: StateType) -> Self {
+        Self {
             state,
-            table,
+            table: None,
             scopes: Rc::default(),
             types: Vec::new(),
             projections: Vec::new(),
@@ -90,6 +86,17 @@ impl Registry {
             inits: Vec::new(),
             every: Vec::new(),
             reactions: Vec::new(),
+        }
+    }
+
+    /// `given` is the table of a generic state type, which `inventory` cannot register.
+    pub(crate) fn collect(state: StateType, given: Option<Table>) -> Result<Self, StartError> {
+        // `#[handlers]` and `#[derive(Parts)]` both register the parts of a type.
+        let tables = inventory::iter::<Table>().filter(|table| (table.state)().id == state.id);
+        let table = given.or_else(|| tables.max_by_key(|table| table.methods.len()).copied());
+        let mut registry = Self {
+            table,
+            ..Self::empty(state)
         };
         let mut scopes = vec![new_scope(state, None, String::new(), String::new())];
         registry.add_last_scope(&mut scopes, state.id, table)?;
@@ -212,6 +219,7 @@ impl Registry {
         }
         for (scope, state) in self.scopes.0.iter().zip(&states) {
             scope.address.set(state.address());
+            scope.state.get_or_init(|| state.downgrade());
         }
         states
     }
@@ -332,6 +340,7 @@ fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: Strin
         owner,
         prefix,
         type_name: state.name,
+        state: OnceCell::new(),
         address: Cell::default(),
         pointers: Vec::new(),
         is_sealed: false,

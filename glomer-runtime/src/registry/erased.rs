@@ -4,6 +4,7 @@
 use std::any::{Any, TypeId, type_name};
 use std::cell::Cell;
 use std::fmt::Display;
+use std::rc::Weak;
 use std::time::Duration;
 
 use super::call::{Call, Tick};
@@ -39,6 +40,8 @@ pub(crate) trait AnyShared: Any {
 
     /// Returns the address of the state.
     fn address(&self) -> usize;
+
+    fn downgrade(&self) -> Weak<dyn Any>;
 }
 
 impl<S: 'static> AnyShared for Shared<S> {
@@ -52,6 +55,10 @@ impl<S: 'static> AnyShared for Shared<S> {
 
     fn address(&self) -> usize {
         self.read(|state| std::ptr::from_ref(state).addr())
+    }
+
+    fn downgrade(&self) -> Weak<dyn Any> {
+        Shared::downgrade(self)
     }
 }
 

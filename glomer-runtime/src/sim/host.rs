@@ -694,8 +694,8 @@ pub trait HostExt {
     fn take_trace(&mut self, node: usize) -> Vec<TraceEvent>;
 
     /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
-    /// state of `first` comes first. Of more nodes, those with different states take precedence.
-    fn state_excerpts(&self, first: usize) -> Vec<(String, String)>;
+    /// states of the `first` nodes come first. Of more nodes, those with different states take precedence.
+    fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)>;
 }
 
 impl HostExt for Host {
@@ -732,10 +732,10 @@ impl HostExt for Host {
         running.map(AnyNode::take_timers).unwrap_or_default()
     }
 
-    fn state_excerpts(&self, first: usize) -> Vec<(String, String)> {
+    fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)> {
         const NODES: usize = 5;
         const LENGTH: usize = 16 << 10;
-        let others = (0..self.members.len()).filter(|other| *other != first);
+        let others = (0..self.members.len()).filter(|other| !first.contains(other));
         let excerpt = |node: usize| {
             let mut state = self.state_text(node)?;
             if let Some((end, _)) = state.char_indices().nth(LENGTH) {
@@ -743,7 +743,7 @@ impl HostExt for Host {
             }
             Some((self.names[node].clone(), state))
         };
-        let nodes = [first].into_iter().chain(others);
+        let nodes = first.iter().copied().chain(others);
         let mut states: Vec<(String, String)> = Vec::new();
         for (node, state) in nodes.filter_map(excerpt) {
             states.push((node, state));

@@ -161,7 +161,7 @@ impl Invariant {
             place,
             node: host.names()[node].clone(),
             step: None,
-            states: host.state_excerpts(node),
+            states: host.state_excerpts(&[node]),
         })
     }
 }

@@ -203,6 +203,10 @@ impl Hasher for AddressHasher {
 struct Endpoint {
     name: Arc<str>,
     role: Role,
+    /// The participant whose partitions and holds apply to this one. Only a client has another one.
+    site: Address,
+    /// The name from which the random numbers of its links follow.
+    seed_name: Arc<str>,
     down: bool,
     /// One bit for each address, set if this participant does not accept its messages. Missing bits
     /// are 0.
@@ -287,14 +291,39 @@ impl<T> Network<T> {
             "{name:?} is already on this network; give every participant a name of its own"
         );
         self.endpoints.push(Endpoint {
+            seed_name: Arc::clone(&name),
             name,
             role,
+            site: address,
             down: false,
             blocked: Vec::new(),
             reading: false,
             waiting: BinaryHeap::new(),
         });
         address
+    }
+
+    /// Gives a new client links like those of a server, with latency and all faults. The client is on the
+    /// side of `server` in each partition and hold. Its links draw their random numbers by `seed_name`.
+    #[doc(hidden)]
+    pub fn expose_client(&mut self, client: Address, server: Address, seed_name: &str) {
+        let endpoint = &mut self.endpoints[client.index()];
+        endpoint.site = server;
+        endpoint.seed_name = seed_name.into();
+    }
+
+    /// Ends [`expose_client`](Network::expose_client) for all clients.
+    #[doc(hidden)]
+    pub fn shelter_clients(&mut self) {
+        for (address, endpoint) in self.addresses().zip(&mut self.endpoints) {
+            endpoint.site = address;
+        }
+    }
+
+    /// Returns the server beside an [exposed](Network::expose_client) client, and any other address unchanged.
+    #[doc(hidden)]
+    pub fn site(&self, address: Address) -> Address {
+        self.endpoints[address.index()].site
     }
 
     /// Returns the address of a name, or `None` if the name is not on this network.
@@ -520,8 +549,11 @@ impl<T> Network<T> {
     /// Draws whether the last message of a link gets a late copy, without a change to other draws.
     fn gets_late_copy(&mut self, src: Address, dest: Address) -> bool {
         let p = self.holds.late_copy;
+        let is_at_server = |end: Address| self.role(self.site(end)) == Role::Server;
         p > 0.0
-            && self.is_between_servers(src, dest)
+            && src != dest
+            && is_at_server(src)
+            && is_at_server(dest)
             && Rng::seeded(!self.link(src, dest).seed).chance(p)
     }
 
@@ -611,6 +643,7 @@ impl<T> Network<T> {
 
     /// Returns whether `dest` drops messages from `src`.
     pub fn is_blocked(&self, src: Address, dest: Address) -> bool {
+        let (src, dest) = (self.site(src), self.site(dest));
         let blocked = &self.endpoints[dest.index()].blocked;
         blocked
             .get(src.index() / 64)
@@ -743,7 +776,7 @@ impl<T> Network<T> {
 
     fn link(&mut self, src: Address, dest: Address) -> &mut Link {
         self.links.entry((src, dest)).or_insert_with(|| {
-            let name = |address: Address| &*self.endpoints[address.index()].name;
+            let name = |address: Address| &*self.endpoints[address.index()].seed_name;
             Link {
                 latency: None,
                 seed: Rng::named(self.seed, &[name(src), name(dest)]).next_u64(),
@@ -751,8 +784,9 @@ impl<T> Network<T> {
         })
     }
 
+    /// Returns whether the link belongs to a client that no fault reaches.
     fn is_client_link(&self, src: Address, dest: Address) -> bool {
-        self.role(src) == Role::Client || self.role(dest) == Role::Client
+        self.role(self.site(src)) == Role::Client || self.role(self.site(dest)) == Role::Client
     }
 
     /// Draws the random properties of the next message on a link.
@@ -920,7 +954,8 @@ impl<T: Clone> Network<T> {
             self.holds.hold((src, dest));
         }
         // The copy of a held message would pass the hold, and arrive before the message.
-        let is_held = how == Handling::Hold || self.holds.queue_mut((src, dest)).is_some();
+        let sites = (self.site(src), self.site(dest));
+        let is_held = how == Handling::Hold || self.holds.queue_mut(sites).is_some();
         if !lost && !is_connected && !is_held && self.gets_late_copy(src, dest) {
             let copy = InFlight {
                 message: flight.message.clone(),
@@ -931,7 +966,7 @@ impl<T: Clone> Network<T> {
         }
         if how == Handling::Hold && !lost && !is_connected {
             self.held.insert(id, flight);
-        } else if let Some(held) = self.holds.queue_mut((src, dest)) {
+        } else if let Some(held) = self.holds.queue_mut(sites) {
             held.push((late.saturating_add(latency), flight));
             self.last.is_held = true;
         } else if let Some(latency) = again.filter(|_| !lost && !is_connected) {

@@ -3,11 +3,14 @@
 use std::fmt;
 use std::rc::Rc;
 
-use crate::message::Init;
-use crate::node::AnyNode;
+use crate::message::{Error, Init};
+use crate::node::{AnyNode, Role};
 use crate::registry::{Part, StartError};
 
 /// The program of a node. Each start creates a new node from it.
+///
+/// A function from the index of a node to its program gives a cluster several roles; see
+/// [`Stdio::run_programs`](crate::Stdio::run_programs).
 #[derive(Clone)]
 pub struct Program {
     /// Creates the node from its seed.
@@ -41,6 +44,22 @@ impl Program {
     pub fn in_memory(mut self) -> Program {
         self.forgets = true;
         self
+    }
+
+    /// Returns the role of the node that gets this `init`.
+    pub(crate) fn role(program: &dyn Fn(usize) -> Program, init: &Init) -> Result<Role, Error> {
+        let Init { node_id, node_ids } = init;
+        let index = node_ids.iter().position(|node| node == node_id);
+        let own = program(index.ok_or_else(|| {
+            Error::malformed_request(format!(
+                "`node_ids` lacks {node_id}, whose index there chooses its program; list all nodes in `init`"
+            ))
+        })?);
+        Ok(Role {
+            node: (own.make)(0).map_err(|error| Error::crash(error.to_string()))?,
+            forgets: own.forgets,
+            warnings: Program::stateless_functions((0..node_ids.len()).map(program)),
+        })
     }
 }
 

@@ -1,5 +1,6 @@
 //! Runs a node on standard input and output.
 
+use std::any::TypeId;
 use std::env::{self, VarError};
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, ErrorKind, IsTerminal};
@@ -19,14 +20,14 @@ use crate::line_limit;
 use crate::log::Level;
 use crate::message::Init;
 use crate::node::AnyNode;
-use crate::registry::StartError;
+use crate::sim::Program;
 
 /// How long the last log records wait for room on standard error.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Runs the node with the state type `S` on standard input and output, until the input ends.
 ///
-/// To set options, or to create the state from `init`, use [`Stdio`].
+/// To set options, to create the state from `init`, or to give nodes different state types, use [`Stdio`].
 ///
 /// Call it from a plain `fn main`. It blocks its thread, so under `#[tokio::main]`, tokio's locks,
 /// channels and timers stall after 128 uses.
@@ -121,11 +122,43 @@ impl Stdio {
     /// }
     /// ```
     pub fn run_with<S: 'static>(self, make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
-        // `RandomState` is the standard library's only source of random numbers.
-        self.run_node(AnyNode::erased(RandomState::new().hash_one(0), make))
+        if TypeId::of::<S>() == TypeId::of::<Program>() {
+            let text = "`run_with` got a `Program` as the state; to choose a program for each node, call \
+                        `run_programs(|index| …)`";
+            return self.run_node(Err(text.into()));
+        }
+        self.run_node(AnyNode::erased(random_seed(), make).map_err(Into::into))
     }
 
-    fn run_node(self, node: Result<AnyNode, StartError>) -> ExitCode {
+    /// Like [`run`](Self::run), for a cluster with several *roles*: the node's index in the `node_ids` of
+    /// `init` chooses its state type. `Test::run_programs` of `glomer-test` takes the same function.
+    ///
+    /// If the program cannot start, the node logs the reason, and replies to `init` with an error.
+    ///
+    /// ```no_run
+    /// use glomer_runtime::sim::Program;
+    ///
+    /// # #[derive(Default)]
+    /// # struct Controller;
+    /// # #[derive(Default)]
+    /// # struct Server;
+    /// fn program(node: usize) -> Program {
+    ///     match node {
+    ///         0 => Program::of::<Controller>(),
+    ///         _ => Program::of::<Server>(),
+    ///     }
+    /// }
+    ///
+    /// fn main() -> std::process::ExitCode {
+    ///     glomer_runtime::Stdio::new().run_programs(program)
+    /// }
+    /// ```
+    pub fn run_programs(self, program: impl Fn(usize) -> Program + 'static) -> ExitCode {
+        let choose = move |init: &Init| Program::role(&program, init);
+        self.run_node(Ok(AnyNode::with_roles(random_seed(), choose)))
+    }
+
+    fn run_node(self, node: Result<AnyNode, BoxError>) -> ExitCode {
         let mut stderr = Stderr::default();
         let code = match serve(self, node, &mut stderr) {
             Ok(()) => ExitCode::SUCCESS,
@@ -139,6 +172,11 @@ impl Stdio {
         stderr.write(FLUSH_TIMEOUT);
         code
     }
+}
+
+fn random_seed() -> u64 {
+    // `RandomState` is the standard library's only source of random numbers.
+    RandomState::new().hash_one(0)
 }
 
 fn is_broken_pipe(error: &(dyn std::error::Error + 'static)) -> bool {
@@ -163,11 +201,7 @@ fn setting<T>(
     }
 }
 
-fn serve(
-    how: Stdio,
-    node: Result<AnyNode, StartError>,
-    stderr: &mut Stderr,
-) -> Result<(), BoxError> {
+fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Result<(), BoxError> {
     let mut node = node?;
     if let Some(level) = setting("GLOMER_LOG", str::parse)? {
         node.set_log_level(level);

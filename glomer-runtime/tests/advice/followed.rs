@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::{Cluster, Latency, Turn, ms};
+use glomer_runtime::sim::{Cluster, Latency, Program, Turn, ms};
 use glomer_runtime::{Stdio, prelude::*, run};
 
 #[derive(Default, Parts)]
@@ -86,7 +86,9 @@ fn gossip(message: u64) {
     let _ = message;
 }
 
-fn start() {
+fn start(state: State) {
+    Shared::new(state);
+    Stdio::new().run_programs(|index| Program::with(move |_| index));
     run::<State>();
     Stdio::new().disk_or_memory().run::<State>();
     let _ = Cluster::<State>::new(1)

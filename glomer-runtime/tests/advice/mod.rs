@@ -8,9 +8,10 @@ use std::path::Path;
 use glomer_runtime::{Node, prelude::*};
 
 /// Code that messages quote, but that `followed.rs` cannot or need not contain.
-const EXEMPT: [&str; 6] = [
+const EXEMPT: [&str; 7] = [
     // The cause of a problem, not its remedy.
     "#[tokio::main]",
+    "#[serde(untagged)]",
     "panic = \"abort\"",
     // The name of an attribute, and a trait bound.
     "#[handler]",
@@ -39,6 +40,8 @@ fn collect_quotes(path: &Path, quotes: &mut Vec<String>) {
 /// Returns whether a line has the code, with any text for its placeholders.
 fn has_code(line: &str, code: &str) -> bool {
     let mut pattern = code.replace("<_", "<…").replace("_>", "…>");
+    pattern = pattern.replace("Body({name})", "Body(body)");
+    pattern = pattern.replace("<{ty}>", "<T>").replace("<{Self}>", "<T>");
     for name in ["{state}", "{name}", "{wanted}", "{type_name}"] {
         pattern = pattern.replace(name, "State");
     }

@@ -44,7 +44,7 @@ impl Case {
         if self.concurrency.is_none() {
             let fewest = Concurrency::fewest(&plan, settings.clients_per_node(workload));
             let count = fewest.map_or(plan.setting.concurrency, |clients| {
-                clients.total(plan.setting.nodes.len())
+                clients.total(plan.setting.client_nodes().len())
             });
             drawn.concurrency = Some(Concurrency::Total(count));
         }
@@ -108,7 +108,8 @@ impl Case {
         };
         let count = min + rng("nodes").below((max + 1 - min) as u64) as usize;
         setting.nodes.truncate(count);
-        setting.concurrency = (setting.concurrency * count).div_ceil(max);
+        setting.concurrency = (setting.concurrency * setting.client_nodes().len())
+            .div_ceil(plan.setting.client_nodes().len().max(1));
         // A workload may need a certain number of nodes.
         if plan.workload.can_run(&setting).is_ok() {
             plan.setting = setting;

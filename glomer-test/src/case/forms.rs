@@ -101,6 +101,11 @@ pub(super) const NAMES: Form<Vec<String>> = Form {
     code: |_, _| None,
 };
 
+pub(super) const CLIENT_NODES: Form<Vec<String>> = Form {
+    code: |names, _| Some(format!("{names:?}")),
+    ..NAMES
+};
+
 pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
     read: |text| {
         text.split_terminator(',')

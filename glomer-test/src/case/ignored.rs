@@ -137,6 +137,10 @@ impl Case {
                 .filter(|entry| entry.in_replay == kind && !same.contains(entry));
             own.map(|entry| entry.name).collect()
         };
+        let client_nodes = self
+            .client_nodes
+            .as_ref()
+            .or(recorded.client_nodes.as_ref());
         let rules: [Rule; 9] = [
             (
                 given!(self: nodes, node_count),
@@ -146,7 +150,7 @@ impl Case {
             (
                 given!(self: concurrency),
                 self.concurrency
-                    .map(|clients| clients.total(schedule.nodes.len()))
+                    .map(|clients| clients.total(client_nodes.unwrap_or(&schedule.nodes).len()))
                     != Some(schedule.concurrency),
                 has(&counted(schedule.concurrency, "client")),
             ),

@@ -70,7 +70,8 @@ table! {
     // text, what a replay does with it, and how it changes the plan. A row sees the changes of those above it.
     nodes: Vec<String>, NAMES, Size, |plan, value| plan.setting.nodes = value;
     node_count: usize, NODE_COUNT, Size, |plan, value| plan.setting.nodes = numbered_nodes(0..value);
-    concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.total(plan.setting.nodes.len());
+    client_nodes: Vec<String>, CLIENT_NODES, Applies, |plan, value| plan.setting.named_client_nodes = Some(value);
+    concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.total(plan.setting.client_nodes().len());
     time_limit: Duration, SECONDS, Size, |plan, value| plan.time_limit = value;
 
     latency: Duration, LATENCY, Applies, |plan, value| (plan.latency, plan.setting.latency) = (Latency::constant(value), value);

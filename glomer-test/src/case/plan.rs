@@ -67,9 +67,8 @@ impl Case {
             .collect();
         if self.concurrency.is_none() {
             let clients = Concurrency::fewest(&plan, drivers::clients_per_node(workload, seed));
-            plan.setting.concurrency = clients.map_or(plan.setting.nodes.len(), |clients| {
-                clients.total(plan.setting.nodes.len())
-            });
+            let nodes = plan.setting.client_nodes().len();
+            plan.setting.concurrency = clients.map_or(nodes, |clients| clients.total(nodes));
         }
         plan
     }
@@ -99,7 +98,7 @@ impl Concurrency {
         (least..=MAX_PER_NODE)
             .map(Concurrency::PerNode)
             .find(|clients| {
-                setting.concurrency = clients.total(setting.nodes.len());
+                setting.concurrency = clients.total(setting.client_nodes().len());
                 plan.workload.can_run(&setting).is_ok()
             })
     }

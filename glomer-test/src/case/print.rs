@@ -142,6 +142,9 @@ impl Case {
             add("program", program.join(" "));
         }
         add("nodes", plan.setting.nodes.len().to_string());
+        if let Some(names) = &self.client_nodes {
+            add("client-nodes", names.join(", "));
+        }
         let given = self.concurrency.filter(|_| plan.schedule.is_none());
         add(
             "concurrency",

@@ -173,14 +173,14 @@ impl Probes {
         };
         // The probes of a node end with the first that misses its deadline.
         let are_all_stuck =
-            epilogue.stuck.len() >= plan.setting.nodes.len() && !epilogue.had_outage();
+            epilogue.stuck.len() >= plan.setting.client_nodes().len() && !epilogue.had_outage();
         let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));
         let has_failed = !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
         match unserved {
             [] if are_all_stuck && has_failed => Probes::Failed,
             [] if epilogue.has_probed => Probes::Passed,
             // A node without a client may be the only one that serves requests.
-            _ if plan.setting.concurrency < plan.setting.nodes.len() => Probes::Absent,
+            _ if plan.setting.concurrency < plan.setting.client_nodes().len() => Probes::Absent,
             [_, ..] if are_all_stuck || tries.any(|op| unserved.contains(&&op.f)) => Probes::Failed,
             _ => Probes::Absent,
         }

@@ -62,7 +62,10 @@ fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
 /// What shows that a node is stuck.
 #[derive(Clone, Debug)]
 pub struct Symptom {
+    /// The node that got the last try.
     pub(crate) node: String,
+    /// The node that the client belongs to.
+    pub(crate) home: String,
     pub(crate) scope: Scope,
     /// The operations that ended as the last try did, since the node last served one in the scope.
     pub(crate) alike: Vec<Op>,
@@ -75,6 +78,8 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
+    /// When the run gave up the last try, if its client never did.
+    pub(crate) given_up: Option<i64>,
     /// The write that each try lacked, as in [`Stuck`].
     pub(crate) lacks: Option<String>,
     pub(crate) writes: Vec<usize>,
@@ -99,9 +104,23 @@ impl Symptom {
         }
     }
 
+    /// Returns the index of the first operation that shows the symptom.
+    pub(crate) fn start(&self) -> usize {
+        self.alike.first().unwrap_or(&self.last).index
+    }
+
     fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
-        let (node, tries) = (&stuck.node, &stuck.tries);
-        let requests = requests(run, plan, node);
+        let (cast, tries) = (plan.setting.cast(), &stuck.tries);
+        let mut requests = requests(run, plan, &stuck.node);
+        let last_try = requests
+            .iter()
+            .find(|request| Some(&request.invoked.index) == tries.last())?;
+        let node = cast.node_of(last_try.invoked, last_try.completed)?;
+        // What other nodes did for the client says nothing about this one.
+        requests.retain(|request| {
+            tries.contains(&request.invoked.index)
+                || cast.node_of(request.invoked, request.completed) == Some(node)
+        });
         let find = |index: &usize| {
             requests
                 .iter()
@@ -173,12 +192,16 @@ impl Symptom {
         Some(Symptom {
             alike: alike.cloned().collect(),
             earlier: earlier.map(|request| request.invoked.clone()).collect(),
-            node: node.clone(),
+            node: node.to_owned(),
+            home: stuck.node.clone(),
             scope,
             tries: tries.len(),
             first_try: begun.time,
             last: last.clone(),
             error: replied.and_then(|request| request.error.clone()),
+            given_up: replied
+                .filter(|_| ending(end) == Answer::Unfinished)
+                .map(|op| op.time),
             lacks: stuck.lacks.clone(),
             writes: stuck.writes.clone(),
             has_unique_value: stuck.has_unique_value,
@@ -193,9 +216,15 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
         .nodes
         .iter()
         .filter_map(|node| stuck.iter().find(|stuck| stuck.node == *node));
-    let symptoms: Vec<Symptom> = in_order
-        .filter_map(|stuck| Symptom::new(stuck, run, plan))
-        .collect();
+    let mut symptoms: Vec<Symptom> = Vec::new();
+    for symptom in in_order.filter_map(|stuck| Symptom::new(stuck, run, plan)) {
+        // Several clients may wait for one node.
+        match symptoms.iter_mut().find(|other| other.node == symptom.node) {
+            Some(other) if symptom.start() < other.start() => *other = symptom,
+            Some(_) => {}
+            None => symptoms.push(symptom),
+        }
+    }
     match run.epilogue.failed_failover().cloned() {
         _ if symptoms.is_empty() => None,
         Some(failover) => Some(Finding::NoFailover { failover, symptoms }),

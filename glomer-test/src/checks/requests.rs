@@ -1,6 +1,5 @@
 //! Finds requests that failed although no fault explains it.
 
-use glomer_checkers_core::history::Process;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::SentRequest;
@@ -18,11 +17,12 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
     // fault.
     let reports_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
-    let [mut timeouts, mut crashes, mut rejections]: [Option<Requests>; 3] = Default::default();
+    let [mut timeouts, mut crashes, mut rejections, mut unfinished]: [Option<Requests>; 4] =
+        Default::default();
     let mut unanswered: Vec<SentRequest> = Vec::new();
     for (invoked, completed) in run.history.pairs() {
-        if let (Process::Client(process), Some(end)) = (invoked.process, completed)
-            && let Some(node) = cast.node(process)
+        if let Some(end) = completed
+            && let Some(node) = cast.node_of(invoked, completed)
         {
             // The effects of disk faults, and of faults over NATS, are known only after the run.
             let overdue = &run.epilogue.unanswered;
@@ -34,6 +34,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             }
             let alike = match Answer::new(invoked, completed) {
                 Answer::Timeout if reports_timeouts && end.time < fault_free_until => &mut timeouts,
+                Answer::Unfinished => &mut unfinished,
                 Answer::Crash if reports_crashes => &mut crashes,
                 Answer::Rejected
                     if !is_custom
@@ -59,6 +60,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
         has_latency,
     });
     let caveats = [
+        unfinished.map(Finding::Unfinished),
         unanswered
             .first()
             .map(|first| Finding::Unanswered {

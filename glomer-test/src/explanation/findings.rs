@@ -31,7 +31,7 @@ impl Finding {
                 if *requires_progress {
                     with_states(
                         stuck(symptoms, run, plan, Reason::new),
-                        &run.last_states,
+                        &stuck::states(symptoms, run),
                         nodes,
                     )
                 } else {
@@ -45,7 +45,11 @@ impl Finding {
                 let first = stuck::earliest(symptoms);
                 let reason = outages::with_waits(reason, failover, &first.last, run, plan);
                 let reason = outages::with_recovery(reason, failover, &first.node, run);
-                with_states(reason.of_kind(NO_FAILOVER), &run.last_states, nodes)
+                with_states(
+                    reason.of_kind(NO_FAILOVER),
+                    &stuck::states(symptoms, run),
+                    nodes,
+                )
             }
             Finding::NotReplicated(node) => not_replicated(node),
             Finding::Unanswered { count, first } => unanswered(*count, first, run),
@@ -79,12 +83,8 @@ impl Finding {
                     ),
                 }
             }
-            Finding::CrashReplies(requests) => requests
-                .error
-                .iter()
-                .fold(failed(requests, "got error 13 (crash)"), |reason, error| {
-                    reason.because(format!("It ended with {}.", Excerpt(error)), [])
-                }),
+            Finding::Unfinished(requests) => failed_with_error(requests, "never finished"),
+            Finding::CrashReplies(requests) => failed_with_error(requests, "got error 13 (crash)"),
             Finding::Unsupported(requests) => {
                 failed(requests, "failed as malformed or not supported")
             }
@@ -99,6 +99,7 @@ impl Finding {
                     .because(format!("It had {error}."), [])
             }
             Finding::Unasked(unasked) => {
+                let nodes = plan.setting.client_nodes().len();
                 let reason = Reason::new(match unasked.len() {
                     ..=3 => format!(
                         "no client asked {}",
@@ -169,6 +170,13 @@ fn failed(requests: &Requests, how: &str) -> Reason {
     let (f, time) = (&first.f, first.time as f64 / 1e9);
     let text = format!("The first was the `{f}` of {time:.3} s at {node}.");
     Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
+}
+
+fn failed_with_error(requests: &Requests, how: &str) -> Reason {
+    let errors = requests.error.iter();
+    errors.fold(failed(requests, how), |reason, error| {
+        reason.because(format!("It ended with {}.", Excerpt(error)), [])
+    })
 }
 
 fn not_replicated(

@@ -30,7 +30,6 @@ use std::fmt::{self, Write};
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::Process;
 use glomer_checkers_core::internal::{Cast, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
@@ -161,15 +160,12 @@ impl Explanation {
         follow_values(&mut why.reasons, run, workload);
         let cited = why.reasons.iter().flat_map(Reason::operations);
         let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
+        let pairs = run.pairs();
         for reason in &mut why.reasons {
             let nodes = reason.operations().iter().filter_map(|index| {
-                let op = [&run.history.0, &run.epilogue.history.0]
-                    .into_iter()
-                    .find_map(|ops| ops.get(ops.binary_search_by_key(index, |op| op.index).ok()?));
-                match op?.process {
-                    Process::Client(process) => cast.node(process),
-                    Process::Nemesis => None,
-                }
+                let pair = pairs.binary_search_by_key(index, |(begun, _)| begun.index);
+                let (begun, ended) = pairs[pair.ok()?];
+                cast.node_of(begun, ended)
             });
             reason.name_nodes(nodes.collect::<Vec<&str>>());
             let of_operations = reason.operations().iter();
@@ -213,11 +209,8 @@ impl Explanation {
         let mut pairs = run.pairs().into_iter();
         let (begun, end) = pairs.find(|(op, _)| op.index == index)?;
         let end = end?;
-        let Process::Client(process) = begun.process else {
-            return None;
-        };
         let cast = setting.cast();
-        let node = cast.node(process)?;
+        let node = cast.node_of(begun, Some(end))?;
         let stale = StaleRead::find(&run.journal, node, begun.time..=end.time)?;
         first.mark([stale.message]);
         self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
@@ -232,10 +225,7 @@ impl Explanation {
         let suspects: Vec<Handling<'_>> = (pairs.into_iter())
             .filter(|(op, _)| is_small || first.operations().contains(&op.index))
             .filter_map(|(begun, ended)| {
-                let Process::Client(process) = begun.process else {
-                    return None;
-                };
-                Some((cast.node(process)?, begun.time..=ended?.time))
+                Some((cast.node_of(begun, ended)?, begun.time..=ended?.time))
             })
             .collect();
         let copied = CopiedRequest::find(&run.journal, &suspects)?;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use glomer_checkers_core::history::{History, Op, OpType, Process};
+use glomer_checkers_core::history::{History, Op, OpType};
 use glomer_checkers_core::internal::{Cast, capital};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
@@ -35,10 +35,7 @@ pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) ->
             && functions.insert(&invoked.f)
             && (is_unavailable || !any_succeeded(history, &invoked.f))
         {
-            let node = match invoked.process {
-                Process::Client(process) => cast.node(process),
-                Process::Nemesis => None,
-            };
+            let node = cast.node_of(invoked, completed);
             let (node, index) = (node.unwrap_or("a node"), invoked.index);
             let headline = format!(
                 "a client of {node} got a malformed reply to `{}`",

@@ -1,6 +1,7 @@
 //! Shows node states in a reason, and the paths at which they differ.
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
+//! Only states of one type are compared, because the roles of a cluster differ anyway.
 
 use glomer_checkers_core::internal::{ReasonExt, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
@@ -34,8 +35,27 @@ pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: us
 
 fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
     reason.name_nodes(states.iter().map(|(node, _)| &**node));
-    let lines = compared("State", states).into_iter();
+    let mut roles: Vec<Vec<(String, String)>> = Vec::new();
+    for state in states {
+        let mut earlier = roles.iter_mut();
+        match earlier.find(|role| type_name(&role[0].1) == type_name(&state.1)) {
+            Some(role) => role.push(state.clone()),
+            None => roles.push(vec![state.clone()]),
+        }
+    }
+    let lines = roles.iter().flat_map(|role| compared("State", role));
     lines.fold(reason, |reason, line| reason.because(line, []))
+}
+
+/// Returns the name with which `Debug` begins a struct or a variant. Numbers, collections and JSON have none.
+fn type_name(state: &str) -> &str {
+    let end = state.find(|c: char| !c.is_alphanumeric() && c != '_');
+    let name = &state[..end.unwrap_or(state.len())];
+    if name.starts_with(char::is_uppercase) {
+        name
+    } else {
+        ""
+    }
 }
 
 /// Returns lines with short states whole, and of long ones the first, and where they differ. `noun` is the

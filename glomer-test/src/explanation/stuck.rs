@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use glomer_checkers_core::history::{Op, OpType, Process};
+use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::{Excerpt, ReasonExt, Subject, listed};
 use glomer_checkers_core::verdict::{Carried, Reason};
 use glomer_engine::faults::plan::Plan;
@@ -21,8 +21,16 @@ const NAMED: usize = 5;
 
 /// Returns the node that stopped first. The others may only wait for it.
 pub(super) fn earliest(symptoms: &[Symptom]) -> &Symptom {
-    let start = |symptom: &&Symptom| symptom.alike.first().unwrap_or(&symptom.last).index;
-    symptoms.iter().min_by_key(start).expect("a node is stuck")
+    let earliest = symptoms.iter().min_by_key(|symptom| symptom.start());
+    earliest.expect("a node is stuck")
+}
+
+/// Returns the last states of the nodes, beginning with that of the [`earliest`].
+pub(super) fn states(symptoms: &[Symptom], run: &Run) -> Vec<(String, String)> {
+    let first = &earliest(symptoms).node;
+    let mut states = run.last_states.clone();
+    states.sort_by_key(|(node, _)| node != first);
+    states
 }
 
 /// `begin` turns "n1 is stuck" into the start of the reason.
@@ -68,7 +76,7 @@ pub(super) fn stuck(
             let first = first_failure(symptom, &requests);
             let text = format!(
                 "The first such failure at {node} was the {}.",
-                cited(first, &requests)
+                cited(first, symptom, &requests)
             );
             let mut pairs = run.pairs().into_iter();
             let ended =
@@ -76,6 +84,7 @@ pub(super) fn stuck(
             with_last_event(
                 reason.because(text, [first.index]),
                 first,
+                Some(symptom),
                 ended.unwrap_or(last).time,
                 run,
                 plan,
@@ -87,11 +96,16 @@ pub(super) fn stuck(
         (None, Some(error)) => format!("ended with {}", Excerpt(error)),
         (None, None) => "got no reply in time".to_owned(),
     };
+    let client = if symptom.home == *node {
+        format!("{node}'s client")
+    } else {
+        "a client".to_owned()
+    };
     let tried = format!(
-        "{}, {node}'s client tried {tries} times in {:.0} s. The {} {end}.",
+        "{}, {client} tried {tries} times in {:.0} s. The {} {end}.",
         outages::conditions(&run.epilogue),
-        (last.time - symptom.first_try) as f64 / 1e9,
-        cited(last, &requests)
+        (symptom.given_up.unwrap_or(last.time) - symptom.first_try) as f64 / 1e9,
+        cited(last, symptom, &requests)
     );
     let mut reason = reason
         .of_kind(Symptom::name_of_all(symptoms))
@@ -121,25 +135,41 @@ fn on(scope: &Scope) -> String {
 fn first_failure<'a>(symptom: &'a Symptom, requests: &Traffic<'_>) -> &'a Op {
     let messages = &requests.messages;
     let hanging = symptom.earlier.iter().filter(|op| {
-        let request = last_request(op, requests);
+        let request = telling_request(op, Some(symptom), requests);
         messages.iter().all(|reply| reply.request != request)
     });
-    let has_arrived =
-        |op: &&Op| last_request(op, requests).is_some_and(|index| !messages[index].is_dropped());
+    let has_arrived = |op: &&Op| {
+        telling_request(op, Some(symptom), requests)
+            .is_some_and(|index| !messages[index].is_dropped())
+    };
     let first = hanging.chain(&symptom.alike).find(has_arrived);
     first.or(symptom.alike.first()).unwrap_or(&symptom.last)
 }
 
 /// Returns the request that ended an operation. A `poll` of kafka also commits, for example.
-fn last_request(op: &Op, traffic: &Traffic<'_>) -> Option<usize> {
-    let mut messages = traffic.messages.iter();
-    messages
-        .rposition(|message| message.operation == Some(op.index) && is_client(&message.sent.src))
+///
+/// With a symptom, only requests to its node count. If its client retried for ever, the first one that arrived counts.
+fn telling_request(op: &Op, symptom: Option<&Symptom>, traffic: &Traffic<'_>) -> Option<usize> {
+    let is_meant = |message: &Message<'_>| {
+        message.operation == Some(op.index)
+            && is_client(&message.sent.src)
+            && symptom.is_none_or(|symptom| *message.sent.dest == symptom.node)
+    };
+    let messages = || traffic.messages.iter();
+    let last = messages().rposition(is_meant)?;
+    if symptom.is_none_or(|symptom| symptom.given_up.is_none()) {
+        return Some(last);
+    }
+    let kind = &traffic.messages[last].kind;
+    let first = messages()
+        .position(|message| is_meant(message) && message.kind == *kind && !message.is_dropped());
+    first.or(Some(last))
 }
 
-/// Names an operation by its last request, or by its function if the messages lack that.
-fn cited(op: &Op, requests: &Traffic<'_>) -> String {
-    let request = last_request(op, requests).map(|index| &requests.messages[index]);
+/// Names an operation by its request, or by its function if the messages lack that.
+fn cited(op: &Op, symptom: &Symptom, requests: &Traffic<'_>) -> String {
+    let request =
+        telling_request(op, Some(symptom), requests).map(|index| &requests.messages[index]);
     let (kind, time) = request.map_or((&op.f, op.time), |request| {
         (&request.kind, request.sent.time)
     });
@@ -161,10 +191,7 @@ fn with_write(reason: Reason, symptom: &Symptom, lacks: &str, run: &Run, plan: &
         }
     };
     let cast = plan.setting.cast();
-    let writer = match write.process {
-        Process::Client(process) => cast.node(process),
-        Process::Nemesis => None,
-    };
+    let writer = cast.node_of(write, Some(ended));
     let (verb, time) = match ended.kind {
         OpType::Ok => ("acknowledged", ended.time),
         _ => ("was sent", write.time),
@@ -177,7 +204,7 @@ fn with_write(reason: Reason, symptom: &Symptom, lacks: &str, run: &Run, plan: &
     let mut reason = reason.because(text, [write.index]);
     reason.name_nodes(writer);
     if !symptom.has_unique_value {
-        return with_last_event(reason, write, symptom.last.time, run, plan);
+        return with_last_event(reason, write, None, symptom.last.time, run, plan);
     }
     reason = reason.carried(Carried {
         value: write.value.clone(),
@@ -189,13 +216,20 @@ fn with_write(reason: Reason, symptom: &Symptom, lacks: &str, run: &Run, plan: &
 }
 
 /// Adds the last thing that happened on behalf of an operation until this time, and the last RPC without a reply.
-fn with_last_event(reason: Reason, op: &Op, mut until: i64, run: &Run, plan: &Plan) -> Reason {
+fn with_last_event(
+    reason: Reason,
+    op: &Op,
+    symptom: Option<&Symptom>,
+    mut until: i64,
+    run: &Run,
+    plan: &Plan,
+) -> Reason {
     if let Some(event) = run.journal.since(op.time).nth(MAX_EVENTS) {
         until = until.min(event.time);
     }
     let traffic = Traffic::new(run, plan, |event| (op.time..=until).contains(&event.time));
     let messages = &traffic.messages;
-    let mut own = traffic.with_consequences(last_request(op, &traffic).as_slice());
+    let mut own = traffic.with_consequences(telling_request(op, symptom, &traffic).as_slice());
     own.retain(|index| !is_client(&messages[*index].sent.dest));
     let Some(last) = own
         .iter()

@@ -66,6 +66,8 @@ pub enum Finding {
     },
     /// Nodes rejected a request type or gave malformed replies, and it never succeeded. Its operation did, without it.
     Unusable(FailedRequests),
+    /// Clients still retried these operations when the run gave them up.
+    Unfinished(Requests),
     /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
     CrashReplies(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
@@ -186,6 +188,7 @@ impl Finding {
             Finding::Late(_)
             | Finding::NotReplicated(_)
             | Finding::TimedOut { .. }
+            | Finding::Unfinished(_)
             | Finding::CrashReplies(_)
             | Finding::Unsupported(_)
             | Finding::RefusedMessage(_)
@@ -211,6 +214,7 @@ impl Finding {
             Finding::Unanswered { .. } => "unanswered",
             Finding::Unusable(_) => "a request type never worked",
             Finding::TimedOut { .. } => "timed out",
+            Finding::Unfinished(_) => "unfinished",
             Finding::CrashReplies(_) => "crashed",
             Finding::Unsupported(_) => "unsupported",
             Finding::RefusedMessage(_) => "refused message",
@@ -246,6 +250,11 @@ impl Finding {
             kind: self.kind(),
             what: self.name().to_owned(),
         }
+    }
+
+    /// Returns whether the finding decides the verdict whatever the workload's checker says.
+    pub(crate) fn outranks_checker(&self) -> bool {
+        matches!(self.kind(), Kind::NodeError | Kind::BrokenInvariant)
     }
 
     /// Returns whether all nodes were dead during the failure.

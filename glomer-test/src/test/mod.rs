@@ -157,6 +157,16 @@ impl Test {
         self
     }
 
+    /// Names the nodes that serve clients, such as the front ends of a cluster with several
+    /// [roles](Test::run_programs). Default: all nodes.
+    ///
+    /// Only these nodes have clients, and get a set-up, final reads and probes. Faults still affect all nodes.
+    /// A custom workload can also [ask another node](crate::workloads::Client::node).
+    pub fn client_nodes(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Test {
+        self.case.client_nodes = Some(names.into_iter().map(Into::into).collect());
+        self
+    }
+
     /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
     pub fn concurrency(mut self, clients: usize) -> Test {
         self.case.concurrency = Some(Concurrency::Total(clients));

@@ -11,6 +11,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::{Run, in_process};
+use glomer_engine::workloads::Asks;
 use glomer_runtime::internal::{StateBudget, state_budget};
 use glomer_runtime::sim::{Program, catch_failure};
 
@@ -19,6 +20,7 @@ use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
 use crate::environment;
+use crate::judge::finding::Finding;
 use crate::search::difference::{self, causes};
 use crate::search::shrink::{Limits, TURNS_IN_PROCESS};
 use crate::search::{Nodes, Purpose};
@@ -164,10 +166,8 @@ impl InProcess<'_> {
             Some(state_budget()),
         );
         if took >= SLOW && self.limits().is_some() {
-            self.is_slow.store(true, Ordering::Relaxed);
-            tested = tested.noting(format!(
-                "this run takes {took:.0?} of real time, too long for shrinking; check whether its handlers block"
-            ));
+            let note = self.explain_slowness(&tested, took);
+            tested = tested.noting(note);
         }
         if tested.run.entries().ne(again.entries()) {
             let difference = difference::between(&tested.run, &again).unwrap_or_default();
@@ -187,6 +187,37 @@ impl InProcess<'_> {
             }
             run.journal = again.journal;
         })
+    }
+
+    /// Finds out whether the checker or the nodes make a failed run slow. Turns shrinking off, unless it can do
+    /// without the slow part.
+    fn explain_slowness(&self, tested: &Tested, took: Duration) -> String {
+        let mut plan = tested.plan.clone();
+        plan.setting.skips_checker = true;
+        if !tested.run.epilogue.has_probed && plan.setting.asks == Asks::Probes {
+            plan.setting.asks = Asks::Reads;
+        }
+        let (invariants, states) = (&self.test.invariants, Some(state_budget()));
+        let (_, _, unchecked) = self.record(&tested.case, &plan, invariants, states);
+        let checking = took.saturating_sub(unchecked);
+        let checker = format!(
+            "the checker of {} takes {checking:.0?} of real time for this run",
+            plan.workload
+        );
+        let can_skip = tested.failure().is_some_and(Finding::outranks_checker);
+        if can_skip && unchecked < SLOW && checking > unchecked {
+            return format!("{checker}, so shrinking does without it");
+        }
+        self.is_slow.store(true, Ordering::Relaxed);
+        if checking > unchecked {
+            format!(
+                "{checker}, too long for shrinking; it is faster with fewer concurrent and indeterminate operations"
+            )
+        } else {
+            format!(
+                "this run takes {took:.0?} of real time, too long for shrinking; check whether its handlers block"
+            )
+        }
     }
 
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.

@@ -29,7 +29,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     case.give_each_node_a_client();
     let rng: Rng = trial.rng("progress");
     let node: &str = rng
-        .choose(&case.nodes)
+        .choose(case.client_nodes())
         .filter(|_| rng.chance(0.7))
         .map_or("all", |node| node);
     let is_stuck = rng.chance(0.6);

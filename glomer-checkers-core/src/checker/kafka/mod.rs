@@ -84,7 +84,7 @@ pub(crate) fn check<'h, Op, Output>(
     what: impl Fn(&'h Operation<Op, Output>) -> Option<LogOp<'h>>,
 ) -> Result<Verdict, String> {
     let (events, names) = transaction::read(history, what)?;
-    let node = |process| history.node(process);
+    let node = |process| history.only_node(process);
     let facts = Facts::new(&events);
     let reads = FinalReads::new(&events, &facts, &names, &node);
     let Errors {

@@ -33,6 +33,8 @@ pub(crate) enum Found {
         call: usize,
         /// The possible states before its return.
         before: Vec<Ending>,
+        /// All states in which it can have taken effect; empty if they are too many, or not all known.
+        seen: Vec<StateId>,
         room: Room,
     },
     /// The search exceeded its limits. No part of it came further than the return of this call.

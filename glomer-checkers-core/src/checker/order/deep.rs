@@ -160,6 +160,7 @@ impl Deep<'_> {
                     return Some(Found::Stuck {
                         call: self.returns[at] as usize,
                         before: vec![ending],
+                        seen: Vec::new(),
                         room: Room::Forgotten,
                     });
                 };

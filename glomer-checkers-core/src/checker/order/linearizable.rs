@@ -206,16 +206,20 @@ impl<M: Model> Searched<'_, M> {
     pub(crate) fn reason(&self, history: &TypedHistory<M::Op, M::Output>) -> Option<Reason> {
         match &self.found {
             Found::Order(_) => None,
-            Found::Stuck { call, before, room } => {
-                let states = before.iter().map(|ending| self.state(ending));
-                let node = |process| history.node(process);
+            Found::Stuck {
+                call,
+                before,
+                seen,
+                room,
+            } => {
+                let states = seen.iter().map(|state| self.space.state(*state));
                 let (model, operations) = (self.model, &self.operations);
-                let reason = explain(model, operations, *call, *room, states, node);
+                let reason = explain(model, operations, *call, *room, states, history);
                 Some(match self.failed_cause(history, *call, before) {
                     None => reason,
                     Some(failed) => {
                         let (words, index) = (model.words(&failed.op, None), failed.invoked.index);
-                        let but = match history.node(failed.process) {
+                        let but = match history.node_of(failed) {
                             None => "is recorded as failed. If it may have taken effect, record it as :info"
                                 .to_owned(),
                             Some(node) => format!(

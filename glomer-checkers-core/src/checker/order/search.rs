@@ -47,7 +47,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::calls::{Call, Ending, Found, Room};
 use super::model::Model;
@@ -56,6 +56,10 @@ use super::{Effect, deep};
 
 /// The maximum number of configurations at a time.
 pub(super) const MAX_HELD: usize = 50_000;
+
+/// The maximum number of states that an explanation lists, and of the configurations tried to find them all.
+const MAX_STATES: usize = 3;
+const MAX_TRIED: usize = 1_000;
 
 /// The limits of a search.
 #[derive(Clone, Copy)]
@@ -283,7 +287,7 @@ impl Search<'_> {
                 }
                 // A level that the search returns to is not the deepest one.
                 if deepest.0 < level.at {
-                    deepest = (level.at, self.stuck(&trail));
+                    deepest = (level.at, self.stuck(&trail, limits));
                 }
                 let Some(earlier) = levels.pop() else {
                     return deepest.1;
@@ -311,7 +315,7 @@ impl Search<'_> {
     }
 
     /// Returns the result for a call that cannot return, at the end of the trail.
-    fn stuck(&mut self, trail: &Trail) -> Found {
+    fn stuck(&mut self, trail: &Trail, limits: Limits) -> Found {
         let mut returns = trail.returns.iter().rev();
         let Some((position, call, configurations)) = returns.next() else {
             return Found::Order(Vec::new());
@@ -334,11 +338,60 @@ impl Search<'_> {
                 break;
             }
         }
+        // With portions, the trail has only some of the configurations.
+        let seen = (limits.portion == usize::MAX).then(|| self.states_during(trail, *call));
         Found::Stuck {
             call: *call,
             before: self.endings(configurations, *position),
+            seen: seen.flatten().unwrap_or_default(),
             room,
         }
+    }
+
+    /// Returns the states that the object can have between the invocation and the return of a call that cannot
+    /// return. Other calls in flight may take effect before it, in any order.
+    ///
+    /// Leaves out the states that allow the call, because a later return has ruled those orders out. Returns
+    /// `None` if the states are too many, or not all known.
+    fn states_during(&mut self, trail: &Trail, stuck: usize) -> Option<Vec<StateId>> {
+        let (action, invoked) = (self.calls[stuck].action, self.calls[stuck].invoked);
+        if trail.forgot && trail.returns.front()?.0 > invoked {
+            return None;
+        }
+        let mut states = Vec::new();
+        let mut tried = FxHashSet::default();
+        let during = trail.returns.iter().rev();
+        for (position, _, configurations) in during.take_while(|(position, ..)| *position > invoked)
+        {
+            let endings = self.endings(configurations, *position).into_iter();
+            let mut open: Vec<_> = endings
+                .map(|ending| (ending.state, ending.pending))
+                .collect();
+            while let Some((state, pending)) = open.pop() {
+                if !tried.insert((state, pending.clone())) {
+                    continue;
+                }
+                if !states.contains(&state) && self.space.step(state, action).is_none() {
+                    states.push(state);
+                }
+                if states.len() > MAX_STATES || tried.len() > MAX_TRIED {
+                    return None;
+                }
+                for (index, call) in pending
+                    .iter()
+                    .enumerate()
+                    .filter(|(_, call)| **call != stuck)
+                {
+                    let next = self.space.step(state, self.calls[*call].action);
+                    if let Some(next) = next.filter(|next| *next != state) {
+                        let mut rest = pending.clone();
+                        rest.remove(index);
+                        open.push((next, rest));
+                    }
+                }
+            }
+        }
+        Some(states)
     }
 
     /// Returns whether a call was possible or had taken effect at an earlier position, and the call

@@ -1,14 +1,12 @@
 //! Explains why no order exists.
 
-use crate::history::typed::{Moment, Operation};
+use crate::history::typed::{Moment, Operation, TypedHistory};
 use crate::verdict::Reason;
 use crate::verdict::phrase::{aside, phrase};
 
 use super::Model;
 use super::calls::Room;
 
-/// The maximum number of states in the explanation.
-const STATES: usize = 3;
 /// The maximum length of a state in the explanation, in characters.
 const LONGEST: usize = 160;
 
@@ -22,7 +20,7 @@ pub(super) fn explain<'s, M: Model>(
     stuck: usize,
     room: Room,
     states: impl Iterator<Item = &'s M::State>,
-    node: impl Fn(u64) -> Option<&'s str>,
+    history: &TypedHistory<M::Op, M::Output>,
 ) -> Reason
 where
     M::State: 's,
@@ -33,7 +31,7 @@ where
     };
     let at = |position: usize, moment: Option<Moment>| {
         let operation = operations[position];
-        let whose = node(operation.process).map(|node| format!("on {node} "));
+        let whose = history.node_of(operation).map(|node| format!("on {node} "));
         let cited = phrase!(
             "{}({})",
             whose.unwrap_or_default(),
@@ -86,7 +84,7 @@ where
     let mut left: Vec<String> = states.map(shortened).collect();
     left.sort();
     left.dedup();
-    if left.len() > STATES {
+    if left.is_empty() {
         return reason;
     }
     let left = left.join(" or ");

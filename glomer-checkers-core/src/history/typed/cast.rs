@@ -1,6 +1,16 @@
 //! Typed histories of a run, which know the node of each client.
 
+use std::collections::BTreeMap;
+
 use super::{Operation, TypedHistory};
+use crate::history::{Op as Entry, Process};
+
+/// The key of a completion that names the node that got the request, if that is not the node of the process.
+pub const SENT_TO: &str = "sent-to";
+
+pub(super) fn sent_to(completion: &Entry) -> Option<&str> {
+    completion.beside(SENT_TO)?.name()
+}
 
 /// The assignment of processes to nodes, as in Jepsen: process `p` is thread `p mod t`, and thread
 /// `t` uses node `t mod n`.
@@ -8,12 +18,18 @@ use super::{Operation, TypedHistory};
 pub struct Cast {
     nodes: Vec<String>,
     pub(super) threads: usize,
+    /// The processes that asked another node than their own, with that node if they asked only one.
+    roaming: BTreeMap<u64, Option<Box<str>>>,
 }
 
 impl Cast {
     /// Creates the assignment for a number of threads. 0 threads mean that it is unknown.
     pub fn new(nodes: Vec<String>, threads: usize) -> Cast {
-        Cast { nodes, threads }
+        Cast {
+            nodes,
+            threads,
+            roaming: BTreeMap::new(),
+        }
     }
 
     /// Returns the node that a process uses.
@@ -22,6 +38,21 @@ impl Cast {
         let thread = process.checked_rem(self.threads)?;
         let node = thread.checked_rem(self.nodes.len())?;
         Some(&self.nodes[node])
+    }
+
+    /// Returns the node that got the request of an operation.
+    pub fn node_of<'a>(&'a self, invoked: &Entry, completed: Option<&'a Entry>) -> Option<&'a str> {
+        let Process::Client(process) = invoked.process else {
+            return None;
+        };
+        completed.and_then(sent_to).or_else(|| self.node(process))
+    }
+
+    pub(super) fn only_node(&self, process: u64) -> Option<&str> {
+        match self.roaming.get(&process) {
+            Some(node) => node.as_deref(),
+            None => self.node(process),
+        }
     }
 }
 
@@ -47,7 +78,14 @@ impl<Op, Output> TypedHistoryExt<Op, Output> for TypedHistory<Op, Output> {
         }
     }
 
-    fn with_cast(self, cast: Cast) -> Self {
+    fn with_cast(self, mut cast: Cast) -> Self {
+        let roaming = self.operations.iter().filter(|op| op.sent_to.is_some());
+        cast.roaming = roaming.map(|op| (op.process, op.sent_to.clone())).collect();
+        for operation in &self.operations {
+            if let Some(node) = cast.roaming.get_mut(&operation.process) {
+                node.take_if(|node| operation.sent_to.as_ref() != Some(node));
+            }
+        }
         Self { cast, ..self }
     }
 

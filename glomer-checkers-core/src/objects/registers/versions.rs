@@ -83,6 +83,7 @@ pub(super) fn with_versions(
             error: None,
             partial: None,
             is_final: operation.is_final,
+            sent_to: operation.sent_to.clone(),
         }
     });
     let versioned = history.same_cast(operations.collect());

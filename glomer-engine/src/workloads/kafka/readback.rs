@@ -37,7 +37,7 @@ impl LogReads {
             highest: Offsets::new(),
             sends: BTreeMap::new(),
             threads: vec![Reader::default(); setting.concurrency],
-            nodes: setting.nodes.len(),
+            nodes: setting.client_nodes().len(),
         }
     }
 

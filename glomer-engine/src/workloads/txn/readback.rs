@@ -37,7 +37,7 @@ impl TxnReads {
                 .consistency_models
                 .contains(&ConsistencyModel::STRICT_SERIALIZABLE),
             requires_progress: setting.requires_progress,
-            nodes: setting.nodes.clone(),
+            nodes: setting.client_nodes().to_vec(),
             max_length: setting.max_txn_length,
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::{Op, OpType, Process};
+use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::{counted, shortened};
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::internal::SettingExt;
@@ -110,10 +110,7 @@ impl Diagram<'_> {
     /// Describes an operation: `operation 2 at n0: read → ok [7] at 0.514 s`.
     pub(super) fn operation(&self, begun: &Op, ended: Option<&Op>) -> String {
         let cast = self.tested.plan.setting.cast();
-        let node = match begun.process {
-            Process::Client(process) => cast.node(process),
-            Process::Nemesis => None,
-        };
+        let node = cast.node_of(begun, ended);
         let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
         let value = |value: &Edn| match value {
             Edn::Nil => String::new(),

@@ -23,6 +23,8 @@ const MAX_AFFECTED: usize = 2;
 const LEAST_OTHERS: usize = 8;
 /// Number of different last messages to each node whose state the reason shows.
 const LAST_HEARD: usize = 2;
+/// Number of first tries that an operation shows of each request and reply. It also shows the last one.
+const FIRST_TRIES: usize = 2;
 /// A type is periodic if it occurs in this many eighths of the run.
 const PERIODIC: u32 = 6;
 
@@ -43,7 +45,9 @@ impl Selection {
         let news = News::new(diagram);
         let operations = diagram.drawn_operations().into_iter();
         let operations: Vec<usize> = operations.map(|(begun, _)| begun.index).collect();
-        let requests = traffic.for_operations(&operations);
+        let mut requests = traffic.for_operations(&operations);
+        let retries = retries(traffic, &requests);
+        requests.retain(|index| !retries.contains(index));
         let mut named = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
         named.extend(
             traffic
@@ -112,7 +116,7 @@ impl Selection {
                 .or_insert(*index);
             let has_own_story =
                 !message.is_dropped() && (message.is_affected() || !answered.contains(index));
-            !sets_up(message) && (first == *index || has_own_story)
+            !sets_up(message) && !retries.contains(index) && (first == *index || has_own_story)
         };
         let rest = slices
             .iter()
@@ -181,6 +185,21 @@ impl Selection {
             further,
         }
     }
+}
+
+/// Returns those of these client messages that only repeat others of their operation.
+fn retries(traffic: &Traffic<'_>, indices: &[usize]) -> HashSet<usize> {
+    let mut alike: HashMap<_, Vec<usize>> = HashMap::new();
+    for index in indices {
+        let message = &traffic.messages[*index];
+        let link = (&message.sent.src, &message.sent.dest);
+        let tries = alike.entry((message.operation, link, &message.kind));
+        tries.or_default().push(*index);
+    }
+    let between = alike
+        .values()
+        .filter_map(|tries| tries.get(FIRST_TRIES..tries.len() - 1));
+    between.flatten().copied().collect()
 }
 
 /// Returns the drawn operations, the most telling first: the failing one, which a reason cites first, and then the

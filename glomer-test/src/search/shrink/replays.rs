@@ -143,6 +143,9 @@ impl<'a> Replays<'a> {
             (found.outcome, found.frequency) = (outcome, Some(frequency));
         } else if let (_, Some(outcome)) = for_page()? {
             found.outcome = outcome;
+        } else if self.failure.outranks_checker() {
+            // The checker ends this run before the probe in which the node failed.
+            return Ok(Err(NotShrunk::new(&run.schedule, false)));
         }
         Ok(Ok(found))
     }
@@ -186,7 +189,7 @@ impl<'a> Replays<'a> {
                 break;
             }
             let changed = found.schedule.clone().with_message(&saving.change);
-            let Some(tried) = self.replay(changed, Purpose::Verdict(0), self.asks())? else {
+            let Some(tried) = self.replay(changed, Purpose::Verdict(0), self.asks(), false)? else {
                 continue;
             };
             if tried.ending() == Ending::Valid
@@ -247,7 +250,8 @@ impl<'a> Replays<'a> {
         if keeps_nodes && schedule.nodes != whole.schedule.nodes {
             return Ok((0, None));
         }
-        let Some(tested) = self.replay(schedule.clone(), purpose, asks)? else {
+        let skips_checker = purpose != Purpose::Page && self.failure.outranks_checker();
+        let Some(tested) = self.replay(schedule.clone(), purpose, asks, skips_checker)? else {
             return Ok((0, None));
         };
         // A smaller run whose main failure is another one would explain the wrong bug.
@@ -265,11 +269,13 @@ impl<'a> Replays<'a> {
         schedule: Schedule,
         purpose: Purpose,
         asks: Asks,
+        skips_checker: bool,
     ) -> io::Result<Option<Tested>> {
         let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
             return Ok(None);
         };
         plan.setting.asks = asks;
+        plan.setting.skips_checker = skips_checker;
         (plan.log_net_send, plan.log_net_recv) = (false, false);
         let mut case = self.whole.case.clone();
         case.schedule.clone_from(&plan.schedule);

@@ -11,6 +11,9 @@ mod power_loss;
 mod progress;
 mod repeats;
 mod replies;
+mod retries;
+mod roles;
+mod slow_checker;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

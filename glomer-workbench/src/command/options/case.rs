@@ -55,6 +55,14 @@ pub struct CaseOptions {
     #[arg(help_heading = "What to run", hide_short_help = true)]
     pub nodes_file: Option<PathBuf>,
 
+    /// Names of the nodes that serve clients, separated by commas
+    ///
+    /// Only these nodes get requests, final reads and probes, and only they count for --concurrency. Faults
+    /// still affect all nodes. Default: all nodes.
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = node_name)]
+    #[arg(help_heading = "Load", hide_short_help = true)]
+    pub client_nodes: Vec<String>,
+
     /// Number of concurrent clients; 2n means two for each node
     ///
     /// Default: the seed chooses 1n or 2n; in a search, also 4n.
@@ -297,6 +305,8 @@ impl CaseOptions {
                 "--consistency-models"
             } else if self.nodes.len() == 1 && node_name(word).is_ok() {
                 "--nodes"
+            } else if self.client_nodes.len() == 1 && node_name(word).is_ok() {
+                "--client-nodes"
             } else {
                 return None;
             };
@@ -333,6 +343,7 @@ impl CaseOptions {
             time_limit: self.time_limit.map(|seconds| duration(seconds as f64)),
             nemesis: (!self.nemesis.is_empty()).then(|| faults.cloned().collect()),
             node_count: self.node_count,
+            client_nodes: (!self.client_nodes.is_empty()).then(|| self.client_nodes.clone()),
             concurrency: self.concurrency,
             rate: self.rate,
             latency: self.latency,

@@ -210,7 +210,7 @@ fn run_as(
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
-        let last = states.last().into_iter();
+        let last = states.last(&run.stuck_nodes()).into_iter();
         run.last_states = last.map(|(node, state)| (node, start_of(&state))).collect();
     }
     run.violation = nodes.violation.map(|(now, incident)| Incident {

@@ -1,0 +1,62 @@
+//! What clients that retry need: links with faults, sleeps, and a deadline for an operation that never ends.
+
+use std::time::Duration;
+
+use glomer_runtime::Rng;
+use glomer_runtime::sim::Address;
+
+use super::clients::Owner;
+use super::{Engine, Phase};
+use crate::workloads::client_task::ClientEvent;
+
+/// The time that an operation gets once the main phase is over: this duration or this number of timeouts,
+/// whichever is longer.
+const GRACE: Duration = Duration::from_secs(60);
+const GRACE_TIMEOUTS: u32 = 12;
+
+impl Engine {
+    pub(super) fn grace(&self) -> Duration {
+        GRACE.max(self.workload.timeout().saturating_mul(GRACE_TIMEOUTS))
+    }
+
+    /// Returns the deadline of an operation that begins now. While faults last, a client may have to wait for any time.
+    pub(super) fn operation_deadline(&self, now: Duration) -> Duration {
+        let end = self.origin.unwrap_or_default() + self.plan.time_limit;
+        now.max(end).saturating_add(self.grace())
+    }
+
+    /// Lets network faults reach the new client of a process, if the workload's clients retry.
+    pub(super) fn expose_client(&mut self, client: Address, thread: usize, process: u64) {
+        if !self.workload.clients_retry() || !matches!(self.phase, Phase::Main) {
+            return;
+        }
+        // Unlike the client's name, this one stays when shrinking removes a restart.
+        let name = format!("process {process}");
+        let rng = Rng::named(self.plan.seed, &["sides", &name]);
+        // Beside its own node, a client finds a deposed leader. Elsewhere, it loses requests and replies.
+        let side = if rng.chance(0.5) {
+            self.node_of_thread(thread)
+        } else {
+            rng.below(self.nodes.len() as u64) as usize
+        };
+        let side = self.address(side);
+        self.network.expose_client(client, side, &name);
+    }
+
+    /// Continues a client whose sleep has ended, or gives it up at its deadline.
+    pub(super) fn wake(&mut self, now: Duration, client: Address, owner: Owner) {
+        match owner {
+            Owner::Setup(node) if now >= self.set_up_deadlines[node] => {
+                self.clients.close(&mut self.network, client);
+                let problem = format!("`set_up` did not end within {:?}", self.grace());
+                self.setup_failed(node, problem);
+            }
+            Owner::Setup(node) => {
+                let set_up = self.workload.continue_set_up(now, node, ClientEvent::Wake);
+                self.handle_set_up(now, client, node, set_up, None);
+            }
+            Owner::Thread(thread) => self.wake_operation(now, thread),
+            Owner::Init(_) => {}
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! A plain handler starts a task that uses the state.
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Cluster, secs};
+use serde_json::json;
+
+use crate::support::{ask, log, start};
+
+#[derive(Debug, Default)]
+struct Sum(u64);
+
+#[handlers]
+impl Sum {
+    #[handler("add_later")]
+    fn add_later(&mut self, cx: &Context, amount: u64) {
+        cx.spawn_with(self, async move |this, cx| {
+            cx.sleep(secs(1)).await;
+            this.with(|sum| sum.0 += amount);
+            cx.disk().put("amount", &amount);
+        });
+    }
+
+    #[handler("sum", reply = "sum", message = ReadSum)]
+    fn sum(&self) -> u64 {
+        self.0
+    }
+
+    #[handler("misuse")]
+    fn misuse(&self, cx: &Context) {
+        cx.spawn_with(&self.0, async |_, _| {});
+    }
+}
+
+#[derive(Debug, Default, Parts)]
+struct Sums {
+    #[part(prefix = "left")]
+    left: Sum,
+    #[part(prefix = "right")]
+    right: Sum,
+}
+
+#[handler("add_right")]
+fn add_right(sums: &mut Sums, cx: &Context) {
+    sums.right.add_later(cx, 5);
+    cx.spawn_with(sums, add_left);
+}
+
+async fn add_left(sums: &Shared<Sums>, _: &Context) {
+    sums.with(|sums| sums.left.0 += 1);
+}
+
+#[handler("both", reply = "sums")]
+fn both(sums: &Sums, cx: &Context) -> (u64, u64, Option<u64>) {
+    let stored = cx.of(&sums.right).disk().load("amount").unwrap();
+    (sums.left.0, sums.right.0, stored)
+}
+
+#[test]
+fn the_task_changes_the_state_after_the_reply() {
+    let mut cluster = Cluster::<Sum>::new(1).start();
+    cluster.call("n0", AddLater { amount: 3 }).unwrap();
+    assert_eq!(cluster.call("n0", ReadSum {}), Ok(0));
+    cluster.run_for(secs(2));
+    assert_eq!(cluster.call("n0", ReadSum {}), Ok(3));
+}
+
+#[test]
+fn the_task_of_a_part_gets_that_part_and_its_context() {
+    let mut cluster = Cluster::<Sums>::new(1).start();
+    cluster.call("n0", AddRight {}).unwrap();
+    cluster.run_for(secs(2));
+    assert_eq!(cluster.call("n0", Both {}), Ok((1, 5, Some(5))));
+}
+
+#[test]
+fn another_value_than_the_state_is_refused() {
+    let mut node = start::<Sum>();
+    ask(&mut node, "c1", json!({"type": "misuse"}));
+    node.end();
+    let log = log(&mut node);
+    let expected = "`spawn_with` got a `u64`, which is neither the node's state nor a `#[part]`";
+    assert!(log.contains(expected), "{log}");
+}
+
+#[test]
+#[should_panic = "a mock has no state for a task of `spawn_with`"]
+fn a_mock_says_that_it_cannot_run_the_task() {
+    let cx = Context::mock("n1", ["n1"]);
+    Sum(0).add_later(&cx, 1);
+    cx.run(cx.sleep(secs(2)));
+}
