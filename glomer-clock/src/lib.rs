@@ -151,6 +151,12 @@ impl Program {
         self.0.begin(now, input);
     }
 
+    /// Sets the wall clock ahead of the turns' time by this many milliseconds, or behind it. Call this between
+    /// turns. Monotonic clocks are not affected, and a wait that has begun keeps its duration.
+    pub fn set_wall_clock_offset(&mut self, millis: i64) {
+        self.0.set_wall_clock_offset(millis);
+    }
+
     /// Runs the program until every thread waits, or for about `limit` in real time. Returns `None`
     /// if a thread still works then.
     ///

@@ -20,6 +20,10 @@ impl Tracer {
         match self.0 {}
     }
 
+    pub(crate) fn set_wall_clock_offset(&mut self, _: i64) {
+        match self.0 {}
+    }
+
     pub(crate) fn proceed(&mut self, _: Duration) -> Result<Option<Turn>, Error> {
         match self.0 {}
     }

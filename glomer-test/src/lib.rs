@@ -53,6 +53,7 @@ mod search;
 mod stored;
 mod test;
 
+pub use case::NemesisTiming;
 #[doc(inline)]
 pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
 #[doc(inline)]

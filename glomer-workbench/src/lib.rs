@@ -45,8 +45,8 @@ pub use former::*;
 pub use glomer_checkers::history;
 #[doc(hidden)]
 pub use glomer_test::{
-    Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects, record, replica,
-    verdict, workloads,
+    NemesisTiming, Results, Run, Shrunk, Test, Tested, Tests, checker, edn, faults, objects,
+    record, replica, verdict, workloads,
 };
 
 /// The items that a file with a custom workload needs.

@@ -286,11 +286,20 @@ impl Case {
         if !offered.is_empty() {
             let set = later.choose(&sets).filter(|_| later.chance(0.2));
             offered.extend(set.map(|(name, _)| *name));
+            let rounds = &Rng::named(self.seed, &["rounds"]);
+            if !self.way.is_test() && rounds.chance(0.1) {
+                offered.push("time-jump");
+            }
             self.set("nemesis", offered.join(","));
             self.set("nemesis-interval", pick(rng, "0.05 0.2 0.5 0.5 1 1 2"));
             if !self.way.is_test() {
                 self.maybe(rng, 0.3, "nemesis-targets", "any minority");
                 self.maybe(later, 0.3, "nemesis-timing", "separate shared");
+            }
+            self.maybe(rounds, 0.3, "nemesis-timing", "rounds");
+            // Only then do the seeds of a search draw rounds and long outages.
+            if rounds.chance(0.25) {
+                self.options.remove("nemesis-interval");
             }
         }
         if offered.contains(&"loss") {

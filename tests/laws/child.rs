@@ -6,7 +6,7 @@ use std::{env, fs};
 use glomer_runtime::sim::{Delivery, Latency, Program};
 use glomer_workbench::faults::{self, Aimed, FailingDisk, Faults, LyingDisk, OneMessage, SlowDisk};
 use glomer_workbench::workloads::{self, Topology};
-use glomer_workbench::{Test, Tested};
+use glomer_workbench::{NemesisTiming, Test, Tested};
 
 use crate::case::{Case, Way};
 use crate::catalogue::{Behaviour, Node, Source};
@@ -141,6 +141,11 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "nemesis" => test.nemesis(nemesis(value)),
         "swarm" => test.swarm(),
         "nemesis-interval" => test.nemesis_interval(seconds()),
+        "nemesis-timing" => test.nemesis_timing(match value {
+            "separate" => NemesisTiming::Separate,
+            "shared" => NemesisTiming::Shared,
+            _ => NemesisTiming::Rounds,
+        }),
         "p-loss" => test.p_loss(number()),
         "p-duplicate" => test.p_duplicate(number()),
         "recovery-time" => test.recovery_time(seconds()),

@@ -71,13 +71,14 @@ fn each_seed_takes_a_few_faults_and_most_seeds_begin_fault_free() {
     let runs: Vec<(BTreeSet<String>, Duration)> = runs.into_values().collect();
     assert_eq!(runs.len(), 90);
     let sizes: BTreeSet<usize> = runs.iter().map(|(faults, _)| faults.len()).collect();
-    assert_eq!(sizes, (1..=4).collect());
+    // Rounds have partition, hold and kill, and about a quarter of the others.
+    assert_eq!(sizes, (1..=7).collect());
     for in_a_row in runs.windows(9) {
         let drawn = in_a_row.iter().flat_map(|(faults, _)| faults.clone());
         assert_eq!(drawn.collect::<BTreeSet<_>>(), names(&faults::all()));
     }
-    let fault_free = runs.iter().filter(|(_, first)| *first >= secs(3)).count();
-    assert!((70..90).contains(&fault_free), "{fault_free} of 90");
+    let fault_free = runs.iter().filter(|(_, first)| *first >= secs(1)).count();
+    assert!((80..90).contains(&fault_free), "{fault_free} of 90");
 }
 
 #[test]

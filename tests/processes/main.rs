@@ -26,6 +26,7 @@ mod searched;
 mod shrinking;
 mod stdio;
 mod terminal;
+mod time_jump;
 mod timeouts;
 mod unhandled;
 mod verdicts;

@@ -15,7 +15,7 @@ use super::arch::{Registers, old};
 use super::signals::Signals;
 use super::stops::Stop;
 use super::tasks::{For, LOOK_AFTER, Process, Restart, Resume, State, Task, Wait};
-use super::{Tracer, effort, filter, ignore_killed, image, memory, vdso};
+use super::{Tracer, effort, filter, ignore_killed, image, memory};
 
 /// The computing time after which a thread is preempted if others could run.
 const PREEMPT_AFTER: Duration = Duration::from_millis(200);
@@ -232,7 +232,7 @@ impl Tracer {
                 }
             }
             libc::SYS_sysinfo if result >= 0 => {
-                let uptime = vdso::clock_value(7, now) / 1_000_000_000;
+                let uptime = self.clock_value(7, now) / 1_000_000_000;
                 memory::write(tid, arguments[0], &uptime.to_ne_bytes())?;
             }
             libc::SYS_kill
@@ -340,11 +340,12 @@ impl Tracer {
             return Ok(false);
         };
         let registers = Registers::read(tid)?;
-        let counter = vdso::clock_value(1, self.now) as u64;
+        let counter = self.clock_value(1, self.now) as u64;
         if registers.read_counter(tid, counter).is_none() {
             return Ok(false);
         }
-        let counter = vdso::clock_value(1, self.time_for(process)) as u64;
+        let now = self.time_for(process);
+        let counter = self.clock_value(1, now) as u64;
         let Some(after) = registers.read_counter(tid, counter) else {
             return Ok(false);
         };

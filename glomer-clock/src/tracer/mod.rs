@@ -73,6 +73,8 @@ pub(crate) struct Tracer {
     resumed: u64,
     /// The program's time since the start, in nanoseconds.
     now: i64,
+    /// How far the wall clock is ahead of that, in nanoseconds.
+    wall_offset: i64,
     /// The time at the start of the turn.
     began: i64,
     /// The waits of earlier turns end in this turn if they end by this time.
@@ -104,7 +106,7 @@ pub(crate) struct Tracer {
 
 impl Tracer {
     pub(crate) fn begin(&mut self, now: Duration, input: &[u8]) {
-        self.written.look(self.now);
+        self.written.look(self.now + self.wall_offset);
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
         self.input.add(input);
         self.effort = None;

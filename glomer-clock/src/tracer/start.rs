@@ -121,6 +121,7 @@ impl Tracer {
             began: 0,
             due: 0,
             ahead: 0,
+            wall_offset: 0,
             order: Rng::new(!seed),
             bytes,
             input,

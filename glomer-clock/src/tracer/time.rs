@@ -17,7 +17,7 @@
 //! # Invariants
 //!
 //! - Time never goes backwards, even from one process to another, or if the program has run ahead
-//!   of the next turn.
+//!   of the next turn. Only the caller can step the wall clock back.
 //! - The program's time is never earlier than its turn's.
 //! - Time depends on the turns and on what the program does, and not on the machine's clock. It is
 //!   therefore deterministic whenever the thread order is.
@@ -41,6 +41,9 @@ const LEAD: i64 = 100_000_000;
 const STEP: i64 = 10_000;
 /// By how much that time grows with each call.
 const GROWTH: i64 = 1_000;
+/// The largest offset of the wall clock, in nanoseconds: 13 years. The size of an absolute time must still show
+/// which clock it belongs to.
+const MAX_WALL_OFFSET: i64 = vdso::EPOCH / 4;
 
 impl Process {
     /// Returns the time that the clock of a process shows, if it shows any, or an earlier one if both
@@ -71,6 +74,28 @@ impl Tracer {
         }
     }
 
+    pub(crate) fn set_wall_clock_offset(&mut self, millis: i64) {
+        let offset = millis
+            .saturating_mul(1_000_000)
+            .clamp(-MAX_WALL_OFFSET, MAX_WALL_OFFSET);
+        if offset == self.wall_offset {
+            return;
+        }
+        self.written.look(self.now + self.wall_offset);
+        self.catch_up(self.ran);
+        self.wall_offset = offset;
+        // Each process needs a new clock page, even if its time has not moved.
+        for process in &mut self.processes {
+            process.shown = None;
+            process.synced = None;
+        }
+    }
+
+    /// Returns the value of a clock at a time.
+    pub(super) fn clock_value(&self, clock: u64, now: i64) -> i64 {
+        vdso::clock_value(clock, now, self.wall_offset)
+    }
+
     /// Learns how far the clock of a process has advanced.
     pub(super) fn catch_up(&mut self, pid: Pid) {
         let now = self.now;
@@ -87,6 +112,7 @@ impl Tracer {
             self.ran = pid;
         }
         let now = self.now;
+        let wall_offset = self.wall_offset;
         let Some(process) = self.process(pid) else {
             return;
         };
@@ -100,7 +126,7 @@ impl Tracer {
         if shows != Some(now) {
             process.shown = Some(now);
             // Writing fails only if the process has ended.
-            let _ = memory::write(pid, process.page, &vdso::page(now));
+            let _ = memory::write(pid, process.page, &vdso::page(now, wall_offset));
         }
         process.looked = None;
         process.synced = Some(now);

@@ -28,10 +28,10 @@ pub(super) const UPTIME: i64 = 1_000 * 1_000_000_000;
 /// The time of day at time zero: 2024-01-01.
 pub(super) const EPOCH: i64 = 1_704_067_200 * 1_000_000_000;
 
-/// Returns the value of a clock at a time, both in nanoseconds.
-pub(super) fn clock_value(clock: u64, now: i64) -> i64 {
+/// Returns the value of a clock at a time, with this offset of the wall clock. All are in nanoseconds.
+pub(super) fn clock_value(clock: u64, now: i64, wall_offset: i64) -> i64 {
     match clock as i32 {
-        0 | 5 | 8 | 11 => EPOCH + now,
+        0 | 5 | 8 | 11 => EPOCH + now + wall_offset,
         1 | 4 | 6 | 7 | 9 => UPTIME + now,
         // The processor time of a process or a thread.
         _ => now,
@@ -40,15 +40,16 @@ pub(super) fn clock_value(clock: u64, now: i64) -> i64 {
 
 /// Returns the content of the clock page: the number of reads, the largest permitted number, and
 /// from byte 64 on the values of the clocks 0 to 7.
-pub(super) fn page(now: i64) -> [u8; 192] {
+pub(super) fn page(now: i64, wall_offset: i64) -> [u8; 192] {
     let mut page = [0; 192];
     // The code that reads the page does not carry nanoseconds over to the seconds.
-    let nanos = now.rem_euclid(1_000_000_000) as u64;
+    let nanos = |time: i64| time.rem_euclid(1_000_000_000) as u64;
+    let nanos = nanos(now).max(nanos(now + wall_offset));
     let max_reads = READS.min((999_999_999 - nanos) / READ);
     page[8..16].copy_from_slice(&max_reads.to_ne_bytes());
     for clock in 0..8 {
         let at = 64 + 16 * clock as usize;
-        page[at..at + 16].copy_from_slice(&memory::time(clock_value(clock, now), 1));
+        page[at..at + 16].copy_from_slice(&memory::time(clock_value(clock, now, wall_offset), 1));
     }
     page
 }

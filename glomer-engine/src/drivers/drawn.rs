@@ -2,12 +2,17 @@
 //!
 //! With the same settings each time, some bugs could never appear.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
 
-use crate::faults::Faults;
-use crate::workloads::{AnyWorkload, UniqueIds, Workload};
+use crate::faults::plan::Plan;
+use crate::faults::rounds::CutKind;
+use crate::faults::{Fault, Faults};
+use crate::workloads::{
+    AnyWorkload, FEW_WRITES, LinKv, TxnListAppend, TxnRwRegister, UniqueIds, Workload,
+};
 
 /// Returns the maximum delay before a node handles a message: 2 ms for half of the seeds, otherwise
 /// 5 or 10 ms. Only long delays show reads from copies that lag behind. Unique ids need no copies, and
@@ -41,6 +46,20 @@ const RATE: (f64, f64) = (2.5, 30.0);
 /// Minimum number of operations in a run with few operations.
 const FEW: f64 = 40.0;
 
+/// Range of the mean time for which a round waits for a write, in seconds.
+const ROUND_INTERVAL: (f64, f64) = (1.0, 3.0);
+
+/// Range of the number of operations per second in rounds, which writes drive.
+const ROUND_RATE: (f64, f64) = (10.0, 30.0);
+
+/// Mean duration of a long outage, and the shortest run that has one, in seconds.
+const LONG_OUTAGE: f64 = 15.0;
+const LONG_RUN: f64 = 10.0;
+
+/// A run with a long outage has this number of operations, as far as the range of its rate allows.
+const OUTAGE_LOAD: f64 = 1_000.0;
+const OUTAGE_RATE: (f64, f64) = (30.0, 50.0);
+
 /// The settings that each seed of a search draws.
 ///
 /// With frequent faults, and latencies near the timeouts of a protocol, most bugs show within fewer
@@ -63,6 +82,17 @@ pub struct SearchSettings {
     /// Maximum number of kinds of faults.
     kinds: usize,
     seed: u64,
+}
+
+/// The faults of a run with rounds or a long outage, and the load that suits them.
+#[derive(Clone, Debug)]
+pub struct FaultCourse {
+    /// The subset of the faults that the run injects.
+    pub faults: Faults,
+    /// The fault interval in seconds.
+    pub nemesis_interval: f64,
+    /// Average number of operations per second.
+    pub rate: f64,
 }
 
 impl SearchSettings {
@@ -108,13 +138,73 @@ impl SearchSettings {
         }
     }
 
-    /// Returns the subset of the faults that this run injects. With many at once, hardly an
+    /// Returns whether the run has rounds, if the user has left that open.
+    pub fn has_rounds(&self, plan: &Plan) -> bool {
+        self.course() < 0.5 && !plan.faults_of_rounds().is_empty()
+    }
+
+    /// Draws the faults of a run with rounds. It has all that the rounds use, and a quarter of the others.
+    pub fn rounds(&self, plan: &Plan) -> FaultCourse {
+        let rng = Rng::named(self.seed, &["search", "rounds"]);
+        let needed = plan.faults_of_rounds();
+        let needed: Vec<&str> = needed
+            .iter()
+            .chain(self.first(&plan.faults))
+            .map(|fault| fault.name())
+            .collect();
+        let faults = plan.faults.iter();
+        let faults = faults.filter(|fault| needed.contains(&fault.name()) || rng.chance(0.25));
+        FaultCourse {
+            faults: faults.cloned().collect(),
+            nemesis_interval: between(&rng, ROUND_INTERVAL),
+            rate: between(&rng, ROUND_RATE),
+        }
+    }
+
+    /// Returns the single fault of a run with a long outage under load, which about an eighth of the seeds
+    /// have. A buffer that overflows needs such a run, and so does a lock that expires.
+    pub fn long_outage(&self, plan: &Plan) -> Option<FaultCourse> {
+        // Held messages would exceed the limits of a run.
+        let can_last =
+            |fault: &&Arc<dyn Fault>| fault.cut_kind().is_some_and(|kind| kind != CutKind::Hold);
+        let fault = self.first(&plan.faults).filter(can_last)?;
+        let share =
+            plan.faults.iter().filter(can_last).count() as f64 / plan.faults.iter().count() as f64;
+        let seconds = plan.time_limit.as_secs_f64();
+        let is_drawn = self.course() > 1.0 - (0.125 / share).min(0.25);
+        (is_drawn && seconds >= LONG_RUN).then(|| FaultCourse {
+            faults: [fault.clone()].into_iter().collect(),
+            nemesis_interval: LONG_OUTAGE,
+            rate: rounded((OUTAGE_LOAD / seconds).clamp(OUTAGE_RATE.0, OUTAGE_RATE.1)),
+        })
+    }
+
+    /// Returns a number from 0 to 1 that decides between rounds, timers and a long outage.
+    fn course(&self) -> f64 {
+        Rng::named(self.seed, &["search", "course"]).unit()
+    }
+
+    /// Returns the fault that the run has in any case. It goes round, so that `n` seeds in a row cover `n` faults.
+    fn first<'a>(&self, faults: &'a Faults) -> Option<&'a Arc<dyn Fault>> {
+        let index = self.seed.checked_rem(faults.iter().count() as u64)?;
+        faults.iter().nth(index as usize)
+    }
+
+    /// Returns the maximum number of writes to a key, if the run has few. They multiply the yield of rounds.
+    pub fn few_writes(&self, workload: &AnyWorkload, has_rounds: bool) -> Option<u64> {
+        let rng = Rng::named(self.seed, &["search", "writes"]);
+        let keyed = [LinKv::NAME, TxnListAppend::NAME, TxnRwRegister::NAME];
+        let has_keys = keyed.contains(&workload.name()) && !workload.is_own();
+        let has_few = rng.chance(if has_rounds { 0.875 } else { 0.25 });
+        (has_keys && has_few).then(|| 1 + rng.below(FEW_WRITES))
+    }
+
+    /// Returns the subset of the faults that a run with timers injects. With many at once, hardly an
     /// operation would succeed, and one fault would undo the work of another (Groce et al., Swarm
     /// Testing, 2012).
     pub fn faults(&self, faults: &Faults) -> Faults {
         let mut indices: Vec<usize> = (0..faults.iter().count()).collect();
         if let Some(first) = self.seed.checked_rem(indices.len() as u64) {
-            // The first fault goes round, so that `n` seeds in a row cover `n` faults.
             indices.swap(0, first as usize);
             Rng::named(self.seed, &["search", "faults"]).shuffle(&mut indices[1..]);
         }

@@ -14,6 +14,6 @@ pub mod timers;
 pub mod unhandled;
 pub mod virtual_time;
 
-pub use drawn::SearchSettings;
+pub use drawn::{FaultCourse, SearchSettings};
 pub use drawn::{clients_per_node, turn_latency, up_to};
 pub use run::{Incident, Run, Timing};

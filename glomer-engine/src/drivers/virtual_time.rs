@@ -45,6 +45,10 @@ pub trait VirtualNodes {
     /// Moves a node's clock ahead.
     fn leap(&mut self, now: Duration, node: usize, ahead: Duration);
 
+    /// Sets a node's wall clock ahead of the right time by this many milliseconds, or behind it. A driver
+    /// whose nodes have no wall clock must refuse such faults before the run.
+    fn set_wall_clock(&mut self, _node: usize, _offset: i64) {}
+
     /// Sets whether a node's disk works, fails or lies.
     fn set_disk_health(&mut self, node: usize, health: Health);
 
@@ -160,6 +164,9 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         engine.perform_due(now, with_timeouts);
         for action in engine.actions() {
             perform(engine, *nodes, now, action);
+        }
+        for (node, offset) in engine.take_wall_clock_steps() {
+            nodes.set_wall_clock(node, offset);
         }
         nodes.number_messages_from(engine.next_message_id());
         let mut has_sent = false;

@@ -52,9 +52,15 @@ impl Engine {
         } = Engine::new(plan);
         let strikes = std::iter::from_fn(|| {
             let at = nemesis.next().filter(|at| *at < plan.time_limit)?;
-            Some((at, nemesis.strike(&plan, at)))
+            Some((at, nemesis.strike(&plan, at, at)))
         });
         strikes.collect()
+    }
+
+    /// Takes the nodes whose wall clocks have stepped, with their new offsets in ms. These are no
+    /// [`Action`]s, because programs may match all variants of that type.
+    pub(crate) fn take_wall_clock_steps(&mut self) -> Vec<(usize, i64)> {
+        std::mem::take(&mut self.wall_clock_steps)
     }
 
     /// Notes the targets of aimed faults, after the states of nodes may have changed.
@@ -101,6 +107,7 @@ impl Engine {
         let mut conditions: Vec<(usize, Condition)> = Vec::new();
         let mut changes: Vec<Change> = Vec::new();
         for effect in strike.effects {
+            let effect = self.effect_in_experiment(now, effect);
             let before = self.hits;
             match self.apply_effect(now, &name, effect.clone()) {
                 Some((node, condition)) => {
@@ -295,6 +302,10 @@ impl Engine {
             Effect::Leap(node, ahead) => {
                 self.hits.skewed += 1;
                 self.actions.push(Action::Leap(node, ahead));
+            }
+            Effect::WallClock(node, offset) => {
+                self.hits.skewed += u64::from(offset != 0);
+                self.wall_clock_steps.push((node, offset));
             }
             Effect::DiskHealth(node, health) => {
                 self.actions.push(Action::DiskHealth(node, health));

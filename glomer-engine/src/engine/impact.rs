@@ -346,7 +346,7 @@ impl Engine {
                 impact.faults[fault].struck |= self.hits != before;
                 None
             }
-            Effect::Rate(..) | Effect::Leap(..) => {
+            Effect::Rate(..) | Effect::Leap(..) | Effect::WallClock(..) => {
                 impact.faults[fault].struck |= self.hits != before;
                 None
             }

@@ -160,7 +160,9 @@ impl Engine {
     }
 
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
-        let id = if self.single_messages.is_empty() {
+        let id = if self.count_prompt_message(src, dest, &body) {
+            self.network.send_promptly(now, src, dest, body.clone())
+        } else if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {
             let kind = wire::Header::from_body(&body).kind;
@@ -227,7 +229,12 @@ impl Engine {
         }
         let (src, dest) = (passage.src, passage.dest);
         match self.network.role(dest) {
-            Role::Server => self.reach_inbox(now, passage),
+            Role::Server => {
+                if src != dest && self.network.role(src) == Role::Server {
+                    self.nemesis.note_message(src.index());
+                }
+                self.reach_inbox(now, passage);
+            }
             Role::Client => {
                 self.record_end(now, EventKind::Recv, &passage);
                 let body = passage.message;

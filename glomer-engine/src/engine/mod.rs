@@ -7,6 +7,7 @@
 pub mod clients;
 mod connections;
 pub mod epilogue;
+mod experiments;
 mod faults;
 mod foreign;
 mod healing;
@@ -22,12 +23,14 @@ mod output;
 mod phases;
 mod probes;
 pub mod problem;
+mod replay_clock;
 mod replies;
 mod retries;
 mod steps;
 mod storm;
 mod unread;
 pub mod wire;
+mod writes;
 
 pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
@@ -53,16 +56,19 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
 use self::epilogue::{Epilogue, Stuck};
+use self::experiments::PromptMessages;
 use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
+use self::replay_clock::ReplayClock;
 use self::replies::Replies;
 use self::steps::Step;
 use self::storm::MessageCount;
 use self::unread::UnreadNodes;
+use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
@@ -185,6 +191,8 @@ pub struct Engine {
     blocked: bool,
     /// The remaining operations of each thread with their times, if the plan has a schedule.
     scheduled: Option<Vec<VecDeque<(Duration, Notation)>>>,
+    replay_clock: ReplayClock,
+    reads_after_writes: VecDeque<ReadAfterWrite>,
     /// Faults of the run so far. Its operations are in the history.
     schedule: Schedule,
     /// Number of entries in the history up to the last invocation of the main phase.
@@ -206,6 +214,8 @@ pub struct Engine {
     faults: Vec<String>,
     /// Active partitions, with the names of their faults.
     grudges: Vec<(String, Grudge)>,
+    /// Nodes with the new offsets of their wall clocks, for the driver.
+    wall_clock_steps: Vec<(usize, i64)>,
 
     history: History,
     epilogue: Epilogue,
@@ -234,6 +244,7 @@ pub struct Engine {
     unread_nodes: UnreadNodes,
     /// Messages that a fault loses, delays or holds. The end of the fault releases them.
     single_messages: Vec<Held>,
+    prompt_messages: PromptMessages,
     status: Status,
     hits: Hits,
     impact: Impact,
@@ -292,6 +303,7 @@ impl Engine {
         let count = plan.setting.nodes.len();
         let concurrency = plan.setting.concurrency;
         let schedule = Schedule::from_plan(&plan);
+        let triggers = plan.schedule.as_deref().map(Schedule::triggers);
         Engine {
             phase: Phase::Starting,
             origin: None,
@@ -317,6 +329,8 @@ impl Engine {
                 .map(|interval| Pace::new(interval, Duration::ZERO, pace_rng)),
             blocked: false,
             scheduled: plan.schedule.as_ref().map(|schedule| schedule.queues()),
+            replay_clock: ReplayClock::new(triggers.unwrap_or_default()),
+            reads_after_writes: VecDeque::new(),
             schedule,
             main_entries: 0,
             op_seeds,
@@ -328,6 +342,7 @@ impl Engine {
             last_nemesis_op: Duration::ZERO,
             faults: Vec::new(),
             grudges: Vec::new(),
+            wall_clock_steps: Vec::new(),
             history: History::default(),
             epilogue: Epilogue::default(),
             outage_rng: Rng::named(plan.seed, &["outages"]),
@@ -345,6 +360,7 @@ impl Engine {
             deviations: FxHashSet::default(),
             unread_nodes: UnreadNodes::default(),
             single_messages: Vec::new(),
+            prompt_messages: PromptMessages::default(),
             status: Status::default(),
             hits: Hits::default(),
             impact: Impact::new(&plan),
@@ -664,7 +680,7 @@ impl Engine {
         let origin = self.origin.unwrap_or_default();
         let phase = match &self.phase {
             Phase::Main => {
-                let end = origin + self.plan.time_limit;
+                let end = self.replay_clock.when(self.plan.time_limit);
                 let op = match &self.scheduled {
                     Some(queues) => self.next_scheduled(queues).map(|(at, _)| at),
                     None => {
@@ -672,9 +688,9 @@ impl Engine {
                         pace.map(Pace::next)
                     }
                 };
-                let op = op.map(|at| origin + at);
-                let nemesis_op = self.next_nemesis_op().map(|at| origin + at);
-                [Some(end), op, nemesis_op].into_iter().flatten().min()
+                let read = self.reads_after_writes.front().map(|read| read.due);
+                let events = [end, op, read, self.next_nemesis_op()];
+                events.into_iter().flatten().min().map(|at| origin + at)
             }
             Phase::Recovering(until) | Phase::BeforeEpilogue(until) => Some(*until),
             Phase::Probing(probing) => probing.next_due(),

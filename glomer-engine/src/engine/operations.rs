@@ -31,11 +31,13 @@ impl Engine {
         let value = op.notation.value.clone();
         let invoked = self.note(now, OpType::Invoke, process, &op, value, None);
         let deadline = self.operation_deadline(now);
-        self.invoked[thread] = Some(InvokedOp {
+        let operation = InvokedOp {
             op,
             invoked,
             deadline,
-        });
+        };
+        self.begin_write(thread, &operation);
+        self.invoked[thread] = Some(operation);
         let reusable = match &self.thread_clients[thread] {
             Some(client) => client.process == process || self.workload.keeps_clients(),
             None => false,
@@ -173,12 +175,14 @@ impl Engine {
     }
 
     fn complete(&mut self, now: Duration, thread: usize, end: Completion) {
-        let Some(InvokedOp {
-            mut op, invoked, ..
-        }) = self.invoked[thread].take()
-        else {
+        let Some(operation) = self.invoked[thread].take() else {
             return;
         };
+        let passed = now.saturating_sub(self.origin.unwrap_or_default());
+        self.end_write(thread, &operation, passed, end.kind == OpType::Ok);
+        let InvokedOp {
+            mut op, invoked, ..
+        } = operation;
         op.notation.extra.extend(end.extra);
         if let Some(client) = &self.thread_clients[thread] {
             self.clients.forget(client.address);

@@ -97,12 +97,13 @@ impl Engine {
         while self.next_nemesis_op().is_some_and(|due| due <= passed)
             && let Some(at) = self.nemesis.next()
         {
-            let op = self.nemesis.strike(&self.plan, at);
+            let op = self.nemesis.strike(&self.plan, at, passed);
             self.last_nemesis_op = passed;
             self.perform_nemesis_op(now, op);
             progressed = true;
         }
         progressed |= self.scheduled_ops(now, passed);
+        progressed |= self.read_after_writes(now, passed);
         while self.scheduled.is_none()
             && !self.blocked
             && let Some(pace) = &self.pace
@@ -139,7 +140,17 @@ impl Engine {
             }
             progressed = true;
         }
-        (passed < self.plan.time_limit).then_some(progressed)
+        let Some(end) = self.end_of_main_phase(passed) else {
+            return Some(progressed);
+        };
+        self.schedule.time_limit = end;
+        None
+    }
+
+    /// Returns the duration of the main phase, if it is over. The triggers of a replay may move its end.
+    fn end_of_main_phase(&self, passed: Duration) -> Option<Duration> {
+        let end = self.replay_clock.when(self.plan.time_limit);
+        end.filter(|end| *end <= passed)
     }
 
     /// Returns when the nemesis acts next in the main phase, measured from the start of the phase.
@@ -149,6 +160,7 @@ impl Engine {
     pub(super) fn next_nemesis_op(&self) -> Option<Duration> {
         let at = self.nemesis.next();
         let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
+        let at = self.replay_clock.when(at)?;
         if at < self.last_nemesis_op {
             Some(self.last_nemesis_op + Duration::from_nanos(1))
         } else {
@@ -159,7 +171,7 @@ impl Engine {
     /// Starts the operations of the schedule that are due. Returns whether there were any.
     fn scheduled_ops(&mut self, now: Duration, passed: Duration) -> bool {
         let mut progressed = false;
-        while passed < self.plan.time_limit
+        while self.end_of_main_phase(passed).is_none()
             && let Some(queues) = &self.scheduled
             && let Some((at, thread)) = self.next_scheduled(queues)
             && at <= passed
@@ -187,8 +199,9 @@ impl Engine {
     ) -> Option<(Duration, usize)> {
         let threads = queues.iter().enumerate();
         let free = threads.filter(|(thread, _)| self.threads.is_free(*thread));
-        free.filter_map(|(thread, queue)| Some((queue.front()?.0, thread)))
-            .min()
+        let next = free.filter_map(|(thread, queue)| Some((queue.front()?.0, thread)));
+        let (at, thread) = next.min()?;
+        Some((self.replay_clock.when(at)?, thread))
     }
 
     /// Starts the final operations that are due. Returns whether there were any.

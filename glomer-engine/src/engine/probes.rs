@@ -16,6 +16,7 @@ use super::epilogue::{Late, Stuck};
 use super::problem::Problem;
 use super::steps::Step;
 use super::{Engine, Phase};
+use crate::faults::rounds::INSTANT;
 use crate::workloads::Unseen;
 use crate::workloads::answer::Answer;
 
@@ -28,9 +29,6 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_
 /// Time between two operations of a client, and before the epilogue. The gap lets an event's time
 /// tell whether it belongs to the epilogue, and advances virtual time even without any latency.
 pub(super) const TICK: Duration = Duration::from_millis(1);
-
-/// Time from the last acknowledgement to the power loss. It is too short for a disk to catch up.
-const INSTANT: Duration = Duration::from_micros(1);
 
 /// Duration of a power loss. It outlasts the messages in flight, which could restore a lost write.
 const DOWNTIME: Duration = Duration::from_secs(1);

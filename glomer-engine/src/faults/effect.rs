@@ -67,15 +67,20 @@ pub enum Effect {
     /// Keeps a copy of messages between nodes with this probability, and delivers the copies so far.
     #[non_exhaustive]
     LateCopy(f64),
+    /// Sets a node's wall clock ahead of the right time by this many milliseconds, or behind it.
+    #[non_exhaustive]
+    WallClock(usize, i64),
 }
 
 impl Effect {
     /// Returns which nodes the effect can target.
     pub fn needs(&self) -> Needs {
         match self {
-            Effect::Rate(..) | Effect::Leap(..) | Effect::Hold(_) | Effect::LateCopy(_) => {
-                Needs::VirtualTime
-            }
+            Effect::Rate(..)
+            | Effect::Leap(..)
+            | Effect::Hold(_)
+            | Effect::LateCopy(_)
+            | Effect::WallClock(..) => Needs::VirtualTime,
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,
             _ => Needs::Nothing,
         }
@@ -111,6 +116,7 @@ pub(crate) fn noted_value(effects: &[Effect], names: &[String]) -> Option<Edn> {
                     Effect::Leap(node, ahead) => {
                         (node, ("leap-ms", Edn::from(ahead.as_millis() as u64)))
                     }
+                    Effect::WallClock(node, ms) => (node, ("offset-ms", Edn::Int(*ms))),
                     Effect::DiskLatency(node, latency) => {
                         let ms = latency.mean().as_millis() as u64;
                         (node, ("disk-latency-ms", Edn::from(ms)))

@@ -76,7 +76,7 @@ pub fn minority_third(nodes: usize) -> usize {
 }
 
 /// Returns the partition between the first `at` nodes and the rest.
-fn split(order: &[usize], at: usize) -> Grudge {
+pub(super) fn split(order: &[usize], at: usize) -> Grudge {
     let (left, right) = order.split_at(at.min(order.len()));
     let sides = [(left, right), (right, left)];
     let mut grudge = Grudge::new();

@@ -2,6 +2,7 @@ use glomer_runtime::Rng;
 
 use super::grudge::Grudge;
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{Effect, Fault, Needs, OneWayPartition, Partition, Strike};
 
 /// Holds the messages between some nodes, and delivers them when the fault ends.
@@ -22,6 +23,10 @@ impl Fault for Hold {
 
     fn needs(&self) -> Needs {
         Needs::VirtualTime
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        Some(CutKind::Hold)
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

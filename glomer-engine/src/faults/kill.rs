@@ -3,6 +3,7 @@ use std::borrow::Cow;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{Effect, Fault, Strike, Target};
 
 /// Kills nodes, and restarts them later with the data on their disks.
@@ -27,6 +28,10 @@ impl Fault for Kill {
 
     fn may_kill_all(&self, plan: &Plan) -> bool {
         !plan.spares_majority()
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        Some(CutKind::Kill)
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

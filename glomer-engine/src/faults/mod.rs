@@ -28,6 +28,7 @@ mod pause;
 pub(crate) mod period;
 pub mod plan;
 pub(crate) mod replay;
+pub(crate) mod rounds;
 pub mod schedule;
 pub(crate) mod schedule_check;
 mod sets;
@@ -35,6 +36,7 @@ mod skew;
 mod slow;
 mod slow_disk;
 mod target;
+mod time_jump;
 mod wipe;
 
 use std::sync::Arc;
@@ -63,6 +65,7 @@ pub use skew::Skew;
 pub use slow::Slow;
 pub use slow_disk::SlowDisk;
 pub use target::Target;
+pub use time_jump::TimeJump;
 pub use wipe::Wipe;
 
 /// Returns the first faults that `--nemesis` offers, in groups that share a timer. The timers of all other
@@ -84,7 +87,7 @@ fn groups() -> [Faults; 8] {
 /// Returns the other faults that `--nemesis` offers. Like a custom fault, each has a separate
 /// timer.
 fn later() -> Faults {
-    (Hold, LateCopy).into()
+    (Hold, LateCopy, TimeJump).into()
 }
 
 /// Returns the fault that `--nemesis` offers under this name. As for Maelstrom, blanks around the

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::collections::VecDeque;
 use std::fmt;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ use glomer_runtime::sim::Host;
 use super::pace::Pace;
 use super::plan::Plan;
 use super::replay::TimedStrike;
-use super::{Effect, Fault, Strike, groups};
+use super::rounds::Rounds;
+use super::{Effect, Fault, Faults, Strike, groups};
 use crate::faults::replay::ScheduleStrikes;
 
 /// An operation of the nemesis: the begin or the end of a fault.
@@ -27,6 +29,22 @@ pub struct NemesisOp {
 }
 
 impl NemesisOp {
+    pub(super) fn begin(fault: Arc<dyn Fault>, strike: Strike) -> NemesisOp {
+        NemesisOp {
+            fault,
+            begins: true,
+            strike,
+        }
+    }
+
+    pub(super) fn end(fault: Arc<dyn Fault>, plan: &Plan) -> NemesisOp {
+        NemesisOp {
+            strike: fault.end(plan),
+            begins: false,
+            fault,
+        }
+    }
+
     /// Returns the name of the operation in the history.
     pub fn f(&self) -> String {
         let (begin, end) = self.fault.functions();
@@ -53,9 +71,13 @@ struct FaultGroup {
 /// If the faults [share their time](crate::workloads::Setting::faults_share_time), the run begins
 /// fault-free. Each fault has a separate timer and begins as often as otherwise, but ends sooner.
 ///
+/// [In rounds](crate::workloads::Setting::faults_in_rounds), some faults follow the progress of the nodes
+/// instead, and only the others have timers.
+///
 /// If the plan has a [`Schedule`](super::schedule::Schedule), the nemesis follows that instead.
 pub struct Nemesis {
     groups: Vec<FaultGroup>,
+    rounds: Option<Rounds>,
     /// The mean time for which a fault lasts, in intervals. With the time until its next begin, it makes two.
     duration: f64,
     /// The rest of the plan's schedule.
@@ -71,7 +93,7 @@ impl fmt::Debug for Nemesis {
 }
 
 /// Minimum of the mean time between two operations of a fault.
-const SHORTEST_INTERVAL: Duration = Duration::from_millis(1);
+pub(super) const SHORTEST_INTERVAL: Duration = Duration::from_millis(1);
 
 /// Maximum time without faults at the start of a run whose faults share their time. It lets nodes elect a
 /// leader, and clients write something that the faults can endanger.
@@ -97,18 +119,24 @@ impl Nemesis {
                 targets: Vec::new(),
             }
         };
+        let rounds = Rounds::new(plan);
+        let is_timed = |fault: &&Arc<dyn Fault>| {
+            let mut of_rounds = rounds.iter().flat_map(Rounds::faults);
+            of_rounds.all(|other| other.name() != fault.name())
+        };
+        let timed: Faults = plan.faults.iter().filter(is_timed).cloned().collect();
         let built_in = groups();
         let mut groups = Vec::new();
         for group in &built_in {
             let chosen = group.iter();
-            let chosen = chosen.filter_map(|fault| plan.faults.named(fault.name()));
+            let chosen = chosen.filter_map(|fault| timed.named(fault.name()));
             groups.push(with_timer(chosen.cloned().collect()));
         }
         let is_known = |fault: &Arc<dyn Fault>| {
             let mut groups = built_in.iter();
             groups.any(|group| group.named(fault.name()).is_some())
         };
-        for fault in plan.faults.iter().filter(|fault| !is_known(fault)) {
+        for fault in timed.iter().filter(|fault| !is_known(fault)) {
             groups.push(with_timer(vec![fault.clone()]));
         }
         groups.retain(|group| !group.faults.is_empty());
@@ -131,6 +159,7 @@ impl Nemesis {
         });
         Nemesis {
             groups,
+            rounds,
             duration,
             scheduled,
         }
@@ -145,29 +174,48 @@ impl Nemesis {
         }
     }
 
+    /// Notes that a peer received a message from this node.
+    pub(crate) fn note_message(&mut self, node: usize) {
+        if let Some(rounds) = &mut self.rounds {
+            rounds.note_message(node);
+        }
+    }
+
+    /// Notes a write, from its invocation to its acknowledgement. Returns whether it ends a round.
+    pub(crate) fn note_write(&mut self, write: &Range<Duration>) -> bool {
+        let rounds = self.rounds.as_mut();
+        rounds.is_some_and(|rounds| rounds.note_write(write))
+    }
+
     /// Returns when the next operation is due, measured from the first one. Returns `None` without
     /// faults.
     pub fn next(&self) -> Option<Duration> {
         if let Some(scheduled) = &self.scheduled {
             return scheduled.front().map(|(at, ..)| *at);
         }
-        self.groups.iter().map(|group| group.pace.next()).min()
+        let timers = self.groups.iter().map(|group| group.pace.next());
+        timers.chain(self.rounds.as_ref().map(Rounds::next)).min()
     }
 
-    /// Returns the next operation, which happens at time `at`.
+    /// Returns the next operation, which was due at time `at`. Timers count from then, so that their times
+    /// follow from the seed alone. A round counts from `now`, which is later if a restart took long.
     ///
     /// # Panics
     /// If no operation is due any more.
-    pub fn strike(&mut self, plan: &Plan, at: Duration) -> NemesisOp {
+    pub fn strike(&mut self, plan: &Plan, at: Duration, now: Duration) -> NemesisOp {
         if let Some(scheduled) = &mut self.scheduled {
             let next = scheduled.pop_front();
             let (_, fault, strike) =
                 next.expect("no operation is due after the end of the schedule");
-            return NemesisOp {
-                begins: strike.is_some(),
-                strike: strike.unwrap_or_else(|| fault.end(plan)),
-                fault,
+            return match strike {
+                Some(strike) => NemesisOp::begin(fault, strike),
+                None => NemesisOp::end(fault, plan),
             };
+        }
+        if let Some(rounds) = &mut self.rounds
+            && rounds.next() <= at
+        {
+            return rounds.strike(plan, now);
         }
         let group = self
             .groups
@@ -200,12 +248,10 @@ impl Nemesis {
 
     /// Returns the operations that end all faults, at the end of a run.
     pub fn heal(&self, plan: &Plan) -> Vec<NemesisOp> {
-        let faults = self.groups.iter().flat_map(|group| &group.faults);
-        let ends = faults.map(|(fault, _)| NemesisOp {
-            fault: fault.clone(),
-            begins: false,
-            strike: fault.end(plan),
-        });
+        let timed = self.groups.iter().flat_map(|group| &group.faults);
+        let of_rounds = self.rounds.iter().flat_map(Rounds::faults);
+        let faults = of_rounds.chain(timed.map(|(fault, _)| fault));
+        let ends = faults.map(|fault| NemesisOp::end(fault.clone(), plan));
         let mut ends: Vec<NemesisOp> = ends.collect();
         // Start nodes last, so that they find all others running.
         let starts = |effect: &Effect| matches!(effect, Effect::Start(_));
@@ -254,7 +300,7 @@ mod tests {
         let mut nemesis = Nemesis::new(&plan, Rng::seeded(seed));
         std::iter::from_fn(|| {
             let at = nemesis.next()?;
-            let operation = nemesis.strike(&plan, at);
+            let operation = nemesis.strike(&plan, at, at);
             Some((at, operation.f(), operation.strike))
         })
         .take(count)
@@ -315,7 +361,7 @@ mod tests {
         };
         let end = Duration::from_secs(1_000);
         while let Some(at) = nemesis.next().filter(|at| *at < end) {
-            add(at, nemesis.strike(&plan, at));
+            add(at, nemesis.strike(&plan, at, at));
         }
         let faults = nemesis.groups.iter().flat_map(|group| &group.faults);
         active += 1_000.0 * faults.filter(|(_, is_active)| *is_active).count() as f64;

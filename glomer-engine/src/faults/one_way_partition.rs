@@ -5,6 +5,7 @@ use glomer_runtime::Rng;
 
 use super::grudge::Grudge;
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{Effect, Fault, Strike, Target};
 
 /// Partitions some nodes in one direction: they do not receive the messages of the others, or the
@@ -24,6 +25,10 @@ impl Fault for OneWayPartition {
 
     fn ignores_targets(&self) -> bool {
         true
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        Some(CutKind::OneWay)
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

@@ -5,6 +5,7 @@ use glomer_runtime::Rng;
 
 use super::grudge::Split;
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{Effect, Fault, Strike};
 
 /// Partitions the network: isolates one node or a minority, or lets each node reach a different
@@ -23,6 +24,10 @@ impl Fault for Partition {
 
     fn ignores_targets(&self) -> bool {
         true
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        Some(CutKind::Partition)
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

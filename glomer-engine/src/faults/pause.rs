@@ -3,6 +3,7 @@ use std::borrow::Cow;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{Effect, Fault, Strike, Target};
 
 /// Pauses nodes, and resumes them later.
@@ -20,6 +21,10 @@ impl Fault for Pause {
 
     fn functions(&self) -> (Cow<'_, str>, Cow<'_, str>) {
         ("pause".into(), "resume".into())
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        Some(CutKind::Pause)
     }
 
     fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {

@@ -33,7 +33,7 @@ pub enum Change {
     Hold(String, Vec<String>),
     /// The node or its disk has a new condition.
     Node(String, Condition),
-    /// The clock or the disk of the node has another speed.
+    /// A clock of the node has another speed or time, or its disk another speed.
     Speed(String),
     /// The network loses messages by chance.
     Loss,
@@ -108,7 +108,10 @@ impl Change {
         match effect {
             Effect::Partition(grudge) => links(grudge, Change::Cut),
             Effect::Hold(grudge) => links(grudge, Change::Hold),
-            Effect::Rate(node, _) | Effect::Leap(node, _) | Effect::DiskLatency(node, _) => {
+            Effect::Rate(node, _)
+            | Effect::Leap(node, _)
+            | Effect::WallClock(node, _)
+            | Effect::DiskLatency(node, _) => {
                 vec![Change::Speed(name(node))]
             }
             Effect::Loss(p) if *p > 0.0 => vec![Change::Loss],

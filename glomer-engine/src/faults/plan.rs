@@ -10,6 +10,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
+use super::rounds::CutKind;
 use super::schedule::Schedule;
 use super::target::Target;
 use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
@@ -150,6 +151,13 @@ impl Plan {
         self.setting.asks == Asks::Probes && self.workload.has_probes(&self.setting)
     }
 
+    /// Returns the name of a fault that needs nodes under the tracer, if the plan has one.
+    #[doc(hidden)]
+    pub fn fault_for_tracer(&self) -> Option<&str> {
+        let fault = self.faults.iter().find(|fault| fault.needs_tracer())?;
+        Some(fault.name())
+    }
+
     /// Returns whether node faults target at most a minority.
     pub(super) fn spares_majority(&self) -> bool {
         self.keeps_majority && self.setting.nodes.len() > 2
@@ -282,6 +290,18 @@ pub trait Fault: fmt::Debug + Send + Sync {
     /// Returns whether the fault may kill all nodes at once, and spare their disks.
     #[doc(hidden)]
     fn may_kill_all(&self, _: &Plan) -> bool {
+        false
+    }
+
+    /// Returns how the fault keeps nodes from their peers, if rounds can do the same.
+    #[doc(hidden)]
+    fn cut_kind(&self) -> Option<CutKind> {
+        None
+    }
+
+    /// Returns whether the fault changes the wall clock, which only traced programs have.
+    #[doc(hidden)]
+    fn needs_tracer(&self) -> bool {
         false
     }
 

@@ -48,9 +48,16 @@
 //! Version 5 also has the power loss that follows the probes, whose `begin` has no meaning:
 //! `{"fault":"power-loss","value":":after-probes","begin":0.0,"effects":[]}`. The key `keeps-order` says
 //! whether messages are ordered as in version 4.
+//!
+//! Version 6 also has *triggers*, which are the writes that ended rounds:
+//! `{"fault":"trigger","value":":acknowledged-write","begin":2.31,"end":2.36,"effects":[]}`. If a replay
+//! acknowledges a write that began between these times earlier or later than `end`, the rest of the schedule
+//! moves with it. Version 6 also has the fault `time-jump`. With the value `:wall-clock`, its effect `leap` sets
+//! the offset of a wall clock, which may be negative.
 
 pub(crate) mod edits;
 mod power_loss;
+mod triggers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Write};
@@ -72,7 +79,7 @@ use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 5;
+pub(super) const VERSION: u64 = 6;
 
 /// The last of the arguments of a schedule that [keeps the order](Schedule::keeps_order). A file has its
 /// version or a key instead. Programs may name all fields of a schedule, so this cannot be a field.
@@ -87,6 +94,14 @@ pub(super) const MESSAGE: &str = "message";
 /// The name and the value of the power loss after the probes. A custom fault may have the same name.
 pub(crate) const POWER_LOSS: &str = "power-loss";
 const AFTER_PROBES: &str = "after-probes";
+
+/// The name and the value of a trigger.
+const TRIGGER: &str = "trigger";
+const ACKNOWLEDGED_WRITE: &str = "acknowledged-write";
+
+/// The name and the value of the fault that steps wall clocks. A custom fault may have the same name.
+pub(super) const TIME_JUMP: &str = "time-jump";
+pub(super) const WALL_CLOCK: &str = "wall-clock";
 
 /// The faults whose effects keep messages until the fault ends.
 pub(super) const HOLD: &str = "hold";
@@ -253,7 +268,8 @@ impl NamedEffect {
             grudge.collect()
         };
         Some(match effect {
-            // Programs may match all variants, so the name of the fault tells `Hold` and `LateCopy` apart.
+            // Programs may match all variants, so the name of the fault tells `Hold`, `LateCopy` and
+            // `WallClock` apart.
             Effect::Partition(grudge) | Effect::Hold(grudge) => {
                 NamedEffect::Partition(named(grudge))
             }
@@ -269,6 +285,7 @@ impl NamedEffect {
             Effect::Slow(factor) => NamedEffect::Slow(*factor),
             Effect::Rate(node, rate) => NamedEffect::Rate(name(*node), *rate),
             Effect::Leap(node, ahead) => NamedEffect::Leap(name(*node), ahead.as_secs_f64()),
+            Effect::WallClock(node, ms) => NamedEffect::Leap(name(*node), *ms as f64 / 1e3),
             Effect::DiskHealth(node, health) => NamedEffect::DiskHealth(name(*node), *health),
             Effect::DiskLatency(node, latency) => NamedEffect::DiskLatency(name(*node), *latency),
             // The value of the fault describes these.
@@ -281,10 +298,7 @@ impl NamedEffect {
 
     /// Returns the effect with the numbers of nodes.
     pub(super) fn effect(&self, nodes: &NodeIndices<'_>) -> Result<Effect, String> {
-        let number = |name: &String| {
-            let found = nodes.get(name.as_str()).copied();
-            found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
-        };
+        let number = |name: &String| node_index(name, nodes);
         let latency = |latency: &Latency| limits::time(latency.mean()).map(|_| *latency);
         let numbered = |grudge: &BTreeMap<String, BTreeSet<String>>| {
             let mut numbers = Grudge::new();
@@ -362,6 +376,11 @@ impl NamedEffect {
         }
         Some(effect)
     }
+}
+
+fn node_index(name: &str, nodes: &NodeIndices<'_>) -> Result<usize, String> {
+    let found = nodes.get(name).copied();
+    found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
 }
 
 fn probability(p: f64) -> Result<f64, String> {
@@ -498,6 +517,10 @@ pub(super) enum Meaning {
     Message,
     /// The power loss after the probes.
     PowerLoss,
+    /// A write that the rest of the schedule follows.
+    Trigger,
+    /// A fault whose leaps set wall clocks.
+    TimeJump,
 }
 
 impl PlannedFault {
@@ -507,6 +530,8 @@ impl PlannedFault {
             (CHOICE, _) => Meaning::Choice,
             (MESSAGE, _) => Meaning::Message,
             (POWER_LOSS, Edn::Keyword(when)) if when == AFTER_PROBES => Meaning::PowerLoss,
+            (TRIGGER, Edn::Keyword(event)) if event == ACKNOWLEDGED_WRITE => Meaning::Trigger,
+            (TIME_JUMP, Edn::Keyword(clock)) if clock == WALL_CLOCK => Meaning::TimeJump,
             (LATE_COPY, _) => Meaning::LateCopy,
             (HOLD, _) => Meaning::Hold,
             (_, Edn::Keyword(target)) if target == HOLD_ONE => Meaning::Hold,
@@ -515,11 +540,11 @@ impl PlannedFault {
     }
 
     /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
-    /// change to a message or the power loss after the probes.
+    /// change to a message, a trigger or the power loss after the probes.
     pub fn is_fault(&self) -> bool {
         !matches!(
             self.meaning(),
-            Meaning::Choice | Meaning::Message | Meaning::PowerLoss
+            Meaning::Choice | Meaning::Message | Meaning::PowerLoss | Meaning::Trigger
         )
     }
 
@@ -529,6 +554,11 @@ impl PlannedFault {
     /// If a node is unknown, or a number exceeds its limits.
     pub(super) fn effects(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
         let effects = self.effects.iter().map(|effect| {
+            if let (Meaning::TimeJump, NamedEffect::Leap(node, offset)) = (self.meaning(), effect) {
+                limits::time(time(offset.abs())?)?;
+                let millis = (offset * 1e3).round() as i64;
+                return Ok(Effect::WallClock(node_index(node, nodes)?, millis));
+            }
             Ok(match (self.meaning(), effect.effect(nodes)?) {
                 (Meaning::Hold, Effect::Partition(grudge)) => Effect::Hold(grudge),
                 (Meaning::LateCopy, Effect::Duplicate(p)) => Effect::LateCopy(p),
@@ -553,6 +583,9 @@ impl PlannedFault {
         limits::time(self.end.unwrap_or_default())?;
         if self.meaning() == Meaning::Message {
             self.message(nodes)?;
+        }
+        if self.meaning() == Meaning::Trigger && self.trigger().is_none() {
+            return Err("a trigger needs an \"end\" that is not before its \"begin\"".to_owned());
         }
         if self.meaning() == Meaning::Choice && self.choice().is_none() {
             return Err(

@@ -7,6 +7,7 @@ use std::sync::{Arc, LazyLock};
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
+use super::rounds::CutKind;
 use super::{
     Duplicate, Fault, Faults, Hold, Kill, LateCopy, Loss, Needs, OneWayPartition, Partition, Pause,
     Slow, Strike,
@@ -112,6 +113,10 @@ impl Fault for Member {
 
     fn may_kill_all(&self, plan: &Plan) -> bool {
         self.0.may_kill_all(plan)
+    }
+
+    fn cut_kind(&self) -> Option<CutKind> {
+        self.0.cut_kind()
     }
 
     fn is_of_set(&self) -> bool {

@@ -82,6 +82,10 @@ macro_rules! counter {
                 errors(op)
             }
 
+            fn is_write(op: &AddOrRead) -> bool {
+                matches!(op, AddOrRead::Add(_))
+            }
+
             fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
                 objects::counter(history)
             }

@@ -319,6 +319,17 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
         }
     }
 
+    fn is_write(op: &Self::Op) -> bool {
+        match op {
+            Either::Base(op) => W::is_write(op),
+            Either::Added(op) => A::is_write(op),
+        }
+    }
+
+    fn read_after(&self, write: &Self::Op) -> Option<Self::Op> {
+        self.base.read_after(write.base()?).map(Either::Base)
+    }
+
     fn availability(&self) -> Option<Availability> {
         self.base.availability()
     }

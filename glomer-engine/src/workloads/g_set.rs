@@ -77,6 +77,10 @@ impl Workload for GSet {
         errors(op)
     }
 
+    fn is_write(op: &AddOrRead) -> bool {
+        matches!(op, AddOrRead::Add(_))
+    }
+
     fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         objects::set(history)
     }

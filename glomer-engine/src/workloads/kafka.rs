@@ -276,6 +276,10 @@ impl Workload for Kafka {
         }
     }
 
+    fn is_write(op: &Op) -> bool {
+        matches!(op, Op::Send(_))
+    }
+
     fn check(&self, history: &TypedHistory<Op, Output>) -> Verdict {
         objects::logs(history)
     }

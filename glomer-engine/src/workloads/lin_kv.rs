@@ -1,5 +1,7 @@
 //! `lin-kv`: a linearizable map of registers.
 
+mod few_writes;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -9,6 +11,7 @@ use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
+use self::few_writes::FewWrites;
 use super::answer::lacking_data;
 use super::probe_keys::ProbeKeys;
 use super::{
@@ -43,6 +46,9 @@ const OPERATION_LIMIT: u64 = 20;
 /// operations, so that nodes have many keys. Every thread reads, writes numbers below 5, and
 /// compares-and-sets them: three, one and two of six operations.
 ///
+/// If a key may get at most four [writes](Setting::max_writes_per_key), they have distinct values, and the
+/// other nodes are asked for the key right after each acknowledgement.
+///
 /// (In Jepsen's `linearizable-register`, a group has one key at a time, and half of the threads only
 /// read. That hides nodes that confuse keys, or that show clients their own old writes.)
 #[derive(Clone, Debug, Default)]
@@ -52,6 +58,8 @@ pub struct LinKv {
     /// Number of threads in a group.
     size: usize,
     next_key: u64,
+    /// Replaces the keys of the groups.
+    few_writes: Option<FewWrites>,
     timeout: Duration,
     probes: ProbeKeys<Access>,
     /// Whether a repeated round of probes ends with `cas` instead of `write`. Either may forget the disk.
@@ -131,6 +139,9 @@ impl Workload for LinKv {
             size,
             timeout: (10 * setting.latency).max(Duration::from_secs(1)),
             probes: ProbeKeys::new(setting),
+            few_writes: setting
+                .has_few_writes()
+                .then(|| FewWrites::new(setting.max_writes_per_key)),
             ..LinKv::default()
         };
         for _ in 0..setting.concurrency / size {
@@ -147,6 +158,9 @@ impl Workload for LinKv {
     }
 
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Op> {
+        if let Some(few_writes) = &mut self.few_writes {
+            return Some(few_writes.next(cx.rng));
+        }
         let (group, is_short) = (cx.thread / self.size, cx.rng.chance(0.5));
         let slot = usize::from(is_short);
         let key = &mut self.groups[group][slot];
@@ -188,6 +202,12 @@ impl Workload for LinKv {
         };
         if let Some(key) = op.key.as_int().and_then(|key| u64::try_from(key).ok()) {
             self.probes.note(*process, (key, access), None, has_result);
+            if operation.output().is_some() {
+                self.probes.note_change(key, Access::Read);
+            }
+        }
+        if let Some(few_writes) = &mut self.few_writes {
+            return few_writes.completed(operation);
         }
         let Some(output) = operation.output() else {
             return;
@@ -273,6 +293,13 @@ impl Workload for LinKv {
                 Errors::Definite
             }
         }
+    }
+
+    fn read_after(&self, write: &Op) -> Option<Op> {
+        self.few_writes.is_some().then(|| Op {
+            key: write.key.clone(),
+            f: Function::Read,
+        })
     }
 
     fn keys_of(op: &Op) -> Vec<Edn> {

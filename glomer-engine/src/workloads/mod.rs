@@ -103,6 +103,7 @@ pub(crate) mod client_task;
 mod counter;
 mod echo;
 pub(crate) mod erased;
+pub(crate) mod experiment;
 mod extended;
 mod g_set;
 mod kafka;
@@ -134,6 +135,7 @@ use glomer_checkers_core::history::typed::{Operation, TypedHistory};
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 
+use self::experiment::Experiment;
 use self::link_kind::LinkKind;
 
 pub use self::threads::Threads;
@@ -302,6 +304,18 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
         Errors::Definite
     }
 
+    /// Returns whether an operation may change data, so that its acknowledgement ends a round of faults.
+    #[doc(hidden)]
+    fn is_write(op: &Self::Op) -> bool {
+        Self::errors(op) != Errors::Harmless
+    }
+
+    /// Returns the read that the other nodes get right after this write was acknowledged, if any.
+    #[doc(hidden)]
+    fn read_after(&self, _write: &Self::Op) -> Option<Self::Op> {
+        None
+    }
+
     /// Returns the fraction of operations that must succeed, unless the user sets one. Default:
     /// none. See [`availability`](glomer_checkers_core::checker::availability).
     fn availability(&self) -> Option<Availability> {
@@ -367,6 +381,9 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     const MARKS_FINAL: bool = true;
 }
 
+/// The largest number of writes to a key that counts as [few](Setting::has_few_writes).
+pub(crate) const FEW_WRITES: u64 = 4;
+
 /// The nodes, clients and sizes of a run, and the other settings that a workload may depend on.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -417,6 +434,11 @@ pub struct Setting {
     /// Whether the run begins without faults, and each of `n` faults is then active for `1 / (2 n)` of the
     /// time. Otherwise each fault begins at once, and is active half of the time.
     pub faults_share_time: bool,
+    /// Whether partitions and kills follow the acknowledged writes instead of timers.
+    pub faults_in_rounds: bool,
+    /// The change with which this run repeats a failing one.
+    #[doc(hidden)]
+    pub experiment: Experiment,
 }
 
 impl Setting {
@@ -444,6 +466,8 @@ impl Setting {
             choices: BTreeMap::new(),
             draws_choices: false,
             faults_share_time: false,
+            faults_in_rounds: false,
+            experiment: Experiment::default(),
         }
     }
 
@@ -486,6 +510,13 @@ impl Setting {
             }
         }
         Ok(())
+    }
+
+    /// Returns whether keys get so few writes that `lin-kv` can give each a distinct value below 5. Clients
+    /// then read each acknowledged write at the other nodes.
+    #[doc(hidden)]
+    pub fn has_few_writes(&self) -> bool {
+        self.max_writes_per_key <= FEW_WRITES
     }
 }
 

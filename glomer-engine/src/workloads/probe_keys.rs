@@ -1,4 +1,5 @@
-//! The keys of probes: a new one for each node, and those on which the node may be stuck.
+//! The keys of probes: a new one for each node, those on which the node may be stuck, and those that the
+//! run changed.
 
 use std::collections::BTreeSet;
 
@@ -8,12 +9,17 @@ use glomer_runtime::Rng;
 use super::Setting;
 use super::unique_numbers::UniqueNumbers;
 
+/// Maximum number of changed keys that each node reads back. The newest ones count.
+const MAX_READ_BACK: usize = 1_000;
+
 /// Follows the operations of a run. `F` is a kind of operation.
 #[derive(Clone, Debug)]
 pub(super) struct ProbeKeys<F> {
     threads: usize,
     /// For each node: the keys and kinds whose last operation there had no result.
     failed: Vec<BTreeSet<(u64, F)>>,
+    /// The reads of the keys that the main phase changed.
+    changed: BTreeSet<(u64, F)>,
     /// The first key above all others.
     new: u64,
     is_probing: bool,
@@ -28,6 +34,7 @@ impl<F> Default for ProbeKeys<F> {
         ProbeKeys {
             threads: 0,
             failed: Vec::new(),
+            changed: BTreeSet::new(),
             new: 0,
             is_probing: false,
             last: None,
@@ -69,6 +76,17 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         }
     }
 
+    /// Notes that a key has a value. `read` is the kind of operation that shows it.
+    pub(super) fn note_change(&mut self, key: u64, read: F) {
+        if self.is_probing {
+            return;
+        }
+        self.changed.insert((key, read));
+        if self.changed.len() > MAX_READ_BACK {
+            self.changed.pop_first();
+        }
+    }
+
     /// Begins another round, with new keys. It skips some, so that a node of a sharded store does not
     /// always get a key that it owns.
     pub(super) fn repeat(&mut self, rng: &Rng) {
@@ -76,6 +94,7 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         self.new = self.new.wrapping_add(nodes + rng.below(nodes));
         self.previous = self.last;
         self.failed.iter_mut().for_each(BTreeSet::clear);
+        self.changed.clear();
     }
 
     /// Returns the key that the previous round wrote last. An outage is most likely to lose that write.
@@ -92,12 +111,10 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         self.is_probing = true;
         match first.get(done) {
             Some(f) => Some((self.new_key(node), *f)),
-            None => self
-                .failed
-                .get(node)?
-                .iter()
-                .nth(done - first.len())
-                .copied(),
+            None => {
+                let mut old_keys = self.failed.get(node)?.union(&self.changed);
+                old_keys.nth(done - first.len()).copied()
+            }
         }
     }
 

@@ -29,6 +29,7 @@ use super::{
 pub(crate) struct Invocation {
     pub(crate) notation: Notation,
     pub(crate) is_final: bool,
+    pub(crate) is_write: bool,
 }
 
 /// The next operation, as the workload chose it.
@@ -110,6 +111,9 @@ pub(crate) trait WorkloadRun {
 
     /// Chooses the next operation of a thread as the schedule says.
     fn scheduled(&mut self, thread: usize, notation: &Notation) -> Result<Invocation, String>;
+
+    /// Returns the read that the other nodes get after the current write of a thread, if any.
+    fn read_after(&self, thread: usize) -> Option<Notation>;
 
     fn has_final_phase(&self) -> bool;
 
@@ -242,6 +246,7 @@ impl<W: Workload> TypedRun<W> {
         let notation = op
             .note()
             .map_err(|error| invalid_notation::<W>("an operation", &error))?;
+        let is_write = W::is_write(&op);
         self.threads[thread].operation = Some(PendingOp {
             op,
             stage,
@@ -251,7 +256,11 @@ impl<W: Workload> TypedRun<W> {
             error: None,
             sent_to: None,
         });
-        Ok(Invocation { notation, is_final })
+        Ok(Invocation {
+            notation,
+            is_final,
+            is_write,
+        })
     }
 
     /// Notes which node got the request that ended the operation of a thread, unless it is the thread's node.
@@ -358,6 +367,11 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let op = W::Op::read(notation)
             .map_err(|error| format!("the schedule has an invalid operation: {error}"))?;
         self.choose(thread, op, Stage::Main)
+    }
+
+    fn read_after(&self, thread: usize) -> Option<Notation> {
+        let write = &self.threads[thread].operation.as_ref()?.op;
+        self.workload.read_after(write)?.note().ok()
     }
 
     fn has_final_phase(&self) -> bool {

@@ -2,7 +2,7 @@
 
 mod readback;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::checker::{
     ConsistencyModel, ListOp, RegisterOp, list_append, rw_register,
@@ -173,6 +173,7 @@ struct Transactions {
     models: Vec<ConsistencyModel>,
     /// The kind of an access says whether it writes.
     probes: ProbeKeys<bool>,
+    reads_after_writes: bool,
 }
 
 impl Transactions {
@@ -181,6 +182,7 @@ impl Transactions {
             generator: Generator::new(setting, setting.max_txn_length),
             models: setting.consistency_models.clone(),
             probes: ProbeKeys::new(setting),
+            reads_after_writes: setting.has_few_writes(),
         }
     }
 
@@ -196,8 +198,21 @@ impl Transactions {
                 let value = mop.written();
                 self.probes
                     .note(operation.process, (key, value.is_some()), value, has_result);
+                if value.is_some() && has_result {
+                    self.probes.note_change(key, false);
+                }
             }
         }
+    }
+
+    fn read_after<Mop: FromMicroOp>(&self, write: &Txn<Mop>) -> Option<Txn<Mop>> {
+        if !self.reads_after_writes {
+            return None;
+        }
+        let written = write.0.iter().filter(|mop| mop.written().is_some());
+        let keys: BTreeSet<u64> = written.filter_map(|mop| number(mop.key())).collect();
+        let reads = keys.into_iter().map(|key| MicroOp::Read { key });
+        Some(Txn(reads.map(Mop::from_micro_op).collect()))
     }
 
     fn probe<Mop: FromMicroOp>(&mut self, node: usize, done: usize) -> Option<Txn<Mop>> {
@@ -284,6 +299,14 @@ macro_rules! transactions {
 
             fn readback(setting: &Setting) -> Option<Box<dyn Readback<Self::Op, Self::Op>>> {
                 Some(Box::new(TxnReads::new(setting)))
+            }
+
+            fn is_write(txn: &Self::Op) -> bool {
+                txn.0.iter().any(|mop| mop.written().is_some())
+            }
+
+            fn read_after(&self, write: &Self::Op) -> Option<Self::Op> {
+                self.0.read_after(write)
             }
 
             fn keeps_clients(&self) -> bool {

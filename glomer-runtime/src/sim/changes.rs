@@ -206,6 +206,11 @@ impl<T> Changes<T> {
         }
     }
 
+    /// Lets a message in flight arrive, whatever its change.
+    pub(super) fn deliver(&mut self, id: MessageId) {
+        self.in_flight.insert(id, ChangedFate::Deliver);
+    }
+
     /// Describes the changes to messages that no node sent, or that have another fate from an earlier change.
     pub(super) fn unused(&self) -> impl Iterator<Item = String> {
         self.all.iter().filter_map(|(change, sent)| {

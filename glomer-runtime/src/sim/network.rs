@@ -908,6 +908,43 @@ impl<T: Clone> Network<T> {
         id
     }
 
+    /// Sends a message that no fault loses, copies or delays. Later messages keep their random numbers.
+    #[doc(hidden)]
+    pub fn send_promptly(
+        &mut self,
+        now: Duration,
+        src: Address,
+        dest: Address,
+        message: T,
+    ) -> MessageId {
+        let id = self.take_id(src, dest);
+        self.changes.deliver(id);
+        self.draw(src, dest);
+        self.last = Treatment::default();
+        let flight = InFlight {
+            id,
+            src,
+            dest,
+            message,
+            sent: nanos(now),
+            dropped: None,
+            taken: false,
+        };
+        self.enqueue(nanos(now), flight);
+        id
+    }
+
+    /// Returns the number of a new message, and counts the message on its link.
+    fn take_id(&mut self, src: Address, dest: Address) -> MessageId {
+        let id = self.next_id;
+        self.next_id += 1;
+        if !self.changes.is_empty() {
+            let [from, to] = [src, dest].map(|address| &*self.endpoints[address.index()].name);
+            self.changes.count(id, from, to);
+        }
+        id
+    }
+
     fn send_with_handling(
         &mut self,
         now: Duration,
@@ -916,12 +953,7 @@ impl<T: Clone> Network<T> {
         message: T,
         how: Handling,
     ) -> MessageId {
-        let id = self.next_id;
-        self.next_id += 1;
-        if !self.changes.is_empty() {
-            let [from, to] = [src, dest].map(|address| &*self.endpoints[address.index()].name);
-            self.changes.count(id, from, to);
-        }
+        let id = self.take_id(src, dest);
         let sent = nanos(now);
         let Draws {
             lost,

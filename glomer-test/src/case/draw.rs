@@ -3,11 +3,12 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Duplicate, Fault, Loss};
 use glomer_engine::internal::AnyWorkload;
-use glomer_engine::internal::drivers::{SearchSettings, up_to};
+use glomer_engine::internal::drivers::{FaultCourse, SearchSettings, up_to};
 use glomer_runtime::Rng;
 
 use super::ignored::targets_nodes;
@@ -49,7 +50,11 @@ impl Case {
             drawn.concurrency = Some(Concurrency::Total(count));
         }
         if plan.faults.iter().next().is_some() {
-            drawn = drawn.or(self.draw_faults(plan, &settings));
+            drawn = self.draw_faults(plan, &settings).or(drawn);
+        }
+        if self.max_writes_per_key.is_none() {
+            let has_rounds = drawn.nemesis_timing == Some(NemesisTiming::Rounds);
+            drawn.max_writes_per_key = settings.few_writes(workload, has_rounds);
         }
         // Without its fault, a probability would apply during the whole run.
         let keeps = |fault: &str| drawn.has_fault(fault) || !self.has_fault(fault);
@@ -73,26 +78,54 @@ impl Case {
         let has_set = plan.faults.iter().any(|fault| fault.is_of_set());
         // A user who lists the faults and sets their interval has planned them.
         let is_planned = self.nemesis_interval.is_some() && !has_set;
+        let course = self.draw_course(&plan, settings);
         if !is_planned || self.swarm {
-            plan.faults = settings.faults(&plan.faults);
+            plan.faults = match &course {
+                Some((_, course)) => course.faults.clone(),
+                None => settings.faults(&plan.faults),
+            };
         }
-        let timing = if settings.faults_share_time {
-            (!is_planned).then_some(NemesisTiming::Shared)
-        } else {
-            has_set.then_some(NemesisTiming::Separate)
+        let timing = match &course {
+            Some((timing, _)) => Some(*timing),
+            None if settings.faults_share_time => (!is_planned).then_some(NemesisTiming::Shared),
+            None => has_set.then_some(NemesisTiming::Separate),
         };
+        let course = course.map(|(_, course)| course);
+        let interval = course
+            .as_ref()
+            .map_or(settings.nemesis_interval, |course| course.nemesis_interval);
         let targets =
             (settings.keeps_majority && targets_nodes(&plan)).then_some(NemesisTargets::Minority);
         Case {
             nemesis: Some(plan.faults),
-            nemesis_interval: self
-                .nemesis_interval
-                .is_none()
-                .then(|| duration(settings.nemesis_interval)),
+            nemesis_interval: self.nemesis_interval.is_none().then(|| duration(interval)),
             nemesis_targets: self.nemesis_targets.or(targets),
             nemesis_timing: self.nemesis_timing.or(timing),
+            rate: course.and_then(|course| self.rate.is_none().then_some(course.rate)),
             ..Case::default()
         }
+    }
+
+    /// Returns the rounds or the long outage of a run, with its timing. Returns `None` for a run with short timers.
+    fn draw_course(
+        &self,
+        plan: &Plan,
+        settings: &SearchSettings,
+    ) -> Option<(NemesisTiming, FaultCourse)> {
+        let rounds = || Some((NemesisTiming::Rounds, settings.rounds(plan)));
+        if self.nemesis_timing == Some(NemesisTiming::Rounds) {
+            return rounds();
+        }
+        // A fraction that must succeed rests on the time that timers leave fault-free.
+        let availability = self.availability.or(plan.workload.availability());
+        let needs_breaks = matches!(availability, Some(Availability::Fraction(_)));
+        if self.nemesis_interval.is_some() || needs_breaks || !self.is_virtual() {
+            return None;
+        }
+        if self.nemesis_timing.is_none() && settings.has_rounds(plan) {
+            return rounds();
+        }
+        Some((NemesisTiming::Shared, settings.long_outage(plan)?))
     }
 
     /// Draws the nodes of a swarm, and its given rate, latency and interval. Removes the other nodes from the plan.
@@ -147,9 +180,11 @@ impl Case {
     /// Describes the drawn settings that people look for: `latency 17 ms`, `5 clients`.
     fn in_few_words(&self) -> Vec<String> {
         let faults: Vec<&str> = self.faults().map(|fault| fault.name()).collect();
-        let interval = self
-            .nemesis_interval
-            .map(|interval| format!(" every {} s", seconds(interval)));
+        let timing = match (self.nemesis_timing, self.nemesis_interval) {
+            (Some(NemesisTiming::Rounds), _) => " in rounds".to_owned(),
+            (_, Some(interval)) => format!(" every {} s", seconds(interval)),
+            (_, None) => String::new(),
+        };
         let parts = [
             self.nodes
                 .as_ref()
@@ -159,7 +194,9 @@ impl Case {
             self.rate.map(|rate| format!("rate {rate}")),
             self.concurrency
                 .map(|clients| counted(clients.total(1), "client")),
-            (!faults.is_empty()).then(|| faults.join(" or ") + &interval.unwrap_or_default()),
+            self.max_writes_per_key
+                .map(|max| format!("{} per key", counted(max as usize, "write"))),
+            (!faults.is_empty()).then(|| faults.join(" or ") + &timing),
         ];
         parts.into_iter().flatten().collect()
     }

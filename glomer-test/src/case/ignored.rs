@@ -4,7 +4,7 @@ use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
-use glomer_engine::workloads::{Broadcast, Kafka, TxnListAppend, TxnRwRegister, Workload};
+use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
 use super::{Case, InReplay, Style, seconds};
 use crate::judge::rules::Role;
@@ -44,7 +44,8 @@ impl Case {
         let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
-        let rules: [Rule; 8] = [
+        let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_own();
+        let rules: [Rule; 11] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 !has_faults && !is_replay,
@@ -54,6 +55,11 @@ impl Case {
                 given!(self: nemesis_targets),
                 has_faults && !is_replay && plan.keeps_majority && !targets_nodes(plan),
                 "without three nodes and a fault such as kill or pause".to_owned(),
+            ),
+            (
+                given!(self: nemesis_timing),
+                has_faults && !is_replay && plan.setting.faults_in_rounds && plan.faults_of_rounds().is_empty(),
+                "beyond that of `shared`, because rounds need kill, or three nodes and a partition, hold or pause".to_owned(),
             ),
             (
                 given!(self: topology),
@@ -66,9 +72,20 @@ impl Case {
                 on_workload(),
             ),
             (
-                given!(self: key_count, max_writes_per_key),
+                given!(self: key_count),
                 is_other_than(&[lists, registers, Kafka::NAME]),
                 on_workload(),
+            ),
+            (
+                given!(self: max_writes_per_key),
+                is_other_than(&[lists, registers, Kafka::NAME, LinKv::NAME]),
+                on_workload(),
+            ),
+            (
+                given!(self: max_writes_per_key),
+                // In a search, a larger number keeps seeds from drawing a small one.
+                is_lin_kv && !plan.setting.has_few_writes() && self.rules.role != Role::Search,
+                on_workload() + ", unless it is at most 4",
             ),
             (
                 given!(self: recovery_time),

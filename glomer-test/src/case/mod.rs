@@ -85,7 +85,7 @@ table! {
     nemesis: Faults, FAULTS, FaultKinds, |plan, value| plan.faults = value;
     nemesis_interval: Duration, INTERVAL, Faults, |plan, value| plan.nemesis_interval = value;
     nemesis_targets: NemesisTargets, listed(), Faults, |plan, value| plan.keeps_majority = value == NemesisTargets::Minority;
-    nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| plan.setting.faults_share_time = value == NemesisTiming::Shared;
+    nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| { plan.setting.faults_share_time = value != NemesisTiming::Separate; plan.setting.faults_in_rounds = value == NemesisTiming::Rounds };
     p_loss: f64, PROBABILITY, Applies, |plan, value| plan.p_loss = Some(value);
     p_duplicate: f64, PROBABILITY, Applies, |plan, value| plan.p_duplicate = Some(value);
 

@@ -86,12 +86,14 @@ impl Case {
     }
 
     /// Returns the line of Rust that replays a schedule, for a node with the state type `State`.
-    /// Returns `None` for a custom workload, whatever its name.
+    /// Returns `None` for a custom workload, whatever its name, and for a fault that a `Test` refuses.
     ///
     /// The disks of processes take no virtual time, so those of the test must not either.
     pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {
         let workload = match workload.name() {
-            _ if workload.is_own() => return None,
+            _ if workload.is_own() || self.faults().any(|fault| fault.needs_tracer()) => {
+                return None;
+            }
             "echo" => "Echo",
             "unique-ids" => "UniqueIds",
             "broadcast" => "Broadcast::default()",
@@ -184,6 +186,9 @@ impl Case {
             add("nemesis", faults.join(", "));
             let interval = seconds(plan.nemesis_interval);
             add("nemesis-interval", format!("{interval} s"));
+            if plan.setting.faults_in_rounds {
+                add("nemesis-timing", "rounds".to_owned());
+            }
         }
         let chances = [("p-loss", plan.p_loss), ("p-duplicate", plan.p_duplicate)];
         for (name, p) in chances {

@@ -76,13 +76,17 @@ pub enum NemesisTargets {
     Minority,
 }
 
-/// The values of `--nemesis-timing`.
+/// When faults are active: the values of `--nemesis-timing` and [`Test::nemesis_timing`](crate::Test::nemesis_timing).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
 pub enum NemesisTiming {
     /// As under Maelstrom, each fault begins at once, and is active half of the time.
     Separate,
     /// The run begins fault-free, and the faults together are active half of the time.
     Shared,
+    /// A minority is always cut off, and the cut moves as soon as a write is acknowledged. Killed nodes
+    /// restart within milliseconds.
+    Rounds,
 }
 
 /// The value of `--concurrency`.

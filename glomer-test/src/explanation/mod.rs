@@ -19,7 +19,7 @@ mod stale_reads;
 pub(crate) mod states;
 mod store_calls;
 mod stuck;
-mod suspects;
+pub mod suspects;
 pub(crate) mod traffic;
 mod unhandled;
 pub mod wrap;
@@ -72,6 +72,8 @@ pub struct Explanation {
     /// The index of the first reason that gives the run its verdict. Tolerated errors come before it.
     #[doc(hidden)]
     pub decisive: usize,
+    /// Whether the first reason says that all nodes were killed at once.
+    pub(crate) names_kill_of_all: bool,
     /// The message that a newer one overtook, if that reason names it.
     #[doc(hidden)]
     pub race: Option<Subject>,

@@ -17,7 +17,7 @@ const MAX_TYPES: usize = 2;
 
 pub(crate) fn power_loss(time: i64) -> String {
     format!(
-        "At {}, a power loss killed all nodes right after an acknowledged write, so only data on their disks could survive.",
+        "At {}, a power loss killed all nodes right after an acknowledged write.",
         seconds(time)
     )
 }

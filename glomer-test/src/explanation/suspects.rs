@@ -1,4 +1,5 @@
-//! Names the timeouts, copies and overtaken writes of a small run, in which each may be the cause.
+//! Finds the timeouts, copies, overtaken messages and kills that may have caused the failure of a small run.
+//! An explanation names only those that an [experiment](crate::search::causes) has confirmed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,25 +9,92 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::is_service;
+use serde::{Deserialize, Serialize};
 
 use super::traffic::{Message, Traffic};
 use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
 
+const LOST_MEMORY: &str = "If the killed nodes keep their memory, the run is valid. So they fail to store something \
+    on their disks, or to restore it.";
+
+/// Maximum number of suspects of each kind.
+const MAX_OF_KIND: usize = 4;
+
+/// An event that an experiment can take out of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cause {
+    /// The message with this number, or its reply, was lost, copied or delayed.
+    Message(u64),
+    /// Killed nodes lost their memory.
+    LostMemory,
+}
+
+/// An event that may have caused a failure.
+#[derive(Debug)]
+pub(crate) struct Suspect {
+    pub(crate) kind: SuspectKind,
+    pub(crate) cause: Cause,
+    sentence: Sentence,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SuspectKind {
+    LostMemory,
+    Timeout,
+    Copy,
+    Overtaking,
+}
+
+impl Suspect {
+    fn of_message(kind: SuspectKind, message: &Message<'_>, sentence: Sentence) -> Suspect {
+        Suspect {
+            kind,
+            cause: Cause::Message(message.sent.id),
+            sentence,
+        }
+    }
+}
+
 impl Explanation {
-    /// Adds at most one suspect of each kind to the decisive reason.
-    pub(crate) fn name_suspects(&mut self, run: &Run, plan: &Plan) {
+    /// Returns the suspects for the decisive reason of a small run. Within a kind, the most likely one comes
+    /// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
+    pub(crate) fn suspects(&self, run: &Run, plan: &Plan) -> Vec<Suspect> {
         let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
         let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
-            return;
+            return Vec::new();
         };
-        let suspects = Suspects::new(reason, run, plan);
-        let race = suspects.overtaken();
-        self.race = race.as_ref().map(|(_, subjects)| subjects[0]);
-        for (text, subjects) in [suspects.timeout(), suspects.copy(), race]
-            .into_iter()
-            .flatten()
+        let messages = Suspects::new(reason, run, plan);
+        let lost_memory = self.names_kill_of_all.then(|| Suspect {
+            kind: SuspectKind::LostMemory,
+            cause: Cause::LostMemory,
+            sentence: (LOST_MEMORY.to_owned(), Vec::new()),
+        });
+        (lost_memory.into_iter())
+            .chain(messages.timeouts().take(MAX_OF_KIND))
+            .chain(messages.copies().take(MAX_OF_KIND))
+            .chain(messages.overtaken().take(MAX_OF_KIND))
+            .collect()
+    }
+
+    /// Adds the confirmed suspects to the decisive reason, at most one of each kind.
+    pub(crate) fn name_causes(&mut self, causes: &[Cause], run: &Run, plan: &Plan) {
+        if causes.is_empty() {
+            return;
+        }
+        let mut suspects = self.suspects(run, plan);
+        suspects.retain(|suspect| causes.contains(&suspect.cause));
+        suspects.dedup_by_key(|suspect| suspect.kind);
+        for Suspect {
+            kind,
+            sentence: (text, subjects),
+            ..
+        } in suspects
         {
+            if kind == SuspectKind::Overtaking {
+                self.race = subjects.first().copied();
+            }
             self.amend(|reason| {
                 let mut reason = reason.conclude(&text).about(subjects.clone());
                 reason.mark(subjects.iter().filter_map(|subject| subject.message()));
@@ -117,17 +185,23 @@ impl<'a> Suspects<'a> {
         Some(&self.traffic.messages[*self.replies.get(&request)?])
     }
 
-    /// Describes a timeout, preferably of a request that took effect nevertheless, and of a cited operation.
-    fn timeout(&self) -> Option<Sentence> {
+    /// Returns the timeouts, first those of requests that took effect nevertheless, and of cited operations.
+    fn timeouts(&self) -> impl Iterator<Item = Suspect> {
         let timed_out = self
             .all()
             .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
-        let (index, request) = timed_out.min_by_key(|(index, message)| {
+        let mut timed_out: Vec<(usize, &Message<'_>)> = timed_out.collect();
+        timed_out.sort_by_key(|(index, message)| {
             let is_harmless = message.kind == "read"
                 || self.reply(*index).is_none_or(|reply| reply.kind == "error");
             (is_harmless, !self.cited.contains(index))
-        })?;
-        let (dest, reply) = (&request.sent.dest, self.reply(index));
+        });
+        let timed_out = timed_out.into_iter();
+        timed_out.filter_map(|(index, request)| self.timeout(request, self.reply(index)))
+    }
+
+    fn timeout(&self, request: &Message<'_>, reply: Option<&Message<'a>>) -> Option<Suspect> {
+        let dest = &request.sent.dest;
         let fate = match (request.arrivals().next().map(seconds), reply) {
             (None, _) => format!("It {}", undelivered(request)),
             (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
@@ -148,18 +222,17 @@ impl<'a> Suspects<'a> {
             name(request),
             seconds(request.timeout?)
         );
-        Some((
-            text,
-            [request].into_iter().chain(reply).map(sending).collect(),
-        ))
+        let subjects = [sending(request)].into_iter().chain(reply.map(sending));
+        let sentence = (text, subjects.collect());
+        Some(Suspect::of_message(SuspectKind::Timeout, request, sentence))
     }
 
-    /// Describes a message that a node handled twice. A second reply reaches no handler.
-    fn copy(&self) -> Option<Sentence> {
-        let mut to_handlers = self
+    /// Returns the messages that a node handled twice. A second reply reaches no handler.
+    fn copies(&self) -> impl Iterator<Item = Suspect> {
+        let to_handlers = self
             .all()
             .filter(|(_, message)| message.request.is_none() && !is_service(&message.sent.dest));
-        to_handlers.find_map(|(_, message)| {
+        to_handlers.filter_map(|(_, message)| {
             let mut times = message
                 .arrivals()
                 .filter(|time| *time <= self.end)
@@ -169,19 +242,20 @@ impl<'a> Suspects<'a> {
                 "The network delivered the {} twice, at {first} and at {second}.",
                 name(message)
             );
-            Some((text, vec![sending(message)]))
+            let sentence = (text, vec![sending(message)]);
+            Some(Suspect::of_message(SuspectKind::Copy, message, sentence))
         })
     }
 
-    /// Describes a message that arrived after a later one with the same link, type and key, and another content.
-    fn overtaken(&self) -> Option<Sentence> {
+    /// Returns the messages that arrived after a later one with the same link, type and key, and another content.
+    fn overtaken(&self) -> impl Iterator<Item = Suspect> {
         // A store refuses an outdated `cas`, and a `read` changes nothing.
-        let mut updates = self.all().filter(|(_, message)| {
+        let updates = self.all().filter(|(_, message)| {
             message.sent.time < self.finale
                 && message.request.is_none()
                 && (message.kind == "write" || !is_service(&message.sent.dest))
         });
-        updates.find_map(|(index, old)| {
+        updates.filter_map(|(index, old)| {
             let arrived = old.arrivals().next().filter(|time| *time <= self.end)?;
             let later = self.traffic.messages[index + 1..].iter();
             let new = later
@@ -199,7 +273,8 @@ impl<'a> Suspects<'a> {
                 new.kind,
                 new.sent.id
             );
-            Some((text, [old, new].map(sending).to_vec()))
+            let sentence = (text, [old, new].map(sending).to_vec());
+            Some(Suspect::of_message(SuspectKind::Overtaking, old, sentence))
         })
     }
 }

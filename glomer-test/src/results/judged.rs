@@ -111,14 +111,14 @@ impl Judged {
             && checks::follows_power_loss(run, plan, reason)
         {
             why.explain(&outages::power_loss(time), None);
+            why.names_kill_of_all = true;
         } else if others
             .first()
             .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
             && run.schedule.nodes.len() > 1
         {
-            let sentence =
-                "Faults killed all nodes at once, so only data on their disks could survive.";
-            why.explain(sentence, None);
+            why.explain("Faults killed all nodes at once.", None);
+            why.names_kill_of_all = true;
         }
         if let Some(sentence) = self.why_inconclusive(plan.setting.latency) {
             why.explain(&sentence, None);
@@ -138,7 +138,6 @@ impl Judged {
             .count();
         if self.judgement.validity == Validity::False {
             why.name_crash(run);
-            why.name_suspects(run, plan);
         }
         why.quote_errors(run);
         why

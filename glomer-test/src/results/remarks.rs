@@ -7,6 +7,7 @@ use super::Results;
 use crate::checks::FailedCheck;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
+use crate::explanation::suspects::Cause;
 use crate::judge::finding::Finding;
 use crate::search::what_if::SavingChange;
 
@@ -32,6 +33,8 @@ pub struct Remarks {
     pub warnings: Vec<String>,
     /// The reasons in the terms of a custom log.
     pub why: Option<Explanation>,
+    /// The events without which the run passed.
+    pub causes: Vec<Cause>,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,
 }

@@ -76,7 +76,10 @@ impl Tested {
     fn derived(case: Case, plan: Plan, run: Run, remarks: Remarks, checked: Verdicts) -> Tested {
         let expected = Expectations::of(&plan, case.availability);
         let judged = Judged::new(&run, &plan, &expected, &checked, case.rules, &remarks);
-        let results = Results::new(&run, &plan, &expected, checked, &judged);
+        let mut results = Results::new(&run, &plan, &expected, checked, &judged);
+        if results.validity == Validity::False {
+            results.why.name_causes(&remarks.causes, &run, &plan);
+        }
         let mut objections: Vec<String> = Vec::new();
         if case.program.is_empty() {
             objections.extend(run.problem.iter().map(Problem::to_string));

@@ -3,6 +3,7 @@
 //! The search decides which runs to repeat and to shrink, and when to stop. Its callers print and store.
 
 pub(super) mod cache;
+pub(crate) mod causes;
 pub(crate) mod coverage;
 pub mod difference;
 mod nodes;
@@ -15,6 +16,7 @@ use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::CrashedCheck;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::internal::find_first_on;
 
@@ -188,6 +190,7 @@ impl Search<'_> {
 
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
+        step.tested = causes::with_causes(step.tested, self.nodes);
         step.of_its_kind = self.summary().add(&step.tested);
         step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
@@ -196,6 +199,28 @@ impl Search<'_> {
         step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
         locked(observer).examined(&mut step)?;
         Ok(step)
+    }
+}
+
+/// Repeats a run with a change. Returns `None` if the program that checks states crashes, which may only
+/// expect more data.
+fn run_unless_check_crashes(
+    nodes: &dyn Nodes,
+    case: Case,
+    mut plan: Plan,
+    purpose: Purpose,
+) -> io::Result<Option<Tested>> {
+    plan.log_net_send = false;
+    plan.log_net_recv = false;
+    match nodes.run(case, plan, purpose) {
+        Err(error)
+            if error
+                .get_ref()
+                .is_some_and(|error| error.is::<CrashedCheck>()) =>
+        {
+            Ok(None)
+        }
+        tested => tested.map(Some),
     }
 }
 

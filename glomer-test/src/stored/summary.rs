@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::folder;
 use crate::case::Case;
+use crate::explanation::suspects::Cause;
 use crate::judge::finding::Identity;
 use crate::results::tested::Tested;
 use crate::results::{self, Results};
@@ -53,6 +54,9 @@ pub struct RunSummary {
     /// versions did not store it.
     #[serde(default)]
     pub remedy: Option<String>,
+    /// The events without which the run passed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<Cause>,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_replies: Vec<MissingReply>,
@@ -131,6 +135,7 @@ impl RunSummary {
             seconds: Some(run.end() as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
+            causes: tested.remarks.causes.clone(),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Observations::new(tested)),

@@ -22,7 +22,9 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
-use crate::case::{Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
+use crate::case::{
+    Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
+};
 use crate::judge::rules::{ErrorRule, Role, Rules};
 use crate::results::tested::Tested;
 use crate::search::shrink::USUAL_LIMIT;
@@ -174,7 +176,7 @@ impl Test {
     }
 
     /// Sets the average number of operations per second; 0 leaves only the final operations.
-    /// Default: up to 30, which follows from the seed.
+    /// Default: up to 50, which follows from the seed.
     ///
     /// # Panics
     /// If the rate is negative or not finite.
@@ -249,10 +251,10 @@ impl Test {
     /// Sets the faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
     /// of these. Default: none.
     ///
-    /// Each seed takes one to four of the faults. Most seeds begin fault-free, and their faults
-    /// share the time in which they are active. If you list single faults and also set [their
-    /// interval](Test::nemesis_interval), each run has all of them, and each fault has its own
-    /// times.
+    /// Each seed takes some of the faults. In about half of the seeds, partitions and kills come in
+    /// [rounds](NemesisTiming::Rounds) that follow the acknowledged writes. If you list single faults and
+    /// also set [their interval](Test::nemesis_interval), each run has all of them, and each fault has its
+    /// own times.
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
         let earlier = self.case.faults().map(|fault| fault.name());
@@ -265,10 +267,17 @@ impl Test {
         self
     }
 
-    /// Sets the mean time between two operations of the nemesis. Default: 0.5 to 5 s, which follows from
-    /// the seed.
+    /// Sets the mean time between two operations of the nemesis. Default: mostly 0.5 to 5 s, which follows
+    /// from the seed. With an interval, seeds draw neither rounds nor a long outage.
     pub fn nemesis_interval(mut self, interval: Duration) -> Test {
         self.case.nemesis_interval = Some(interval);
+        self
+    }
+
+    /// Sets when faults are active. Default: rounds in about half of the seeds, unless you set the
+    /// [interval](Test::nemesis_interval). Most other seeds have the shared timing.
+    pub fn nemesis_timing(mut self, timing: NemesisTiming) -> Test {
+        self.case.nemesis_timing = Some(timing);
         self
     }
 
@@ -317,7 +326,11 @@ impl Test {
         self
     }
 
-    /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16.
+    /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16, and in
+    /// some seeds 1 to 4.
+    ///
+    /// Only a number up to 4 applies to `lin-kv`. In `lin-kv` and transactions, clients then read each
+    /// acknowledged write at the other nodes.
     pub fn max_writes_per_key(mut self, writes: u64) -> Test {
         self.case.max_writes_per_key = Some(writes);
         self

@@ -54,6 +54,12 @@ impl Test {
     fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
         let (mut case, of_schedule) = self.whole_case()?;
         let plan = case.plan(&self.workload, 0)?;
+        if let Some(fault) = plan.fault_for_tracer() {
+            return Err(format!(
+                "the fault `{fault}` steps the wall clock, and nodes in a `Test` have none; use `glomer test \
+                 --clock virtual`"
+            ));
+        }
         let mut warnings = Program::stateless_functions(
             (0..plan.setting.nodes.len()).map(|node| programs().for_node(node)),
         );

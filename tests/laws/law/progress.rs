@@ -103,7 +103,7 @@ fn check_harmless_fault(trial: &Trial<'_>, mut case: Case, outcome: &Outcome, ta
         .flat_map(|names| names.split(','))
         .collect();
     // One more fault would move those that share their time.
-    let shares_time: bool = case.get("nemesis-timing") == Some("shared")
+    let shares_time: bool = matches!(case.get("nemesis-timing"), Some("shared" | "rounds"))
         || faults
             .iter()
             .any(|fault| ["network", "all"].contains(fault));

@@ -102,6 +102,7 @@ pub(crate) fn assert_found<S: 'static>(test: &Test, make: fn(Planted) -> S, mist
         let test = (test.clone().seeds(0..20).shrink(Duration::ZERO)).delivery(Delivery::InTurn);
         let found = test
             .recovery_time(Duration::from_secs(10))
+            .max_writes_per_key(16)
             // A warning alone ends no search.
             .judge(move |tested| match shown {
                 Shown::Warning(_) => assert!(!shows(tested, shown), "it shows the warning"),

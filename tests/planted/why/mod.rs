@@ -22,6 +22,7 @@ fn plain_test(workload: impl Workload) -> Test {
         .rate(5.0)
         .latency(Latency::default())
         .nemesis_interval(secs(10))
+        .max_writes_per_key(16)
 }
 
 /// Returns the explanation of the first invalid run of nodes with the state `S`.

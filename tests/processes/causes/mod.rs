@@ -1,6 +1,7 @@
 //! A failure shows its cause: in *Why*, in the diagram, and on the page.
 
 mod crashes;
+mod experiments;
 mod gossip;
 mod pages;
 mod quorums;

@@ -57,11 +57,19 @@ fn with_negative_additions_a_low_sum_may_be_a_double_count() {
 
 #[test]
 fn a_message_in_flight_is_not_called_lost() {
-    let early =
-        |_: &mut (), turn: &glomer_runtime::sim::Turn<'_, Counter>| assert!(turn.now < secs(3));
-    let test = additions(json!([]))
-        .latency(Latency::constant(secs(60)))
-        .always(early);
+    // The second RPC of the addition times out after 2 s, unless the first one was answered.
+    let no_second_timeout = |_: &mut (), turn: &glomer_runtime::sim::Turn<'_, Counter>| {
+        assert!(!(secs(2)..secs(3)).contains(&turn.now));
+    };
+    let addition = json!([{"thread": 1, "at": 0, "f": "add", "value": "2"}]);
+    let test = replay(
+        Test::new(workloads::PnCounter),
+        "pn-counter",
+        addition,
+        json!([]),
+    )
+    .latency(Latency::constant(secs(60)))
+    .always(no_second_timeout);
     Failure::new(test.run::<Counter>())
         .assert_shows(&[], &["timed out at", "still in flight at the end"]);
 }

@@ -6,7 +6,7 @@ use nix::libc;
 
 use super::{Answer, Call, failed};
 use crate::tracer::tasks::For;
-use crate::tracer::{Tracer, memory, vdso};
+use crate::tracer::{Tracer, memory};
 
 impl Tracer {
     /// Ends a look at the clock. A program that only waits for the clock must not get far ahead of
@@ -22,13 +22,15 @@ impl Tracer {
     }
 
     pub(super) fn clock(&mut self, call: &Call, clock: u64, at: u64) -> io::Result<Answer> {
-        let time = vdso::clock_value(clock, self.time_for(call.pid));
+        let now = self.time_for(call.pid);
+        let time = self.clock_value(clock, now);
         memory::write(call.pid, at, &memory::time(time, 1))?;
         Ok(self.look(0))
     }
 
     pub(super) fn time_of_day(&mut self, call: &Call, at: u64) -> io::Result<Answer> {
-        let time = vdso::clock_value(0, self.time_for(call.pid));
+        let now = self.time_for(call.pid);
+        let time = self.clock_value(0, now);
         if at != 0 {
             memory::write(call.pid, at, &memory::time(time, 1_000))?;
         }
@@ -36,7 +38,8 @@ impl Tracer {
     }
 
     pub(super) fn time(&mut self, call: &Call, at: u64) -> io::Result<Answer> {
-        let time = vdso::clock_value(0, self.time_for(call.pid)) / 1_000_000_000;
+        let now = self.time_for(call.pid);
+        let time = self.clock_value(0, now) / 1_000_000_000;
         if at != 0 {
             memory::write(call.pid, at, &time.to_ne_bytes())?;
         }
@@ -45,7 +48,8 @@ impl Tracer {
 
     /// Returns the time since the start in hundredths of a second, and writes the processor times.
     pub(super) fn times(&mut self, call: &Call, at: u64) -> io::Result<Answer> {
-        let ticks = vdso::clock_value(1, self.time_for(call.pid)) / 10_000_000;
+        let now = self.time_for(call.pid);
+        let ticks = self.clock_value(1, now) / 10_000_000;
         if at != 0 {
             memory::write(call.pid, at, &[0; 32])?;
         }
@@ -57,7 +61,7 @@ impl Tracer {
         let time = memory::read_time(call.pid, at, 1)?;
         self.catch_up(call.pid);
         let until = match clock {
-            Some(clock) => time.saturating_sub(vdso::clock_value(clock, 0)),
+            Some(clock) => time.saturating_sub(self.clock_value(clock, 0)),
             None if time < 0 => return Ok(failed(libc::EINVAL)),
             None => self.now.saturating_add(time),
         };

@@ -146,8 +146,8 @@ impl WrittenFiles {
             },
             now,
         );
-        let time = memory::time(vdso::clock_value(0, file.changed), 1);
-        let today = (vdso::clock_value(0, now) / 1_000_000_000) as u64;
+        let time = memory::time(vdso::EPOCH + file.changed, 1);
+        let today = ((vdso::EPOCH + now) / 1_000_000_000) as u64;
         // The real time is years ahead. The program itself has set a time stamp that is nearer to its own
         // time, or in the real future.
         let real = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
@@ -213,7 +213,7 @@ impl Tracer {
         }
         let end = Registers::read(tid)?;
         if end.result() == 0 {
-            self.written.show(pid, begun, self.now)?;
+            self.written.show(pid, begun, self.now + self.wall_offset)?;
         }
         let pause = self.pause(end);
         if let Some(task) = self.task(tid) {

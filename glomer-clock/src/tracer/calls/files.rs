@@ -14,7 +14,7 @@ use rustix::process::{PidfdGetfdFlags, pidfd_getfd};
 
 use super::{Answer, Call, cores};
 use crate::tracer::tasks::{Awaited, Files, For};
-use crate::tracer::{Tracer, memory, vdso};
+use crate::tracer::{Tracer, memory};
 
 /// The major device number of `/dev/random` and `/dev/urandom`.
 const MEMORY_DEVICES: u32 = 1;
@@ -128,7 +128,7 @@ impl Tracer {
         let path = fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
         let text = match path.to_str() {
             Some("/proc/uptime") => {
-                let hundredths = vdso::clock_value(7, self.now) / 10_000_000;
+                let hundredths = self.clock_value(7, self.now) / 10_000_000;
                 let (seconds, rest) = (hundredths / 100, hundredths % 100);
                 format!("{seconds}.{rest:02} {seconds}.{rest:02}\n")
             }

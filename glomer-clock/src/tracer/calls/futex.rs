@@ -8,7 +8,7 @@ use nix::libc;
 
 use super::{Answer, Call, failed};
 use crate::tracer::tasks::{For, State, Wait};
-use crate::tracer::{Tracer, memory, vdso};
+use crate::tracer::{Tracer, memory};
 
 impl Tracer {
     pub(super) fn futex(&mut self, call: &Call) -> io::Result<Answer> {
@@ -59,7 +59,7 @@ impl Tracer {
         }
         let time = memory::read_time(call.pid, at, 1)?;
         self.catch_up(call.pid);
-        Ok(Some(time.saturating_sub(vdso::clock_value(clock, 0))))
+        Ok(Some(time.saturating_sub(self.clock_value(clock, 0))))
     }
 
     /// Locks a mutex with priorities. It contains the number of the thread that holds it.

@@ -70,7 +70,7 @@ impl Tracer {
         if !is_absolute {
             self.now.saturating_add(time)
         } else if time >= vdso::EPOCH / 2 {
-            time - vdso::EPOCH
+            time - self.clock_value(0, 0)
         } else {
             time - vdso::UPTIME
         }

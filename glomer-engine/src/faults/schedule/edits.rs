@@ -20,7 +20,11 @@ pub trait ScheduleExt {
     /// Returns the schedule up to a time.
     fn until(&self, end: Duration) -> Schedule;
 
-    /// Returns the schedule without these faults.
+    /// Returns the number of entries in [`Schedule::faults`] that shrinking may remove. Triggers do not
+    /// count, because they leave with their writes.
+    fn removable_faults(&self) -> usize;
+
+    /// Returns the schedule without some of its [removable](ScheduleExt::removable_faults) faults.
     fn without_faults(&self, removed: Range<usize>) -> Schedule;
 
     /// Returns the schedule with the values that the nodes' options have in another one.
@@ -89,6 +93,7 @@ impl ScheduleExt for Schedule {
             operations: operations.map(|(_, op)| op.clone()).collect(),
             ..self.clone()
         }
+        .without_idle_triggers()
     }
 
     fn until(&self, end: Duration) -> Schedule {
@@ -96,13 +101,23 @@ impl ScheduleExt for Schedule {
         shorter.time_limit = end;
         shorter.operations.retain(|op| op.at < end);
         shorter.faults.retain(|fault| fault.begin < end);
-        shorter
+        shorter.without_idle_triggers()
+    }
+
+    fn removable_faults(&self) -> usize {
+        self.faults.len() - self.triggers().len()
     }
 
     fn without_faults(&self, removed: Range<usize>) -> Schedule {
         let mut smaller = self.clone();
-        smaller.faults.drain(removed);
-        smaller
+        let mut indices = 0..;
+        smaller.faults.retain(|entry| {
+            entry.trigger().is_some()
+                || indices
+                    .next()
+                    .is_some_and(|index| !removed.contains(&index))
+        });
+        smaller.without_idle_triggers()
     }
 
     fn with_choices_of(&self, other: &Schedule) -> Schedule {
@@ -131,7 +146,7 @@ impl ScheduleExt for Schedule {
         smaller
             .operations
             .retain(|op| !removed.contains(&op.thread));
-        smaller
+        smaller.without_idle_triggers()
     }
 
     fn without_node(&self, removed: usize) -> Schedule {
@@ -157,7 +172,10 @@ impl ScheduleExt for Schedule {
         });
         let operations: Vec<Planned> = operations.collect();
         let faults = self.faults.iter().filter_map(|fault| {
-            if matches!(fault.meaning(), Meaning::Choice | Meaning::PowerLoss) {
+            if matches!(
+                fault.meaning(),
+                Meaning::Choice | Meaning::PowerLoss | Meaning::Trigger
+            ) {
                 return Some(fault.clone());
             }
             if fault.meaning() == Meaning::Message {
@@ -182,6 +200,7 @@ impl ScheduleExt for Schedule {
             concurrency: concurrency.max(1),
             ..self.clone()
         }
+        .without_idle_triggers()
     }
 
     fn last(&self) -> Duration {
@@ -219,6 +238,7 @@ impl ScheduleExt for Schedule {
         })?;
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            Meaning::Trigger | Meaning::TimeJump => 6,
             Meaning::PowerLoss => 5,
             Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
             Meaning::Message => 2,

@@ -156,7 +156,7 @@ fn shrink<T: Send>(
 
 /// Returns the number of operations and faults.
 pub fn parts(schedule: &Schedule) -> usize {
-    schedule.operations.len() + schedule.faults.len()
+    schedule.operations.len() + schedule.removable_faults()
 }
 
 struct Shrinker<'a, T, A, I> {
@@ -357,11 +357,7 @@ where
     }
 
     fn leave_out_faults(&mut self, parts: usize) {
-        self.leave_out(
-            parts,
-            |schedule| schedule.faults.len(),
-            Schedule::without_faults,
-        );
+        self.leave_out(parts, Schedule::removable_faults, Schedule::without_faults);
     }
 
     fn leave_out_operations(&mut self, parts: usize) {

@@ -7,7 +7,6 @@ use std::time::Instant;
 
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::ScheduleExt;
-use glomer_engine::internal::drivers::run::CrashedCheck;
 use glomer_engine::workloads::Asks;
 
 use super::suspects::{Reduction, Suspects};
@@ -16,8 +15,9 @@ use crate::judge::finding::Finding;
 use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::cache::SearchCache;
+use crate::search::causes::with_causes;
 use crate::search::what_if::{self, SavingChange, silences_operations};
-use crate::search::{Nodes, Purpose};
+use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
 /// The search for a saving message gets one of this many parts of the limits.
 const PARTS: u32 = 10;
@@ -56,6 +56,7 @@ impl<'a> Replays<'a> {
             Ok(found) => found,
             not_shrunk => return Ok(not_shrunk),
         };
+        found.outcome = with_causes(found.outcome, self.nodes);
         if let Some(saving) = self.saving_change(&found, began)? {
             found.outcome = found
                 .outcome
@@ -276,19 +277,9 @@ impl<'a> Replays<'a> {
         };
         plan.setting.asks = asks;
         plan.setting.skips_checker = skips_checker;
-        (plan.log_net_send, plan.log_net_recv) = (false, false);
         let mut case = self.whole.case.clone();
         case.schedule.clone_from(&plan.schedule);
         case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
-        match self.nodes.run(case, plan, purpose) {
-            Err(error)
-                if error
-                    .get_ref()
-                    .is_some_and(|error| error.is::<CrashedCheck>()) =>
-            {
-                Ok(None)
-            }
-            tested => tested.map(Some),
-        }
+        run_unless_check_crashes(self.nodes, case, plan, purpose)
     }
 }

@@ -224,7 +224,7 @@ fn a_failure_names_the_smallest_seed_and_a_command_that_repeats_it() {
     for part in [
         "lin-kv is invalid with seed 0, the smallest seed that fails: ",
         " invalid",
-        " clients, turn latency up to 2 ms\n",
+        " clients, 1 write per key, turn latency up to 2 ms\n",
         "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-test \
          in_process::a_failure_names_the_smallest_seed_and_a_command_that_repeats_it",
     ] {
@@ -496,10 +496,8 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
     assert!(smallest.is_smallest);
     // Only a broadcast to one side of the partition remains.
     let asked: Vec<&str> = schedule.operations.iter().map(|op| &*op.f).collect();
-    assert_eq!(
-        (asked.as_slice(), schedule.faults.len()),
-        (&["broadcast"][..], 1)
-    );
+    let faults = schedule.faults.iter().filter(|entry| entry.is_fault());
+    assert_eq!((asked.as_slice(), faults.count()), (&["broadcast"][..], 1));
     assert_eq!(schedule.nodes.len(), 2, "{schedule:?}");
     let history = smallest.outcome.run.history.clone();
 

@@ -7,19 +7,22 @@ mod extended;
 mod failover;
 mod foreign;
 mod links;
+mod looking;
 mod power_loss;
 mod progress;
 mod repeats;
 mod replies;
 mod retries;
 mod roles;
+mod rounds;
 mod slow_checker;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex};
 
 use glomer_runtime::sim::secs;
 use glomer_test::workloads::Echo;
-use glomer_test::{Test, Tests};
+use glomer_test::{Test, Tested, Tests};
 
 /// Returns a short test of three nodes that echo.
 fn echoes() -> Test {
@@ -31,4 +34,16 @@ fn echoes() -> Test {
 fn failure(tests: Tests) -> String {
     let panic = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
     *panic.downcast::<String>().unwrap()
+}
+
+/// Runs a test that must pass, and returns a value for each run, in any order.
+fn per_run<S: Default + 'static, T: Send + 'static>(
+    test: Test,
+    value: impl Fn(&Tested) -> T + Send + Sync + 'static,
+) -> Vec<T> {
+    let values = Arc::new(Mutex::new(Vec::new()));
+    let seen = Arc::clone(&values);
+    let test = test.judge(move |tested| seen.lock().unwrap().push(value(tested)));
+    test.run::<S>().assert_valid();
+    std::mem::take(&mut *values.lock().unwrap())
 }

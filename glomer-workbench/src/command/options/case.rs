@@ -131,7 +131,8 @@ pub struct CaseOptions {
 
     /// When faults are active
     ///
-    /// Default: shared for a set of faults and for most seeds of a search, otherwise separate.
+    /// Default: shared for a set of faults, otherwise separate. In a search, about half of the seeds have
+    /// rounds, unless you give the interval.
     #[arg(long, value_name = "HOW")]
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub nemesis_timing: Option<NemesisTiming>,
@@ -208,6 +209,9 @@ pub struct CaseOptions {
     pub max_txn_length: Option<usize>,
 
     /// Maximum number of writes per key in the transaction and kafka workloads
+    ///
+    /// A number up to 4 also applies to lin-kv. In lin-kv and transactions, clients then read each
+    /// acknowledged write at the other nodes. Some seeds of a search draw such a number.
     #[arg(long, value_name = "INT", default_value = "16", value_parser = forms::POSITIVE.read)]
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub max_writes_per_key: Option<u64>,

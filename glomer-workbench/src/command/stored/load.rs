@@ -139,6 +139,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
             remarks.warnings.extend(warning);
         }
     }
+    remarks.causes.clone_from(&summary.causes);
     remarks.remedy = summary
         .remedy
         .as_ref()

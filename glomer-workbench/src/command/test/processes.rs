@@ -33,6 +33,12 @@ impl Nodes for Job<'_> {
                 stay_on_one_core(thread);
                 self.logs.shrinking_dir().join(thread.to_string())
             }
+            Purpose::Experiment => {
+                let logs = self.logs.thread_dir(0).with_extension("experiment");
+                let tested = self.judged(case, plan, &logs, false, None);
+                remove(&logs)?;
+                return tested;
+            }
             Purpose::Page => self.logs.shrinking_dir(),
         };
         self.judged(case, plan, &logs, purpose == Purpose::Page, None)
@@ -222,9 +228,10 @@ impl Job<'_> {
                     always: case.always.as_ref().map(Path::new),
                     eventually: case.eventually.as_ref().map(Path::new),
                 };
-                let run = match case.traced {
-                    Some(true) => virtual_processes::run_traced,
-                    _ => virtual_processes::run_any,
+                let run = if case.traced == Some(true) || plan.fault_for_tracer().is_some() {
+                    virtual_processes::run_traced
+                } else {
+                    virtual_processes::run_any
                 };
                 run(
                     &self.clock,

@@ -84,6 +84,11 @@ pub fn run(
     logs: &Path,
     control: RunControl<'_>,
 ) -> io::Result<Run> {
+    if let Some(fault) = plan.fault_for_tracer() {
+        return Err(io::Error::other(format!(
+            "the fault `{fault}` needs the tracer; use `run_traced`"
+        )));
+    }
     let support = ClockSupport::ClockProtocol;
     run_as(
         support,

@@ -41,6 +41,8 @@ pub(super) struct NodeSlot {
     /// Number of times that the node was started.
     pub(super) incarnation: u64,
     pub(super) clock: Clock,
+    /// How far the wall clock is ahead, in ms. Like the clock, it outlasts a restart.
+    pub(super) wall_clock_offset: i64,
     pub(super) is_paused: bool,
     /// Lines for the next turn, and the number of messages in them.
     pub(super) inbox: Vec<u8>,
@@ -64,6 +66,7 @@ impl NodeSlot {
             process: None,
             incarnation: 0,
             clock: Clock::default(),
+            wall_clock_offset: 0,
             is_paused: false,
             inbox: Vec::new(),
             messages: 0,
@@ -120,7 +123,7 @@ impl NodeSlot {
         let now = self.clock.at(now);
         if let Some(VirtualProcess::Traced(process)) = &mut self.process {
             let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
-            process.begin_turn(now, lines);
+            process.begin_turn(now, self.wall_clock_offset, lines);
             if !is_first_turn {
                 self.inbox = Vec::new();
                 self.messages = 0;
@@ -155,7 +158,9 @@ impl NodeSlot {
             Some(VirtualProcess::ClockProtocol(process)) => {
                 process.flush();
             }
-            Some(VirtualProcess::TracedProtocol(process)) => process.begin_turn(now, &lines),
+            Some(VirtualProcess::TracedProtocol(process)) => {
+                process.begin_turn(now, self.wall_clock_offset, &lines)
+            }
             Some(VirtualProcess::Traced(_)) | None => {}
         }
     }

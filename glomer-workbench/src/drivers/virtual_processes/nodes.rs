@@ -163,6 +163,10 @@ impl VirtualNodes for ProcessNodes<'_> {
         self.update_due(node);
     }
 
+    fn set_wall_clock(&mut self, node: usize, offset: i64) {
+        self.slots[node].wall_clock_offset = offset;
+    }
+
     // `fits` refuses such faults before the run.
     fn set_disk_health(&mut self, _: usize, _: Health) {}
 

@@ -67,8 +67,9 @@ impl Traced {
         })
     }
 
-    /// Starts a turn with these lines.
-    pub(super) fn begin_turn(&mut self, now: Duration, lines: &[u8]) {
+    /// Starts a turn with these lines. The offset of the wall clock is in ms.
+    pub(super) fn begin_turn(&mut self, now: Duration, wall_clock_offset: i64, lines: &[u8]) {
+        self.program.set_wall_clock_offset(wall_clock_offset);
         self.program.begin(now, lines);
     }
 
