@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Address, Fate, Passage, Role};
+use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
 use serde_json::json;
 
 use super::clients::{Expired, Mismatch, Owner};
@@ -212,7 +212,10 @@ impl Engine {
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
     }
 
-    pub(super) fn arrived(&mut self, now: Duration, passage: Passage<Arc<str>>) {
+    pub(super) fn arrived(&mut self, now: Duration, mut passage: Passage<Arc<str>>) {
+        if self.leads_client_to_lost_node(passage.src, passage.dest) {
+            passage.fate = Fate::Dropped(Dropped::Partition);
+        }
         if let Some(timeout) = self.restart_timeout(passage.src) {
             self.clients.start_timeouts(passage.src, now + timeout);
             // The wait behind slow messages does not count for the whole set-up either.
@@ -383,7 +386,7 @@ impl Engine {
         }
     }
 
-    pub(super) fn setup_failed(&mut self, node: usize, problem: String) {
+    fn setup_failed(&mut self, node: usize, problem: String) {
         let request = self.set_up_with[node].clone();
         self.failed(node, ProblemKind::SetupFailed { request, problem });
     }

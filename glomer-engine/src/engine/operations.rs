@@ -127,15 +127,16 @@ impl Engine {
 
     /// Continues the operation of a thread after a sleep, or ends it at its deadline.
     pub(super) fn wake_operation(&mut self, now: Duration, thread: usize) {
-        let operation = self.invoked[thread].as_ref();
-        if operation.is_some_and(|operation| now < operation.deadline) {
-            let action = self
-                .workload
-                .continue_operation(now, thread, ClientEvent::Wake);
-            self.perform_action(now, thread, action);
-        } else if let Some(end) = self.workload.give_up(thread) {
-            self.complete(now, thread, end);
-        }
+        let Some(operation) = &self.invoked[thread] else {
+            return;
+        };
+        let action = if now < operation.deadline {
+            self.workload
+                .continue_operation(now, thread, ClientEvent::Wake)
+        } else {
+            self.workload.give_up(thread)
+        };
+        self.perform_action(now, thread, action);
     }
 
     fn client_of(&self, thread: usize) -> Address {

@@ -6,8 +6,10 @@
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::sim::Address;
 
 use super::Engine;
+use super::clients::Owner;
 use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
 use crate::faults::schedule::POWER_LOSS;
@@ -20,6 +22,16 @@ impl Engine {
     pub fn has_cut_off_node(&self) -> bool {
         let failover = self.epilogue.failover.as_ref();
         failover.is_some_and(|failover| failover.healed.is_none())
+    }
+
+    /// Returns whether a client asks the node that is cut off. Clients are on the side of the other nodes.
+    pub(super) fn leads_client_to_lost_node(&self, src: Address, dest: Address) -> bool {
+        let failover = self.epilogue.failover.as_ref();
+        failover.is_some_and(|failover| {
+            failover.healed.is_none()
+                && *failover.node == *self.names[dest.index()]
+                && matches!(self.clients.owner(src), Some(Owner::Thread(_)))
+        })
     }
 
     /// Returns the node that the next failover cuts off, if one remains. Each node has two turns.

@@ -6,6 +6,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::Address;
 
 use super::clients::Owner;
+use super::problem::ProblemKind;
 use super::{Engine, Phase};
 use crate::workloads::client_task::ClientEvent;
 
@@ -48,8 +49,10 @@ impl Engine {
         match owner {
             Owner::Setup(node) if now >= self.set_up_deadlines[node] => {
                 self.clients.close(&mut self.network, client);
-                let problem = format!("`set_up` did not end within {:?}", self.grace());
-                self.setup_failed(node, problem);
+                let (awaited, progress) = self.workload.give_up_set_up(node);
+                let request = self.set_up_with[node].clone();
+                let problem = format!("`set_up` did not end within {:?}: {progress}", self.grace());
+                self.failed(awaited, ProblemKind::SetupFailed { request, problem });
             }
             Owner::Setup(node) => {
                 let set_up = self.workload.continue_set_up(now, node, ClientEvent::Wake);

@@ -15,7 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::client_task::{Abort, Mailbox};
+use super::client_task::{Abort, Mailbox, Unsendable};
 use super::received::{MalformedReply, ReceivedReply};
 use super::reply_form::ReplyForm;
 use super::text::json_text;
@@ -36,8 +36,8 @@ pub struct Client {
     pub(super) mailbox: Rc<RefCell<Mailbox>>,
     id: Arc<str>,
     nodes: Rc<[String]>,
-    /// The node that gets the requests; `None` if no node has the given name.
-    node: Option<usize>,
+    /// The node that gets the requests, or the name that no node has.
+    node: Result<usize, Rc<str>>,
 }
 
 impl fmt::Debug for Client {
@@ -56,7 +56,7 @@ impl Client {
             mailbox: Rc::default(),
             id,
             nodes,
-            node: Some(node),
+            node: Ok(node),
         }
     }
 
@@ -76,8 +76,9 @@ impl Client {
     /// fail with error 1 (node-not-found).
     #[must_use]
     pub fn node(&self, name: &str) -> Client {
+        let index = self.nodes.iter().position(|node| node == name);
         Client {
-            node: self.nodes.iter().position(|node| node == name),
+            node: index.ok_or_else(|| name.into()),
             ..self.clone()
         }
     }
@@ -144,9 +145,8 @@ impl Client {
     }
 
     fn send<'a, T>(&self, body: Result<Value, Error>, read: ReadReply<'a, T>) -> Call<'a, T> {
-        let node = self
-            .node
-            .ok_or_else(|| Error::node_not_found("no node has this name"));
+        let node = self.node.clone().map_err(Unsendable::UnknownNode);
+        let body = body.map_err(Unsendable::Body);
         Call {
             mailbox: self.mailbox.clone(),
             unsent: Some(body.and_then(|body| Ok((node?, body)))),
@@ -168,7 +168,7 @@ fn typed<T: 'static>(read: fn(&str) -> Result<T, Error>) -> ReadReply<'static, T
 #[must_use = "a call sends nothing unless awaited"]
 pub struct Call<'a, T> {
     mailbox: Rc<RefCell<Mailbox>>,
-    unsent: Option<Result<(usize, Value), Error>>,
+    unsent: Option<Result<(usize, Value), Unsendable>>,
     timeout: Option<Duration>,
     number: u64,
     read: ReadReply<'a, T>,
@@ -178,7 +178,8 @@ impl<T> Call<'_, T> {
     /// Lets the call fail with error 0 (timeout) if it has no reply within this time. The operation then
     /// continues, so it can retry. The request may still take effect.
     ///
-    /// This replaces the workload's [`timeout`](super::Workload::timeout) for the request.
+    /// This replaces the workload's [`timeout`](super::Workload::timeout) for the request. A timeout of zero has
+    /// expired already, so the request is not sent.
     ///
     /// # Panics
     /// If the call has already been polled.
@@ -189,6 +190,9 @@ impl<T> Call<'_, T> {
             "the request has already left; call `timeout` before the first poll"
         );
         self.timeout = Some(timeout);
+        if timeout.is_zero() {
+            self.unsent = Some(Err(Unsendable::NoTime));
+        }
         self
     }
 }
@@ -207,9 +211,14 @@ impl<T> Future for Call<'_, T> {
     fn poll(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
         let mut mailbox = this.mailbox.borrow_mut();
-        if let Some(request) = this.unsent.take() {
-            let (node, body) = request?;
-            this.number = mailbox.send(node, body, this.timeout);
+        match this.unsent.take() {
+            Some(Ok((node, body))) => this.number = mailbox.send(node, body, this.timeout),
+            Some(Err(why)) if mailbox.pauses_before_failure() => {
+                this.unsent = Some(Err(why));
+                return Poll::Pending;
+            }
+            Some(Err(why)) => return Poll::Ready(Err(mailbox.fail_unsent(why))),
+            None => {}
         }
         let Some(reply) = mailbox.take_reply(this.number) else {
             return Poll::Pending;

@@ -1,7 +1,9 @@
 //! The state of a client's operation: its future, its requests and their replies.
 
+use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
@@ -42,6 +44,35 @@ pub(super) struct Mailbox {
     last_node: Option<usize>,
     /// The last request that failed: its node, and the error.
     last_failure: Option<(usize, RequestError)>,
+    /// The same for the last request that got an error as its reply.
+    last_refusal: Option<(usize, RequestError)>,
+    /// Why the last call sent nothing, if it did not.
+    unsendable: Option<Unsendable>,
+    /// Whether a call sent nothing since the operation last returned to the run.
+    has_failed_in_step: bool,
+}
+
+/// The reason why a call fails without a request.
+pub(super) enum Unsendable {
+    UnknownNode(Rc<str>),
+    /// Its timeout is zero.
+    NoTime,
+    /// Its message cannot be written.
+    Body(Error),
+}
+
+impl fmt::Display for Unsendable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Unsendable::UnknownNode(name) => {
+                write!(f, "the client asks `{name}`, which is not a node")
+            }
+            Unsendable::NoTime => f.write_str("the client gives its call a timeout of zero"),
+            Unsendable::Body(error) => {
+                write!(f, "the client cannot write its request: {}", error.text())
+            }
+        }
+    }
 }
 
 struct Awaited {
@@ -100,7 +131,28 @@ impl Mailbox {
             timeout,
         });
         self.last_node = Some(node);
+        self.unsendable = None;
         number
+    }
+
+    /// Returns whether a call that cannot send must first return to the run, so that the run can end a
+    /// loop around it.
+    pub(super) fn pauses_before_failure(&mut self) -> bool {
+        let pauses = self.has_failed_in_step;
+        if pauses {
+            self.wake_at(self.now);
+        }
+        pauses
+    }
+
+    /// Returns the error of a call that sends nothing.
+    pub(super) fn fail_unsent(&mut self, why: Unsendable) -> Error {
+        self.has_failed_in_step = true;
+        match self.unsendable.insert(why) {
+            Unsendable::UnknownNode(_) => Error::node_not_found("no node has this name"),
+            Unsendable::NoTime => RequestError::Timeout.to_error(),
+            Unsendable::Body(error) => error.clone(),
+        }
     }
 
     pub(super) fn take_reply(&mut self, number: u64) -> Option<Result<ReceivedReply, Error>> {
@@ -110,6 +162,7 @@ impl Mailbox {
             Some(reply) if !is_error(&reply.body) => return Some(Ok(reply)),
             Some(reply) => {
                 let cause = RequestError::of(&reply.body);
+                self.last_refusal = Some((node, cause.clone()));
                 (with_fields_of_body(cause.to_error(), &reply.text), cause)
             }
             None => (RequestError::Timeout.to_error(), RequestError::Timeout),
@@ -197,6 +250,7 @@ impl<T> ClientTask<T> {
         }
         let mut mailbox = self.client.mailbox.borrow_mut();
         mailbox.now = now;
+        mailbox.has_failed_in_step = false;
         match event {
             ClientEvent::Reply(number, reply) => mailbox.store(number, Some(reply)),
             ClientEvent::Timeout(number) => match mailbox.waiting.get(&number) {
@@ -246,17 +300,33 @@ impl<T> ClientTask<T> {
         failure.map(|(node, _)| *node).or(mailbox.last_node)
     }
 
+    /// Returns why the operation has sent no request at all, if its calls could not.
+    pub(super) fn never_sent(&self) -> Option<String> {
+        let mailbox = self.client.mailbox.borrow();
+        let why = mailbox.unsendable.as_ref()?;
+        (mailbox.sent == 0).then(|| why.to_string())
+    }
+
     /// Describes how far an operation came that never ended.
     pub(super) fn describe(&self) -> String {
         let mailbox = self.client.mailbox.borrow();
-        let sent = counted(mailbox.sent as usize, "request");
-        let Some((node, error)) = &mailbox.last_failure else {
-            return format!("no result after {sent}");
+        let result = format!(
+            "no result after {}",
+            counted(mailbox.sent as usize, "request")
+        );
+        if let Some(why) = &mailbox.unsendable {
+            return format!("{why}; {result}");
+        }
+        let Some((index, error)) = &mailbox.last_failure else {
+            return result;
         };
-        let node = &self.client.nodes()[*node];
-        match error {
-            RequestError::Timeout => format!("{node} did not reply; no result after {sent}"),
-            error => format!("{node} replied {error}; no result after {sent}"),
+        let node = &self.client.nodes()[*index];
+        match (error, &mailbox.last_refusal) {
+            (RequestError::Timeout, Some((refuser, refusal))) if refuser == index => {
+                format!("{node} replied {refusal}, and later did not reply in time; {result}")
+            }
+            (RequestError::Timeout, _) => format!("{node} did not reply in time; {result}"),
+            (error, _) => format!("{node} replied {error}; {result}"),
         }
     }
 }

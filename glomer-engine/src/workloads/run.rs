@@ -24,6 +24,8 @@ use super::{
     Unseen, Workload,
 };
 
+const IDLE: &str = "the thread performs no operation";
+
 /// An operation that a client has to perform, as the history notes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Invocation {
@@ -148,7 +150,10 @@ pub(crate) trait WorkloadRun {
     fn note_copy(&self, thread: usize);
 
     /// Ends the operation of a thread at its deadline.
-    fn give_up(&mut self, thread: usize) -> Option<Completion>;
+    fn give_up(&mut self, thread: usize) -> Result<ClientAction, String>;
+
+    /// Ends the set-up of a node at its deadline. Returns the node that it waited for, and how far it came.
+    fn give_up_set_up(&mut self, node: usize) -> (usize, String);
 
     /// Hands an operation that has ended to the workload, and stores it for the checker.
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment);
@@ -443,7 +448,6 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         thread: usize,
         event: ClientEvent,
     ) -> Result<ClientAction, String> {
-        const IDLE: &str = "the thread performs no operation";
         let ClientThread { session, operation } = &mut self.threads[thread];
         let operation = operation.as_mut().ok_or(IDLE)?;
         let task = operation.task.as_mut().ok_or(IDLE)?;
@@ -507,16 +511,31 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         }
     }
 
-    fn give_up(&mut self, thread: usize) -> Option<Completion> {
-        let operation = self.threads[thread].operation.as_mut()?;
-        let task = operation.task.take()?;
+    fn give_up_set_up(&mut self, node: usize) -> (usize, String) {
+        match self.set_ups[node].take() {
+            Some(task) => (task.failed_node().unwrap_or(node), task.describe()),
+            None => (node, String::new()),
+        }
+    }
+
+    fn give_up(&mut self, thread: usize) -> Result<ClientAction, String> {
+        let operation = self.threads[thread].operation.as_mut().ok_or(IDLE)?;
+        let task = operation.task.take().ok_or(IDLE)?;
+        // No node is to blame for this.
+        if let Some(why) = task.never_sent() {
+            return Err(format!(
+                "`perform` of workload {} never ends, and sends no request: {why}. The nodes are {}",
+                W::NAME,
+                self.nodes.join(", ")
+            ));
+        }
         operation.error = Some(Edn::vector([Edn::kw(UNFINISHED), task.describe().into()]));
         let mut end = Completion {
             error: operation.error.clone(),
             ..Completion::new(OpType::Info)
         };
         self.note_node(thread, task.failed_node(), &mut end);
-        Some(end)
+        Ok(ClientAction::End(end))
     }
 
     fn completed(&mut self, thread: usize, process: u64, invoked: Moment, completed: Moment) {

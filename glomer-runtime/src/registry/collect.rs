@@ -330,6 +330,13 @@ impl Registry {
                 "; if the state has a field of the type `{part}`, {MARK_PART}"
             ));
         }
+        if self
+            .others()
+            .any(|function| function.message == Some(message))
+            || !parts_for(message).is_empty()
+        {
+            text.push_str("; if that type is another role, name the nodes that serve clients: `--client-nodes`");
+        }
         text
     }
 }

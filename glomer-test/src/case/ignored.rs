@@ -112,6 +112,15 @@ impl Case {
                 style.name("node_count")
             ));
         }
+        if let [only] = plan.setting.client_nodes()
+            && plan.setting.requires_failover
+            && plan.setting.nodes.len() > 1
+        {
+            all.push(format!(
+                "{} never cuts off {only}, because no other node serves clients.",
+                style.name("require_failover")
+            ));
+        }
         let left_out = self
             .faults()
             .filter(|fault| plan.faults.named(fault.name()).is_none());

@@ -66,6 +66,10 @@ enum Draw {
     AfterDroppedCall,
     TimingOut,
     BeforeCrash,
+    AtUnknownNode,
+    WithoutTime,
+    AtN1,
+    RefusedThenIgnored,
 }
 
 #[derive(Clone)]
@@ -92,9 +96,14 @@ impl Workload for Clerks {
 
     async fn set_up(&self, client: &Client) -> Result<(), Error> {
         for _ in 0..self.set_up_sleeps {
+            let _ = client.node("n1").call(Refused {}).await;
             client.sleep(secs(1)).await;
         }
         Ok(())
+    }
+
+    fn probe(&mut self, _: usize, done: usize) -> Option<Draw> {
+        (self.way == Draw::AtN1 && done == 0).then_some(self.way)
     }
 
     fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Draw> {
@@ -147,6 +156,15 @@ impl Workload for Clerks {
             Draw::TimingOut => client.call(Hang {}).timeout(secs(2)).await?,
             Draw::BeforeCrash if number == 2 => client.crash().await,
             Draw::BeforeCrash => {}
+            Draw::AtUnknownNode => while client.node("N1").call(&request).await.is_err() {},
+            Draw::WithoutTime => {
+                while client.call(&request).timeout(Duration::ZERO).await.is_err() {}
+            }
+            Draw::AtN1 => return client.node("n1").call(request).await,
+            Draw::RefusedThenIgnored => {
+                client.call(Refused {}).await.unwrap_err();
+                while client.call(Hang {}).timeout(secs(9)).await.is_err() {}
+            }
         }
         client.call(request).await
     }
@@ -307,7 +325,9 @@ fn a_set_up_may_sleep_but_not_for_ever() {
     };
     with(20).assert_valid();
     let text = failure(with(u64::MAX));
-    assert!(text.contains("`set_up` did not end within 60s"), "{text}");
+    let expected =
+        "n1 did not accept the refuse message: `set_up` did not end within 60s: n1 replied";
+    assert!(text.contains(expected), "{text}");
 }
 
 #[test]
@@ -334,4 +354,61 @@ fn a_new_session_has_a_new_name() {
 #[should_panic = "the clients of clerks retry, but they are also those of echo"]
 fn an_added_workload_cannot_retry_alone() {
     Extended::new(Echo, clerks(Draw::Retrying, true), 0.5);
+}
+
+#[test]
+fn a_loop_that_sends_nothing_ends_and_blames_the_workload() {
+    for (way, why) in [
+        (
+            Draw::AtUnknownNode,
+            "the client asks `N1`, which is not a node. The nodes are n0, n1",
+        ),
+        (
+            Draw::WithoutTime,
+            "the client gives its call a timeout of zero",
+        ),
+    ] {
+        let text = failure(
+            test(clerks(way, true))
+                .concurrency(1)
+                .seeds([0])
+                .run::<Tickets>(),
+        );
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert!(
+            text.contains(&format!("never ends, and sends no request: {why}")),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_timeout_does_not_hide_the_last_refusal() {
+    let (_, warnings) = single(Draw::RefusedThenIgnored);
+    assert!(
+        warnings.contains("not ready, and later did not reply in time"),
+        "{warnings}"
+    );
+}
+
+#[test]
+fn in_a_failover_no_client_reaches_the_lost_node() {
+    let test = Test::new(clerks(Draw::AtN1, false)).nodes(3).rate(2.0);
+    let test = test.time_limit(secs(2)).seeds([0]).shrink(secs(0));
+    test.clone()
+        .require_progress()
+        .run::<Tickets>()
+        .assert_valid();
+    let text = failure(test.clone().require_failover().run::<Tickets>());
+    assert!(text.contains("cannot do without n1"), "{text}");
+
+    let tests = test
+        .require_failover()
+        .client_nodes(["n1"])
+        .run::<Tickets>();
+    assert_eq!(
+        tests.warnings(),
+        ["`require_failover` never cuts off n1, because no other node serves clients."]
+    );
+    tests.assert_valid();
 }
