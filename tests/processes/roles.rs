@@ -23,7 +23,15 @@ fn the_index_in_init_chooses_the_role() {
     let (mut storage, reply) = start(&["n1", "n2"]);
     assert_eq!(reply["type"], "init_ok");
     storage.send(json!({"type": "read", "msg_id": 3, "key": 1}));
-    assert_eq!(storage.receive_type("error")["code"], 10);
+    let error = storage.receive_type("error");
+    assert_eq!(error["code"], 10);
+    assert!(
+        error["text"]
+            .as_str()
+            .unwrap()
+            .ends_with("`--client-nodes`"),
+        "{error}"
+    );
 
     let (mut front, _) = start(&["n2", "n1"]);
     front.send(json!({"type": "read", "msg_id": 3, "key": 1}));

@@ -197,6 +197,24 @@ fn a_schedule_of_version_5_can_be_replayed() {
     }
 }
 
+/// Version 6 of a schedule can have triggers. With a slow node, the write's message misses a partition of fixed length.
+#[test]
+fn a_schedule_of_version_6_can_be_replayed() {
+    let sandbox = Sandbox::with("version-1/runs");
+    let text = fs::read_to_string(stored("").join("../version-6/schedule.json")).unwrap();
+    let fixed = text.replace(
+        "\"begin\":1.712104683,\"end\":1.7134384200000001",
+        "\"begin\":0,\"end\":0",
+    );
+    for (schedule, expected) in [(text, 1), (fixed, 0)] {
+        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        let (code, text) = sandbox.glomer(
+            "test --schedule replay.json --turn-latency 900 --no-shrink --bin planted -- broadcast-does-not-retry",
+        );
+        assert_eq!(code, Some(expected), "{text}");
+    }
+}
+
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.
 #[test]
 fn a_schedule_of_version_2_can_be_replayed() {

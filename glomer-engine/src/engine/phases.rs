@@ -148,7 +148,7 @@ impl Engine {
     }
 
     /// Returns the duration of the main phase, if it is over. The triggers of a replay may move its end.
-    fn end_of_main_phase(&self, passed: Duration) -> Option<Duration> {
+    pub(super) fn end_of_main_phase(&self, passed: Duration) -> Option<Duration> {
         let end = self.replay_clock.when(self.plan.time_limit);
         end.filter(|end| *end <= passed)
     }
@@ -199,9 +199,8 @@ impl Engine {
     ) -> Option<(Duration, usize)> {
         let threads = queues.iter().enumerate();
         let free = threads.filter(|(thread, _)| self.threads.is_free(*thread));
-        let next = free.filter_map(|(thread, queue)| Some((queue.front()?.0, thread)));
-        let (at, thread) = next.min()?;
-        Some((self.replay_clock.when(at)?, thread))
+        free.filter_map(|(thread, queue)| Some((self.replay_clock.when(queue.front()?.0)?, thread)))
+            .min()
     }
 
     /// Starts the final operations that are due. Returns whether there were any.

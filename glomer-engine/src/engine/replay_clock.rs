@@ -35,7 +35,10 @@ impl ReplayClock {
     }
 
     fn moved(&self, at: Duration) -> Duration {
-        self.actual + at.saturating_sub(self.recorded)
+        // What an early acknowledgement skipped comes just after it, so that the times of the replay keep that order.
+        self.actual
+            + at.checked_sub(self.recorded)
+                .unwrap_or(Duration::from_nanos(1))
     }
 
     pub(super) fn begin_write(&mut self, thread: usize, now: Duration) {

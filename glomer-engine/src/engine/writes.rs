@@ -42,7 +42,7 @@ impl Engine {
         } else {
             is_acknowledged && self.nemesis.note_write(&times)
         };
-        if is_trigger {
+        if is_trigger && self.end_of_main_phase(end).is_none() {
             self.schedule.add_trigger(times);
         }
         if is_acknowledged

@@ -337,7 +337,11 @@ impl Strike {
         } else {
             target
         };
-        let nodes = target.draw(count, rng);
+        let mut nodes = target.draw(count, rng);
+        // Jepsen's minority may be half of the nodes, and the other half is no majority either.
+        if plan.spares_majority() && 2 * nodes.len() == count {
+            nodes.remove(rng.below(nodes.len() as u64) as usize);
+        }
         Strike {
             value: target.value(),
             effects: nodes.into_iter().map(effect).collect(),

@@ -585,7 +585,10 @@ impl PlannedFault {
             self.message(nodes)?;
         }
         if self.meaning() == Meaning::Trigger && self.trigger().is_none() {
-            return Err("a trigger needs an \"end\" that is not before its \"begin\"".to_owned());
+            return Err(
+                "a trigger needs an \"end\" that is not before its \"begin\", and no effects"
+                    .to_owned(),
+            );
         }
         if self.meaning() == Meaning::Choice && self.choice().is_none() {
             return Err(

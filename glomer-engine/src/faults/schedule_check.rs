@@ -148,7 +148,14 @@ impl Schedule {
                 }
             }
         }
-        Ok(())
+        match self.overlapping_trigger() {
+            Some(index) => Err(ScheduleError::at(
+                "faults",
+                index,
+                "the trigger ends after the next one has begun; lower its \"end\"",
+            )),
+            None => Ok(()),
+        }
     }
 
     fn check_sizes(&self) -> Result<(), ScheduleError> {

@@ -255,8 +255,16 @@ impl Workload for LinKv {
         if let Some(previous) = self.probes.previous() {
             return self.repeated_probe(node, done, previous);
         }
-        let first = [Access::Write, Access::Cas, Access::Cas, Access::Read];
-        let (key, access) = self.probes.next(node, done, &first)?;
+        let first = [
+            Access::Write,
+            Access::Cas,
+            Access::Cas,
+            Access::Read,
+            Access::Cas,
+        ];
+        // The node must refuse the last `cas`. Only runs with few writes may have had no such one.
+        let count = first.len() - usize::from(self.few_writes.is_none());
+        let (key, access) = self.probes.next(node, done, &first[..count])?;
         let f = match access {
             Access::Read => Function::Read,
             Access::Cas if done == 1 => Function::Cas(Edn::Int(1), Edn::Int(1)),

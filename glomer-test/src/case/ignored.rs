@@ -59,7 +59,7 @@ impl Case {
             (
                 given!(self: nemesis_timing),
                 has_faults && !is_replay && plan.setting.faults_in_rounds && plan.faults_of_rounds().is_empty(),
-                "beyond that of `shared`, because rounds need kill, or three nodes and a partition, hold or pause".to_owned(),
+                "beyond that of `shared`, because rounds need kill, or three nodes and partition, one-way-partition, hold or pause".to_owned(),
             ),
             (
                 given!(self: topology),
@@ -269,10 +269,10 @@ impl Case {
 fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
     let limit = schedule.time_limit;
     let operation = schedule.operations.iter().position(|op| op.at >= limit);
-    let fault = schedule
-        .faults
-        .iter()
-        .position(|fault| fault.is_fault() && fault.begin >= limit);
+    let fault = schedule.faults.iter().position(|fault| {
+        fault.is_fault() && fault.begin >= limit
+            || fault.trigger().is_some_and(|write| write.end >= limit)
+    });
     [("operations", operation), ("faults", fault)].into_iter().filter_map(move |(list, index)| {
         Some(format!(
             "{list}[{}] of the schedule has no effect, because the run ends at {} s; raise \"time-limit\" in the file",

@@ -105,7 +105,10 @@ impl ScheduleExt for Schedule {
     }
 
     fn removable_faults(&self) -> usize {
-        self.faults.len() - self.triggers().len()
+        self.faults
+            .iter()
+            .filter(|entry| entry.trigger().is_none())
+            .count()
     }
 
     fn without_faults(&self, removed: Range<usize>) -> Schedule {

@@ -10,12 +10,25 @@ use glomer_checkers_core::edn::Edn;
 use super::{ACKNOWLEDGED_WRITE, Meaning, PlannedFault, Schedule, TRIGGER};
 
 impl Schedule {
-    /// Returns the times of the triggers, in order.
+    /// Returns the times of the triggers that end before the time limit, in order.
     pub(crate) fn triggers(&self) -> Vec<Range<Duration>> {
         let triggers = self.faults.iter().filter_map(PlannedFault::trigger);
+        let triggers = triggers.filter(|write| write.end < self.time_limit);
         let mut triggers: Vec<Range<Duration>> = triggers.collect();
         triggers.sort_by_key(|write| write.start);
         triggers
+    }
+
+    /// Returns the index of a trigger that ends after the next one has begun.
+    pub(in crate::faults) fn overlapping_trigger(&self) -> Option<usize> {
+        let entries = self.faults.iter().enumerate();
+        let triggers = entries.filter_map(|(index, entry)| Some((entry.trigger()?, index)));
+        let mut triggers: Vec<(Range<Duration>, usize)> = triggers.collect();
+        triggers.sort_by_key(|(write, _)| (write.start, write.end));
+        let pair = triggers
+            .windows(2)
+            .find(|pair| pair[1].0.start < pair[0].0.end)?;
+        Some(pair[0].1)
     }
 
     pub(crate) fn add_trigger(&mut self, write: Range<Duration>) {
@@ -46,8 +59,10 @@ impl Schedule {
 
 impl PlannedFault {
     /// Returns the times of a write, if this entry of a schedule is a trigger.
-    pub(super) fn trigger(&self) -> Option<Range<Duration>> {
+    #[doc(hidden)]
+    pub fn trigger(&self) -> Option<Range<Duration>> {
         let end = self.end?;
-        (self.meaning() == Meaning::Trigger && self.begin <= end).then_some(self.begin..end)
+        (self.meaning() == Meaning::Trigger && self.begin <= end && self.effects.is_empty())
+            .then_some(self.begin..end)
     }
 }

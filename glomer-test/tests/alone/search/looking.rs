@@ -22,14 +22,16 @@ struct Store {
 type Steps = Vec<(String, u64, Value)>;
 
 #[handler("execute", reply = "txn")]
-fn execute(store: &mut Store, mut txn: Steps) -> Result<Steps, Error> {
+fn execute(store: &mut Store, cx: &Context, mut txn: Steps) -> Result<Steps, Error> {
     for (f, key, value) in &mut txn {
         let last = store.lists.get(key).and_then(|list| list.last());
         match (f.as_str(), last) {
             ("r", _) => *value = json!(store.lists.get(key)),
             ("last" | "cas", None) => return Err(Error::key_does_not_exist("")),
             ("last", Some(last)) => *value = json!(last),
-            ("cas", Some(last)) if value[0] != *last => return Err(Error::precondition_failed("")),
+            ("cas", Some(last)) if value[0] != *last && cx.choose("compares", [true, false]) => {
+                return Err(Error::precondition_failed(""));
+            }
             _ => {
                 let new = value.as_u64().or(value[1].as_u64()).unwrap();
                 store.lists.entry(*key).or_default().push(new);
@@ -41,6 +43,7 @@ fn execute(store: &mut Store, mut txn: Steps) -> Result<Steps, Error> {
 
 #[handler("init")]
 fn init(_: &Store, cx: &Context) {
+    cx.choose("compares", [true, false]);
     cx.after(ms(5_500), Forget {});
 }
 
@@ -89,6 +92,7 @@ fn tests() -> [Test; 2] {
         test.latency(Latency::constant(ms(1)))
             .turn_latency(ms(1))
             .choose("forgets", "nothing")
+            .choose("compares", true)
             .seeds([0])
     })
 }
@@ -216,4 +220,15 @@ fn some_seeds_draw_one_to_four_writes_for_each_key() {
         let drawn = per_run::<Store, _>(test, |tested| tested.plan.setting.max_writes_per_key);
         assert_eq!(BTreeSet::from_iter(drawn), [1, 2, 3, 4, 16].into());
     }
+}
+
+#[test]
+fn with_few_writes_a_cas_that_does_not_compare_still_fails() {
+    let [test, _] = tests();
+    let test = test.max_writes_per_key(1).choose("compares", false);
+    let text = failure(test.shrink(Duration::ZERO).run::<Store>());
+    assert!(
+        text.contains("no order of operations explains cas"),
+        "{text}"
+    );
 }

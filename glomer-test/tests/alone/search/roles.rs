@@ -72,11 +72,7 @@ fn with_fronts(test: Test) -> Tests {
 #[test]
 fn only_the_named_nodes_get_set_ups_requests_final_reads_and_probes() {
     let test = small(Broadcast::default()).require_progress();
-    let text = failure(with_fronts(test.clone()));
-    assert!(
-        text.contains("n0") && text.contains("`--client-nodes`"),
-        "{text}"
-    );
+    assert!(failure(with_fronts(test.clone())).contains("n0"));
     let test = test
         .client_nodes(["n2", "n1"])
         .nemesis(Kill)

@@ -328,14 +328,72 @@ fn a_replay_with_slower_or_faster_nodes_still_ends_rounds_at_their_writes() {
 }
 
 #[test]
-fn a_trigger_without_an_end_is_refused() {
-    let json = r#"{"version": 6, "workload": "echo", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 1,
-        "operations": [], "faults": [{"fault": "trigger", "value": ":acknowledged-write", "begin": 0.5, "effects": []}]}"#;
-    let error = Schedule::from_json(json).unwrap_err().to_string();
+fn the_schedule_of_a_replay_with_faster_nodes_reproduces_that_replay() {
+    let record = |tested: &Tested| (tested.run.history.clone(), tested.run.schedule.clone());
+    let test = in_rounds()
+        .nemesis(Partition)
+        .rate(40.0)
+        .time_limit(secs(6));
+    let slow = schedules(test.clone().choose("delay", 70).seeds([1])).remove(0);
+    let replay = |schedule| {
+        per_run::<Tally, _>(test.clone().choose("delay", 5).schedule(schedule), record).remove(0)
+    };
+    let (history, fast) = replay(slow);
+    assert!(replay(fast).0 == history);
+}
+
+#[test]
+fn a_wrong_trigger_is_refused_or_gets_a_warning() {
+    let with = |times: &[&str]| {
+        let trigger = |times| {
+            format!(
+                r#"{{"fault": "trigger", "value": ":acknowledged-write", {times}, "effects": []}}"#
+            )
+        };
+        let triggers = Vec::from_iter(times.iter().map(trigger)).join(", ");
+        Schedule::from_json(&format!(
+            r#"{{"version": 6, "workload": "g-counter", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 2,
+            "operations": [{{"thread": 0, "at": 0.5, "f": "add", "value": "1"}}, {{"thread": 0, "at": 1.5, "f": "add", "value": "2"}}],
+            "faults": [{triggers}]}}"#
+        ))
+    };
+    for (times, expected) in [
+        (&[r#""begin": 0.5"#][..], "a trigger needs an \"end\""),
+        (
+            &[r#""begin": 0.5, "end": 1.6"#, r#""begin": 1.5, "end": 1.7"#],
+            "the trigger ends after the next one has begun",
+        ),
+    ] {
+        let error = with(times).unwrap_err().to_string();
+        assert!(
+            error.contains(&format!("faults[0] in line 3: {expected}")),
+            "{error}"
+        );
+    }
+    let test = Test::new(GCounter).schedule(with(&[r#""begin": 0.5, "end": 50"#]).unwrap());
+    let test = test.judge(|tested| assert_eq!(tested.run.schedule.operations.len(), 2));
+    let tests = test.run::<Tally>();
     assert!(
-        error.contains("faults[0] in line 2: a trigger needs an \"end\""),
-        "{error}"
+        tests.warnings()[0].starts_with("faults[0] of the schedule has no effect"),
+        "{:?}",
+        tests.warnings()
     );
+    tests.assert_valid();
+}
+
+#[test]
+fn a_minority_is_less_than_half_of_an_even_cluster() {
+    let test = in_rounds()
+        .nemesis(Kill)
+        .nodes(4)
+        .time_limit(secs(8))
+        .seeds(0..6);
+    let largest = per_run::<Tally, _>(test, |tested| {
+        let kills = entries(&tested.run.schedule, &["kill"]);
+        let largest = kills.iter().map(|kill| kill.effects.len()).max();
+        largest.filter(|_| tested.plan.keeps_majority)
+    });
+    assert_eq!(largest.into_iter().flatten().max(), Some(1));
 }
 
 /// A set whose nodes resend only their last 100 elements.
