@@ -83,8 +83,9 @@ fn a_failure_does_not_list_each_retry() {
     let tests = search_for(Bug::InstallNotSaved, test.shrink(secs(0)));
     let failure = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
     let text = failure.downcast::<String>().unwrap();
+    let refusals = text.matches("error code=11").count();
     assert!(
-        text.contains("is not here") && text.lines().count() < 100,
+        text.contains(":unfinished") && (1..20).contains(&refusals),
         "{text}"
     );
 }

@@ -330,10 +330,10 @@ impl Registry {
                 "; if the state has a field of the type `{part}`, {MARK_PART}"
             ));
         }
-        if self
+        let mut with_state = self
             .others()
-            .any(|function| function.message == Some(message))
-            || !parts_for(message).is_empty()
+            .filter(|other| other.without_state().is_none());
+        if with_state.any(|other| other.message == Some(message)) || !parts_for(message).is_empty()
         {
             text.push_str("; if that type is another role, name the nodes that serve clients: `--client-nodes`");
         }
