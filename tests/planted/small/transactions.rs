@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, HashMap};
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
-use glomer_workbench::Test;
 use glomer_workbench::checker::{Availability, ConsistencyModel};
 use glomer_workbench::faults::{Loss, OneWayPartition, Partition, Pause};
 use glomer_workbench::workloads::{TxnListAppend, TxnRwRegister};
+use glomer_workbench::{NemesisTiming, Test};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -356,7 +356,9 @@ fn registers() -> Test {
 
 #[test]
 fn lists_show_each_mistake() {
-    assert_found(&lists(), Lists::new, OF_LISTS.as_flattened());
+    // Rounds show the mistakes too, but some of them as other anomalies.
+    let test = lists().nemesis_timing(NemesisTiming::Shared);
+    assert_found(&test, Lists::new, OF_LISTS.as_flattened());
 }
 
 #[test]
