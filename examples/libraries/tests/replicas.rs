@@ -14,6 +14,8 @@ use crate::causal::Causal;
 /// Minimum number of runs of a control.
 const CONTROL_RUNS: u64 = 20;
 
+const DIVERGENCE: &str = "have the same edits, but different values";
+
 /// The list of calls shrinks with any limit, so the run itself gets little time.
 fn search() -> Test {
     Test::replicas().nemesis(faults::all()).shrink(ms(1))
@@ -28,7 +30,7 @@ fn diverges<R: Replica<E>, E: PartialEq + Serialize + DeserializeOwned + 'static
     let failed = tests.refused().expect("no run failed");
     let reason = failed.reasons().next().unwrap().to_string();
     println!("seed {}: {reason}", failed.seed);
-    assert!(reason.contains("have the same edits, but different values"));
+    assert!(reason.contains(DIVERGENCE));
     failed.seed
 }
 
@@ -43,8 +45,13 @@ fn passes<R: Replica<E>, E: PartialEq + Serialize + DeserializeOwned + 'static>(
 
 #[test]
 fn pending_updates() {
-    let seed = diverges::<on_yrs::Document, _>(search(), Edit::any);
-    passes::<Causal<on_yrs::Document>, _>(seed, Edit::any);
+    let tests = search().run_replicas_with::<on_yrs::Document, _>(Edit::any);
+    let failed = tests.refused().expect("no run failed");
+    let reason = failed.reasons().next().unwrap().to_string();
+    println!("seed {}: {reason}", failed.seed);
+    // Loading retries the pending updates, so a restart may show them before a comparison does.
+    assert!(reason.contains(DIVERGENCE) || reason.contains("saving and loading changed the value"));
+    passes::<Causal<on_yrs::Document>, _>(failed.seed, Edit::any);
 }
 
 #[test]
@@ -74,11 +81,16 @@ fn early_insertions() {
 }
 
 #[test]
-#[should_panic(expected = "attempt to subtract with overflow")]
 fn insertion_panics() {
-    search()
-        .run_replicas_with::<Causal<on_y_octo::Document>, _>(Edit::insertion)
-        .assert_valid();
+    // Other seeds fail because of the order of letters.
+    let runs = (0..CONTROL_RUNS).map(|seed| {
+        search()
+            .seeds([seed])
+            .run_replicas_with::<Causal<on_y_octo::Document>, _>(Edit::insertion)
+    });
+    let mut failures = runs.filter_map(|tests| Some(tests.refused()?.to_string()));
+    let panic = failures.find(|failure| failure.contains("attempt to subtract with overflow"));
+    println!("{}", panic.expect("no run panicked"));
 }
 
 /// The schedule comes from a search with `Edit::of_map`.
