@@ -12,8 +12,8 @@ use crate::keys::Keys;
 /// The usual share of chores among the operations.
 pub(crate) const CHORES: f64 = 0.04;
 
-/// Latency and faults leave time for an election and some writes. With those that seeds draw, up to a third
-/// of the runs are inconclusive.
+/// Latency and faults leave time for an election and some writes. With those that seeds draw, the searches
+/// find the same, but more runs are inconclusive.
 pub(crate) fn three_nodes(chores: f64) -> Test {
     Test::new(lin_kv_with_chores(chores))
         .nodes(3)
