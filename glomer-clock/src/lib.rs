@@ -31,7 +31,7 @@
 //! | --- | --- |
 //! | clocks, also through the vDSO, `rdtsc` and `/proc/uptime` | the time of the current turn |
 //! | sleeps, waits with a timeout, timers of all kinds | wake-ups in virtual time, at a multiple of [`GRID`] |
-//! | loops that wait without sleeping | the next turn, as if they slept |
+//! | loops that poll without sleeping, and whose rounds change nothing | the next turn, as if they slept |
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
 //! | the number of its first process (`getpid`) | a number from the seed |
 //! | time stamps of the last 1,000 files that it opened for writing | the time of the last change |
@@ -182,6 +182,12 @@ impl Program {
     /// Closes standard input after the program has read everything.
     pub fn close_input(&mut self) {
         self.0.close_input();
+    }
+
+    /// Returns the ids of the threads and child processes that began in this turn. The kernel chooses them, so
+    /// they differ between runs with the same seed.
+    pub fn new_ids(&self) -> &[u32] {
+        self.0.new_ids()
     }
 
     /// Returns why the same seed may not reproduce this run, or `None` if the run has been

@@ -40,6 +40,10 @@ impl Tracer {
         match self.0 {}
     }
 
+    pub(crate) fn new_ids(&self) -> &[u32] {
+        match self.0 {}
+    }
+
     pub(crate) fn unrepeatable(&self) -> Option<&str> {
         match self.0 {}
     }

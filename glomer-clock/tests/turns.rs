@@ -120,9 +120,12 @@ fn a_program_gets_the_environment_of_its_command() {
     assert_eq!(in_folder, ["AFTER".to_owned()].into());
 }
 
+/// A computation without an end. An empty loop would count as waiting.
+const COUNTS: &str = "while :; do count=$((count + 1)); done";
+
 #[test]
 fn only_processor_time_counts_as_work() {
-    let mut program = Program::spawn(shell("while :; do :; done"), 1).unwrap();
+    let mut program = Program::spawn(shell(COUNTS), 1).unwrap();
     program.begin(Duration::ZERO, b"");
     assert!(program.worked() < Duration::from_millis(1));
     // The program is stopped, as if others used the processor.
@@ -189,7 +192,7 @@ fn a_program_that_cannot_start_is_an_error() {
 
 #[test]
 fn a_program_that_never_rests_is_an_error_and_can_be_watched() {
-    let mut program = Program::spawn(shell("while :; do :; done"), 1).unwrap();
+    let mut program = Program::spawn(shell(COUNTS), 1).unwrap();
     program.begin(Duration::ZERO, b"");
     let limit = Duration::from_millis(50);
     assert_eq!(program.proceed(limit).unwrap(), None);
@@ -208,8 +211,8 @@ fn victim() {
         return;
     }
     // Both processes hold standard error open as long as they live.
-    let script = "sleep 1000 & echo started >&2; while :; do :; done";
-    let mut program = Program::spawn(shell(script), 1).unwrap();
+    let script = format!("sleep 1000 & echo started >&2; {COUNTS}");
+    let mut program = Program::spawn(shell(&script), 1).unwrap();
     let _ = program.turn(Duration::ZERO, b"");
 }
 

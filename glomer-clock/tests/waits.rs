@@ -130,6 +130,16 @@ fn short_loops_between_waits_take_no_time() {
 }
 
 #[test]
+fn a_long_loop_that_never_sleeps_waits_at_one_place_and_a_computation_does_not() {
+    let program = build_c("polls");
+    let run = repeated(|| command(&program, &[]));
+    assert_eq!(
+        run.output,
+        "100: box 0\nbox 100\nbox 199\n200: box 0\nchild 7\nbox 100\nbox 199\ncounted 30000\n"
+    );
+}
+
+#[test]
 fn a_loop_ends_with_a_message() {
     let Some(python) = tool("python3") else {
         return;

@@ -14,7 +14,7 @@ use rustix::process::{PidfdFlags, pidfd_open};
 use super::arch::{Registers, old};
 use super::signals::Signals;
 use super::stops::Stop;
-use super::tasks::{For, LOOK_AFTER, Process, Restart, Resume, State, Task, Wait};
+use super::tasks::{For, Process, Restart, Resume, State, Task, Wait};
 use super::{Tracer, effort, filter, ignore_killed, image, memory};
 
 /// The computing time after which a thread is preempted if others could run.
@@ -26,6 +26,9 @@ const FIRST_PREEMPT_AFTER: Duration = Duration::from_secs(1);
 
 impl Tracer {
     pub(super) fn handle_stop(&mut self, tid: Pid, stop: Stop) -> io::Result<()> {
+        if self.handle_breakpoint(tid, stop)? {
+            return Ok(());
+        }
         match stop {
             Stop::Event(event) => match event {
                 libc::PTRACE_EVENT_SECCOMP => self.handle_call_entry(tid),
@@ -53,6 +56,7 @@ impl Tracer {
         let Some(process) = self.task(parent).map(|task| task.process) else {
             return Ok(());
         };
+        self.new_ids.push(tid.as_raw() as u32);
         let is_thread = event == libc::PTRACE_EVENT_CLONE
             && Path::new(&format!("/proc/{process}/task/{tid}")).exists();
         let mut owner = process;
@@ -318,9 +322,9 @@ impl Tracer {
         let pages = effort::new_pages(tid);
         let grows = std::mem::replace(&mut task.pages, pages) != pages;
         if computed >= task.look_after && (!grows || computed >= PREEMPT_AFTER) {
-            let is_first_look = task.look_after == LOOK_AFTER;
+            let after = task.look_after;
             task.look_after *= 4;
-            return self.look_for_loop(tid, is_first_look);
+            return self.look_for_loop(tid, after);
         }
         if computed >= limit && others_wait {
             task.state = State::Ready(Resume::default());
@@ -330,7 +334,7 @@ impl Tracer {
             ));
             return Ok(());
         }
-        ignore_killed(ptrace::cont(tid, None))
+        self.run_on(tid)
     }
 
     /// Emulates an instruction that reads the processor's counter. Returns `false` for any other

@@ -3,6 +3,9 @@
 //! Such a thread does the same instructions again and again until another thread, or a message,
 //! changes something. Its registers then repeat. The loop of a thread that computes something
 //! changes them each time.
+//!
+//! This module runs single instructions, so it finds only short loops. It is for code without
+//! breakpoints, such as that of a JIT compiler; [`polling`](super::polling) finds the others.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,12 +17,12 @@ use nix::unistd::Pid;
 
 use super::arch::Registers;
 use super::stops::{self, Stop};
-use super::tasks::{For, State, Wait};
+use super::tasks::{For, LOOK_AFTER, State, Wait};
 use super::watch::Heartbeat;
 use super::{Tracer, effort, ignore_killed};
 
 /// The number of instructions to look at.
-const STEPS: usize = 3_000;
+pub(super) const STEPS: usize = 3_000;
 /// The number at the first look at a thread that has never waited in a loop. Each step is a switch to the
 /// tracer, and most such threads only compute, as at the start of Node.js.
 const FEW_STEPS: usize = 200;
@@ -42,14 +45,25 @@ enum Activity {
 }
 
 impl Tracer {
-    /// Looks whether a thread that runs for long waits in a loop. If so, others can run.
-    pub(super) fn look_for_loop(&mut self, tid: Pid, is_first_look: bool) -> io::Result<()> {
+    /// Looks whether a thread that runs for long waits in a loop. If so, others can run. The look takes
+    /// about as long as the thread has `computed`.
+    pub(super) fn look_for_loop(&mut self, tid: Pid, computed: Duration) -> io::Result<()> {
         let has_looped = self.task(tid).is_some_and(|task| task.has_looped);
-        let steps = if is_first_look && !has_looped {
+        let steps = if computed == LOOK_AFTER && !has_looped {
             FEW_STEPS
         } else {
             STEPS
         };
+        let task = self.task(tid);
+        if task.is_some_and(|task| task.polling.search_here(tid, computed)) {
+            self.run_on(tid)
+        } else {
+            self.step_through_loop(tid, steps)
+        }
+    }
+
+    /// Looks for a loop in the next instructions of a thread.
+    pub(super) fn step_through_loop(&mut self, tid: Pid, steps: usize) -> io::Result<()> {
         match activity(tid, steps, &self.beat)? {
             Activity::Computes => {
                 if let Some(task) = self.task(tid) {
@@ -59,23 +73,26 @@ impl Tracer {
             }
             Activity::Stopped(stop) => self.handle_stop(tid, stop),
             Activity::Waits(registers) => {
-                let (now, turn, resumed) = (self.now, self.began, self.resumed);
-                let Some(task) = self.task(tid) else {
-                    return Ok(());
-                };
-                let time = (SHORTEST << task.loops.min(10)).min(LONGEST);
-                task.state = State::Waits(Box::new(Wait {
-                    registers: *registers,
-                    turn,
-                    until: Some(now + time),
-                    what: For::Loop { resumed },
-                    blocked: None,
-                }));
-                task.loops += 1;
-                task.has_looped = true;
+                self.wait_in_loop(tid, *registers);
                 Ok(())
             }
         }
+    }
+
+    /// Leaves a thread stopped until another one has run, or some time has passed.
+    pub(super) fn wait_in_loop(&mut self, tid: Pid, registers: Registers) {
+        let (now, turn, resumed) = (self.now, self.began, self.resumed);
+        let Some(task) = self.task(tid) else { return };
+        let time = (SHORTEST << task.loops.min(10)).min(LONGEST);
+        task.state = State::Waits(Box::new(Wait {
+            registers,
+            turn,
+            until: Some(now + time),
+            what: For::Loop { resumed },
+            blocked: None,
+        }));
+        task.loops += 1;
+        task.has_looped = true;
     }
 
     /// Lets a thread that waits in a loop go around again, if other threads have run since it last
@@ -89,15 +106,45 @@ impl Tracer {
         let Some(task) = task else {
             return Ok(false);
         };
+        let registers = task.wait().map(|wait| wait.registers);
         task.state = State::Runs;
         task.loops = task.loops.saturating_sub(1);
+        (task.computed, task.look_after) = (None, LOOK_AFTER);
         let (tid, process) = (task.tid, task.process);
         self.write_clock_page(process);
-        self.look_for_loop(tid, false)?;
+        if let (Some(task), Some(registers)) = (self.task(tid), registers)
+            && task.polling.search_again(tid, registers)
+        {
+            return self.leave_site(tid, registers).map(|()| true);
+        }
+        self.step_through_loop(tid, STEPS)?;
         if self.task(tid).is_none_or(|task| task.wait().is_none()) {
             self.resumed += 1;
         }
         Ok(true)
+    }
+}
+
+/// Runs one instruction of a thread. Returns its new registers, or the stop that came instead.
+pub(super) fn step(
+    tid: Pid,
+    before: &Registers,
+    beat: &Heartbeat,
+) -> io::Result<Result<Registers, Stop>> {
+    loop {
+        ignore_killed(ptrace::step(tid, None))?;
+        let stop = stops::wait_for(tid)?;
+        let Stop::Signal(signal) = stop else {
+            return Ok(Err(stop));
+        };
+        let mut now = Registers::read(tid)?;
+        now.hide_step(before, tid)?;
+        match signal {
+            libc::SIGTRAP => return Ok(Ok(now)),
+            // The watch may also stop the thread. That matters only if the instruction was a call that blocks.
+            libc::SIGSTOP if !beat.has_slept() => {}
+            _ => return Ok(Err(stop)),
+        }
     }
 }
 
@@ -119,18 +166,10 @@ fn activity(tid: Pid, steps: usize, beat: &Heartbeat) -> io::Result<Activity> {
         if seen.len() % STEPS_PER_TIME_CHECK == 0 && worked() - began > LIMIT {
             break;
         }
-        ignore_killed(ptrace::step(tid, None))?;
-        let stop = stops::wait_for(tid)?;
-        let Stop::Signal(signal) = stop else {
-            return Ok(Activity::Stopped(stop));
+        let now = match step(tid, &seen[seen.len() - 1], beat)? {
+            Ok(now) => now,
+            Err(stop) => return Ok(Activity::Stopped(stop)),
         };
-        let mut now = Registers::read(tid)?;
-        now.hide_step(&seen[seen.len() - 1], tid)?;
-        // The watch may also stop the thread. That matters only if the instruction was a call that blocks.
-        let is_step = signal == libc::SIGTRAP || signal == libc::SIGSTOP && !beat.has_slept();
-        if !is_step {
-            return Ok(Activity::Stopped(stop));
-        }
         let visits = visits_by_address.entry(now.instruction()).or_default();
         let is_same = |length: &usize| seen[seen.len() - length].equals(&now);
         length = length.filter(is_same).or_else(|| {

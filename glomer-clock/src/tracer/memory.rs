@@ -1,13 +1,18 @@
 //! Reads and writes the memory of a traced process.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, IoSlice, IoSliceMut};
+use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
 
 const NANOS: i64 = 1_000_000_000;
+
+/// The limits of [`writable`]: the bytes in use, and the addresses to search for them.
+const MAX_USED: usize = 256 << 20;
+const MAX_MAPPED: u64 = 2 << 30;
 
 pub(super) fn read(pid: Pid, at: u64, bytes: &mut [u8]) -> io::Result<()> {
     let remote = RemoteIoVec {
@@ -81,8 +86,63 @@ pub(super) fn read_to_end(pid: Pid, at: u64, limit: usize) -> io::Result<Vec<u8>
 
 /// Writes to any mapped memory, such as code.
 pub(super) fn force(pid: Pid, at: u64, bytes: &[u8]) -> io::Result<()> {
-    let file = File::options()
-        .write(true)
-        .open(format!("/proc/{pid}/mem"))?;
-    file.write_all_at(bytes, at)
+    open_to_write(pid)?.write_all_at(bytes, at)
+}
+
+pub(super) fn open_to_write(pid: Pid) -> io::Result<File> {
+    File::options().write(true).open(format!("/proc/{pid}/mem"))
+}
+
+/// A range of addresses with the same permissions.
+pub(super) struct Mapping {
+    pub(super) range: Range<u64>,
+    is_writable: bool,
+    pub(super) is_code_of_file: bool,
+}
+
+pub(super) fn mappings(pid: Pid) -> io::Result<Vec<Mapping>> {
+    let mapping = |line: &str| {
+        let mut fields = line.split_ascii_whitespace();
+        let ((start, end), permissions) = (fields.next()?.split_once('-')?, fields.next()?);
+        let address = |hex| u64::from_str_radix(hex, 16).ok();
+        Some(Mapping {
+            range: address(start)?..address(end)?,
+            is_writable: permissions.starts_with("rw"),
+            is_code_of_file: permissions == "r-xp" && fields.nth(2)? != "0",
+        })
+    };
+    let maps = fs::read(format!("/proc/{pid}/maps"))?;
+    let maps = String::from_utf8_lossy(&maps);
+    Ok(maps.lines().filter_map(mapping).collect())
+}
+
+/// Copies the pages that a process uses and may write. Returns `None` if they are too many, or unknown.
+pub(super) fn writable(pid: Pid) -> Option<Vec<u8>> {
+    let mut mappings = mappings(pid).ok()?;
+    mappings.retain(|mapping| mapping.is_writable);
+    let ranges = || mappings.iter().map(|mapping| &mapping.range);
+    if ranges().map(|range| range.end - range.start).sum::<u64>() > MAX_MAPPED {
+        return None;
+    }
+    let page = rustix::param::page_size();
+    let pagemap = File::open(format!("/proc/{pid}/pagemap")).ok()?;
+    let mut used: Vec<RemoteIoVec> = Vec::new();
+    for range in ranges() {
+        // Each page has an entry of 8 bytes, whose highest two bits say that it is in memory or in swap.
+        let mut entries = vec![0; (range.end - range.start) as usize / page * 8];
+        let offset = range.start / page as u64 * 8;
+        pagemap.read_exact_at(&mut entries, offset).ok()?;
+        for (index, entry) in entries.as_chunks().0.iter().enumerate() {
+            let base = range.start as usize + index * page;
+            match used.last_mut() {
+                _ if u64::from_ne_bytes(*entry) >> 62 == 0 => {}
+                Some(last) if last.base + last.len == base => last.len += page,
+                _ => used.push(RemoteIoVec { base, len: page }),
+            }
+        }
+    }
+    let length = used.iter().map(|pages| pages.len).sum();
+    let mut bytes = (length <= MAX_USED).then(|| vec![0; length])?;
+    let copied = process_vm_readv(pid, &mut [IoSliceMut::new(&mut bytes)], &used);
+    (copied == Ok(length)).then_some(bytes)
 }

@@ -4,6 +4,7 @@
 mod arch;
 mod blocked;
 mod borrowed;
+mod breakpoint;
 mod calls;
 mod effort;
 mod events;
@@ -12,6 +13,7 @@ mod image;
 mod loops;
 mod memory;
 mod pipes;
+mod polling;
 mod real_time_signals;
 mod rng;
 mod signals;
@@ -60,6 +62,8 @@ pub(crate) struct Tracer {
     processes: Vec<Process>,
     timers: Timers,
     written: WrittenFiles,
+    /// The numbers of the threads and child processes that began in this turn.
+    new_ids: Vec<u32>,
     /// Threads that stopped before the event of their parents arrived.
     early: Vec<Pid>,
     /// Stops of blocked threads that arrived while others ran. They wait for their turn, so that
@@ -110,6 +114,7 @@ impl Tracer {
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
         self.input.add(input);
         self.effort = None;
+        self.new_ids.clear();
     }
 
     pub(crate) fn proceed(&mut self, limit: Duration) -> Result<Option<Turn>, Error> {
@@ -152,6 +157,10 @@ impl Tracer {
 
     pub(crate) fn close_input(&mut self) {
         self.input.close();
+    }
+
+    pub(crate) fn new_ids(&self) -> &[u32] {
+        &self.new_ids
     }
 
     pub(crate) fn unrepeatable(&self) -> Option<&str> {
@@ -206,10 +215,12 @@ impl Tracer {
         task.computed = None;
         task.stats = 0;
         task.look_after = LOOK_AFTER;
+        task.polling.search_anchor();
         self.resumed += 1;
         let (tid, process) = (task.tid, task.process);
         self.last = Some(tid);
         self.write_clock_page(process);
+        self.set_breakpoint(tid);
         let resumed = if to_exit {
             ptrace::syscall(tid, signal)
         } else {

@@ -131,6 +131,7 @@ impl Tracer {
             signals_sent: false,
             is_slow: false,
             effort: None,
+            new_ids: Vec::new(),
             exit: None,
             unrepeatable: (!is_fixed).then(|| RANDOM_ADDRESSES.to_owned()),
             out_of_files: None,

@@ -9,6 +9,7 @@ use nix::unistd::Pid;
 use rustix::event::PollFlags;
 
 use super::arch::Registers;
+use super::polling::Polling;
 
 /// The computing time after which the tracer first looks whether a thread waits in a loop.
 pub(super) const LOOK_AFTER: Duration = Duration::from_millis(20);
@@ -87,6 +88,7 @@ pub(super) struct Task {
     pub(super) loops: u32,
     /// Whether the thread was ever found to wait in a loop.
     pub(super) has_looped: bool,
+    pub(super) polling: Polling,
     /// The processor time that the thread had used when the watch first interrupted it. `None`
     /// after the thread stops by itself.
     pub(super) computed: Option<Duration>,
@@ -215,6 +217,7 @@ impl Task {
             pages: 0,
             loops: 0,
             has_looped: false,
+            polling: Polling::default(),
             look_after: LOOK_AFTER,
         }
     }

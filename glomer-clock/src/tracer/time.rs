@@ -71,6 +71,7 @@ impl Tracer {
         }
         for task in &mut self.tasks {
             task.wakes = 0;
+            task.polling.retries = 0;
         }
     }
 

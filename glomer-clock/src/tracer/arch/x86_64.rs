@@ -14,6 +14,14 @@ pub(in crate::tracer) const TARGET: TargetArch = TargetArch::x86_64;
 /// The instruction for a system call.
 pub(in crate::tracer) const CALL: &[u8] = &[0x0f, 0x05];
 
+/// The instruction for a breakpoint.
+pub(in crate::tracer) const BREAK: &[u8] = &[0xcc];
+
+/// Returns whether the instruction at the end of this code works with a breakpoint.
+pub(in crate::tracer) fn can_break_after(_: &[u8]) -> bool {
+    true
+}
+
 /// The offset of the blocked signals in a `ucontext_t`.
 pub(in crate::tracer) const BLOCKED_IN_CONTEXT: u64 = 296;
 
@@ -126,6 +134,12 @@ impl Registers {
         self.0.rip
     }
 
+    /// Returns the registers that a thread had before it ran into [`BREAK`].
+    pub(in crate::tracer) fn before_break(mut self) -> Registers {
+        self.0.rip = self.0.rip.wrapping_sub(BREAK.len() as u64);
+        self
+    }
+
     pub(in crate::tracer) fn stack(&self) -> u64 {
         self.0.rsp
     }
@@ -222,12 +236,20 @@ impl Registers {
             .skip_while(|byte| prefixes.contains(byte))
             .peekable();
         code.next_if(|byte| (0x40..0x50).contains(*byte));
-        match code.next() {
-            Some(0x0f) => matches!(code.next(), Some(0x51..=0x5f)),
-            // Newer instructions for vectors, and those of the old coprocessor.
-            Some(0xc4 | 0xc5 | 0x62 | 0xd8..=0xdf) => true,
-            _ => false,
-        }
+        let (table, operation) = match code.copied().collect::<Vec<u8>>()[..] {
+            // The old coprocessor.
+            [0xd8..=0xdf, ..] => return true,
+            [0x0f, operation, ..] | [0xc5, _, operation, ..] => (1, operation),
+            [0xc4, table, _, operation, ..] | [0x62, table, _, _, operation, ..] => {
+                (table & 7, operation)
+            }
+            _ => return false,
+        };
+        // Only arithmetic counts, because most loops copy or clear memory with these registers.
+        matches!(
+            (table, operation),
+            (1, 0x51..=0x53 | 0x58..=0x5f | 0xd4 | 0xf8..=0xfe) | (2, 0x96..=0xbf)
+        )
     }
 }
 

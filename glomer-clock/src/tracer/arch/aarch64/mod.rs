@@ -14,6 +14,16 @@ pub(in crate::tracer) const TARGET: TargetArch = TargetArch::aarch64;
 /// The instruction for a system call.
 pub(in crate::tracer) const CALL: &[u8] = &[0x01, 0x00, 0x00, 0xd4];
 
+/// The instruction for a breakpoint.
+pub(in crate::tracer) const BREAK: &[u8] = &[0x00, 0x00, 0x20, 0xd4];
+
+/// Returns whether the instruction at the end of this code works with a breakpoint. After an exclusive
+/// load, each stop makes the store fail, so an atomic operation would never end.
+pub(in crate::tracer) fn can_break_after(code: &[u8]) -> bool {
+    let is_exclusive_load = |word: &[u8; 4]| u32::from_le_bytes(*word) & 0x3fc0_0000 == 0x0840_0000;
+    !code.as_chunks().0.iter().any(is_exclusive_load)
+}
+
 /// The offset of the blocked signals in a `ucontext_t`.
 pub(in crate::tracer) const BLOCKED_IN_CONTEXT: u64 = 40;
 
@@ -130,6 +140,11 @@ impl Registers {
 
     pub(in crate::tracer) fn instruction(&self) -> u64 {
         self.general.pc
+    }
+
+    /// Returns the registers that a thread had before it ran into [`BREAK`], which changes none.
+    pub(in crate::tracer) fn before_break(self) -> Registers {
+        self
     }
 
     pub(in crate::tracer) fn stack(&self) -> u64 {
