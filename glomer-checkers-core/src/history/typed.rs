@@ -201,12 +201,20 @@ impl<Op, Output> TypedHistory<Op, Output> {
 
     /// Returns the words of [`who`](TypedHistory::who) as a phrase.
     pub(crate) fn node_phrase(&self, process: u64) -> Phrase {
+        match self.only_node(process).or(self.node(process)) {
+            Some(_) => self.actor_phrase(process),
+            None => phrase!("the node of {}", self.actor_phrase(process)),
+        }
+    }
+
+    /// Names who performed the operations of a process: its node if that is known, or else the client.
+    pub(crate) fn actor_phrase(&self, process: u64) -> Phrase {
         match (self.only_node(process), self.client(process)) {
             (Some(node), _) => node.into(),
             (None, _) if self.node(process).is_some() => "a node".into(),
-            (None, Some(Edn::String(name))) => format!("the node of client {name}").into(),
-            (None, Some(name)) => format!("the node of client {name}").into(),
-            (None, None) => phrase!("the node of {}", Part::Process(process)),
+            (None, Some(Edn::String(name))) => format!("client {name}").into(),
+            (None, Some(name)) => format!("client {name}").into(),
+            (None, None) => phrase!("{}", Part::Process(process)),
         }
     }
 

@@ -187,7 +187,7 @@ where
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
         _ => findings.verdict(findings.valid),
     };
-    let who = |process| history.node_phrase(process);
+    let who = |process| history.actor_phrase(process);
     let verdict = findings.because(verdict, &txns, &|case| why::reason(case, &txns, &who));
     let warnings = findings.warnings().chain(txns.warning());
     without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
@@ -328,7 +328,7 @@ where
         }
         _ => findings.verdict(findings.register_validity()),
     };
-    let who = |process| history.node_phrase(process);
+    let who = |process| history.actor_phrase(process);
     let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
     let warnings = findings.warnings().chain(unwritten_warning(txns));
     let warnings = warnings.chain(notation).chain(txns.warning());
