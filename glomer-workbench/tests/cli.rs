@@ -941,6 +941,13 @@ fn main() {
     let text = stderr(&output);
     assert!(text.contains("finds 2 binaries in this folder"), "{text}");
 
+    // A folder does not hide the binary of its name.
+    fs::create_dir(sandbox.path("second")).unwrap();
+    let output = test("--bin second");
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    let text = stderr(&test("--bin third"));
+    assert!(text.contains("one of second, tiny"), "{text}");
+
     let output = test("--package huge");
     assert_eq!(output.status.code(), Some(255));
     assert!(stderr(&output).contains("huge"), "{}", stderr(&output));
@@ -951,6 +958,7 @@ fn options_set_the_names_of_nodes() {
     let sandbox = Sandbox::new();
     fs::write(sandbox.path("names"), "a1\n\nb2\n").unwrap();
     fs::write(sandbox.path("odd"), "a1\na b\n").unwrap();
+    fs::write(sandbox.path("blank"), "\n \n").unwrap();
     let base = "test -w echo --bin node.sh --time-limit 1 --rate 20 --json";
     let names = |args: &str| {
         let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
@@ -1000,6 +1008,7 @@ fn options_set_the_names_of_nodes() {
             "--nodes-file odd",
             "--nodes-file odd: line 2: the name \"a b\"",
         ),
+        ("--nodes-file blank", "blank: the file has no names"),
         ("--nodes-file nobody", "--nodes-file nobody: No such file"),
         ("–-nodes n1", "not a hyphen (U+2013)"),
     ] {

@@ -11,6 +11,8 @@ use crate::sandbox::{GLOMER, quoted};
 
 /// The file that `--seeds` names.
 pub(crate) const SEEDS_FILE: &str = "seeds.txt";
+const TOPOLOGIES: &str = "line grid tree tree2 tree3 tree4 total";
+
 /// The file that `--nodes-file` names.
 pub(crate) const NODES_FILE: &str = "nodes.txt";
 /// The program that `--always` and `--eventually` name.
@@ -91,6 +93,7 @@ impl Case {
             case.draw_workload(rng);
         }
         match way {
+            Way::Challenge("3a" | "3b" | "3c") => case.maybe(rng, 0.4, "topology", TOPOLOGIES),
             Way::Challenge(_) | Way::Exhaustive | Way::Nats => {}
             Way::BothClocks => case.draw_light_load(rng),
             Way::Run | Way::Interrupted(_) | Way::Search | Way::Test => {
@@ -188,12 +191,7 @@ impl Case {
         let workload = self.node.workload;
         self.set("workload", workload);
         if workload == "broadcast" {
-            self.maybe(
-                rng,
-                0.4,
-                "topology",
-                "line grid tree tree2 tree3 tree4 total",
-            );
+            self.maybe(rng, 0.4, "topology", TOPOLOGIES);
         }
         if workload.starts_with("txn-") {
             self.maybe(rng, 0.5, "key-count", "1 2 3");

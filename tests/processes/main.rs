@@ -16,6 +16,7 @@ mod habits;
 mod life;
 mod machines;
 mod options;
+mod plain_programs;
 mod probes;
 mod replay;
 mod replicas;

@@ -155,7 +155,7 @@ fn a_write_and_a_committed_offset_must_become_visible() {
         SETS,
         &[UNSTEADY, "stops-gossiping"],
         0,
-        "Valid, but n0 and n1 are waiting for a write that is stuck",
+        "Valid, but n0 and n1 are still missing a write",
     );
     let weak: String =
         format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
@@ -173,7 +173,7 @@ fn a_write_and_a_committed_offset_must_become_visible() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_a_challenge_needs_storage_and_replication() {
-    let missed: &str = "replicate no write to another node 2 (missed";
+    let missed: &str = "replicate no write to another node 2 (missed: must be 0)";
     check(
         "challenge 5a",
         &[UNSTEADY, "forgets"],
@@ -298,7 +298,7 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
         command,
         &[UNSTEADY, "forgets-at-n1"],
         1,
-        "Why: n1 is waiting for a write",
+        "Why: n1 is still missing a write",
     );
 }
 

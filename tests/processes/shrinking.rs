@@ -31,7 +31,7 @@ fn a_failure_that_the_probes_alone_show_needs_no_replay_of_the_whole_run() {
         assert!(code == Some(1) && text.contains(part), "{text}");
         fs::read(node.with_extension("py.count")).unwrap().len()
     };
-    let whole = transactions("--no-shrink", "a write that is stuck");
+    let whole = transactions("--no-shrink", "still missing a write");
     let shrinking = transactions("--shrink-limit=30", " → 0 operations") - whole;
     assert!(
         shrinking < 500,

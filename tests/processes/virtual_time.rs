@@ -151,7 +151,7 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
     assert_eq!(output.status.code(), Some(1));
     let (results, printed) = (sandbox.results(), stderr(&output));
     let why = results["clock"]["unrepeatable"].as_str().unwrap();
-    assert!(why.contains("iteration over a HashMap"), "{why}");
+    assert!(why.contains("iteration over hash tables"), "{why}");
     assert!(
         why.contains("The first difference is network event"),
         "{why}"

@@ -65,15 +65,24 @@ pub struct Mismatch {
 /// Describes the message, and what to write instead.
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A late reply is no mismatch, so an earlier request has had its reply.
+        let (id, replied) = (self.msg_id, self.body.get("in_reply_to"));
+        if let Some(earlier) = replied.and_then(Edn::as_int)
+            && (1..id as i64).contains(&earlier)
+        {
+            return write!(
+                f,
+                "it replied a second time to request {earlier}, and not to request {id}"
+            );
+        }
         match self.body.get("type").and_then(Edn::name) {
             Some(kind) => write!(f, "it wrote `{kind}`")?,
             None => f.write_str("it wrote a message without a type")?,
         }
-        match self.body.get("in_reply_to") {
+        match replied {
             Some(id) => write!(f, ", whose in_reply_to is {}", json_text(id))?,
             None => f.write_str(", whose in_reply_to is missing")?,
         }
-        let id = self.msg_id;
         write!(f, "; write the number {id}, the msg_id of the request")
     }
 }

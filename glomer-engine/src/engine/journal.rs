@@ -17,6 +17,7 @@ use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
+use super::stderr::Stderr;
 use crate::faults::period::FaultPeriod;
 
 /// What happened to a message.
@@ -179,6 +180,9 @@ pub struct Journal {
     /// What led to the messages.
     #[doc(hidden)]
     pub causes: Causes,
+    /// What the logs of processes show.
+    #[doc(hidden)]
+    pub stderr: Stderr,
     crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.

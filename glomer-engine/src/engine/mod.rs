@@ -26,6 +26,7 @@ pub mod problem;
 mod replay_clock;
 mod replies;
 mod retries;
+pub mod stderr;
 mod steps;
 mod storm;
 mod unread;

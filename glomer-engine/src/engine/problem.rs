@@ -511,7 +511,8 @@ impl Problem {
                 "It does not reply to `init` either. Try it in real time, without the virtual clock.",
             ),
             ProblemKind::Hangs { .. } => Some(
-                "Check whether the node sleeps, waits for something outside of the run, or loops forever.",
+                "Check whether the node sleeps, waits for something outside of the run, or loops forever. If it \
+                 polls in a loop that counts its rounds, or computes for long, try a release build, or --clock real.",
             ),
             ProblemKind::LargeHistory { .. } => Some(
                 "The operations until then are checked. Lower the rate or the time limit for a complete \

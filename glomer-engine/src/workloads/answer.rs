@@ -150,7 +150,7 @@ mod tests {
                     extra: error.beside(&noted),
                     ..earlier.clone()
                 };
-                if !today.extra.is_empty() {
+                if today.beside(ERROR_NAME).is_some() {
                     today.error = Some("other words".into());
                 }
                 for completed in [earlier, today] {

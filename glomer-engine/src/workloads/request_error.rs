@@ -8,6 +8,15 @@ use glomer_runtime::Error;
 
 use super::answer::{ERROR_NAME, MALFORMED_REPLY, TIMEOUT};
 
+/// The key of a completion that has the code of its error, if the protocol does not define that code.
+pub const ERROR_CODE: &str = "error-code";
+
+/// The first of the codes that the protocol leaves to its users.
+pub const FIRST_CUSTOM_CODE: u32 = 1000;
+
+/// The name of an error whose code the protocol does not define.
+const UNKNOWN: &str = "unknown";
+
 /// What errors mean for an operation. After a timeout or a malformed reply, its outcome is unknown,
 /// unless a variant says otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +58,7 @@ impl RequestError {
         let code = body.get("code").and_then(Edn::as_int).unwrap_or(-1);
         let text = body.get("text").and_then(Edn::name).map(str::to_owned);
         match u32::try_from(code) {
-            Ok(code @ 1000..) if body.get("definite") == Some(&Edn::Bool(true)) => {
+            Ok(code @ FIRST_CUSTOM_CODE..) if body.get("definite") == Some(&Edn::Bool(true)) => {
                 RequestError::CustomDefinite(Error::custom_definite(code, text.unwrap_or_default()))
             }
             _ => RequestError::Error { code, text },
@@ -93,14 +102,21 @@ impl RequestError {
 
     /// Returns the further keys of the completion with this `:error`.
     pub(super) fn beside(&self, noted: &Edn) -> Vec<(String, Edn)> {
+        let mut keys = Vec::new();
+        if let RequestError::Error { code, .. } = self
+            && error_name(*code).0 == UNKNOWN
+        {
+            keys.push((ERROR_CODE.to_owned(), (*code >= 0).then_some(*code).into()));
+        }
         let name = match self {
-            _ if !matches!(noted, Edn::String(_)) => return Vec::new(),
+            _ if !matches!(noted, Edn::String(_)) => return keys,
             RequestError::Timeout => TIMEOUT,
             RequestError::Error { code, .. } => error_name(*code).0,
             RequestError::CustomDefinite(error) => error.name(),
             RequestError::Malformed(_) => MALFORMED_REPLY,
         };
-        vec![(ERROR_NAME.to_owned(), Edn::kw(name))]
+        keys.push((ERROR_NAME.to_owned(), Edn::kw(name)));
+        keys
     }
 
     /// Converts the error for `perform`.
@@ -159,7 +175,7 @@ fn error_name(code: i64) -> (&'static str, bool) {
     let error = u32::try_from(code).map(|code| Error::received(code, ""));
     match error {
         Ok(error) if error.name() != "custom" => (error.name(), error.is_definite()),
-        _ => ("unknown", false),
+        _ => (UNKNOWN, false),
     }
 }
 

@@ -22,6 +22,8 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
                 place: first.place().map(str::to_owned),
             }),
     );
+    let panic = run.journal.stderr.panics.first();
+    all.extend(panic.cloned().map(Finding::Panicked));
     // After a failed check of `eventually`, the later ones do not run.
     let idle = run
         .checked_states

@@ -9,7 +9,7 @@ use glomer_runtime::Error;
 
 use super::states::with_states;
 use super::stuck::{self, stuck};
-use super::{incident, outages, seconds};
+use super::{incident, outages, seconds, stderr};
 use crate::checks::FailedCheck;
 use crate::judge::finding::{Finding, NO_FAILOVER, Requests};
 
@@ -23,6 +23,7 @@ impl Finding {
         match self {
             Finding::EarlyEnd { problem, .. } => incident::problem_reason(run, problem),
             Finding::NodeErrors { .. } => incident::errors_reason(run),
+            Finding::Panicked(first) => stderr::panics_reason(first, run),
             Finding::Rejected { reason, .. } => Reason::clone(reason),
             Finding::Stuck {
                 symptoms,

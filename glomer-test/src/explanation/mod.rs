@@ -6,6 +6,7 @@
 mod copied_requests;
 mod crashes;
 pub mod diagram;
+pub(crate) mod error_codes;
 pub mod fields;
 mod findings;
 pub mod incident;
@@ -17,6 +18,7 @@ mod replies;
 mod slice;
 mod stale_reads;
 pub(crate) mod states;
+pub(crate) mod stderr;
 mod store_calls;
 mod stuck;
 pub mod suspects;

@@ -13,7 +13,7 @@ use glomer_runtime::driver::is_client;
 
 use super::suspects::name;
 use super::traffic::{Message, Traffic};
-use super::{MAX_EVENTS, follow_values, outages, seconds};
+use super::{MAX_EVENTS, follow_values, outages, seconds, stderr};
 use crate::checks::{Scope, Symptom};
 
 /// Maximum number of stuck nodes that a headline names, and of writes that a sentence cites.
@@ -53,7 +53,7 @@ pub(super) fn stuck(
         count => format!("{count} nodes are"),
     };
     let reason = begin(match symptom.scope {
-        Scope::Write => format!("{who} waiting for a write that is stuck"),
+        Scope::Write => format!("{who} still missing a write"),
         _ => format!("{who} stuck{}", on(&symptom.scope)),
     });
     let since = symptom
@@ -110,6 +110,7 @@ pub(super) fn stuck(
     let mut reason = reason
         .of_kind(Symptom::name_of_all(symptoms))
         .because(tried, [last.index]);
+    reason = stderr::with_last_lines(reason, node, since, run, plan);
     if !others.is_empty() {
         let others: Vec<String> = others
             .iter()
@@ -127,7 +128,7 @@ fn on(scope: &Scope) -> String {
         Scope::Node => String::new(),
         Scope::Function(f) => format!(" on `{f}`"),
         Scope::Key(key) => format!(" on key {key}"),
-        Scope::Write => " on a write that never shows".to_owned(),
+        Scope::Write => " on a missing write".to_owned(),
     }
 }
 

@@ -8,6 +8,7 @@ use glomer_engine::internal::engine::epilogue::{
     FailedRequests, Failover, Late, SentRequest, Stuck,
 };
 use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::engine::stderr::Panic;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{FailedCheck, Symptom};
@@ -23,6 +24,8 @@ pub enum Finding {
     /// Nodes reported errors, the first one at this source location. Another run may have them on
     /// other nodes and in other numbers.
     NodeErrors { place: Option<String> },
+    /// Logs have uncaught panics or exceptions, starting with this one.
+    Panicked(Panic),
     /// A checker does not accept the history. Checkers are public, so they bring their own words.
     Rejected {
         kind: Kind,
@@ -118,6 +121,8 @@ pub enum Kind {
     CutShort,
     /// A node reported an error, such as a panic.
     NodeError,
+    /// A log has an uncaught panic or exception. Only its words say so, so it fails no run.
+    Panic,
     /// A node refused `init` or `topology` after an error. Its reply lacks the text of the error.
     RefusedStart,
     /// Nodes do not implement a request type.
@@ -169,6 +174,7 @@ impl Finding {
         match self {
             Finding::EarlyEnd { kind, .. } | Finding::Rejected { kind, .. } => *kind,
             Finding::NodeErrors { .. } => Kind::NodeError,
+            Finding::Panicked(_) => Kind::Panic,
             Finding::Stuck {
                 requires_progress, ..
             } if !requires_progress => Kind::Stuck,
@@ -203,6 +209,7 @@ impl Finding {
             Finding::EarlyEnd { problem, .. } => problem.name(),
             Finding::Rejected { name, .. } | Finding::UnusedOption(name) => name,
             Finding::NodeErrors { .. } => "node-error",
+            Finding::Panicked(_) => "panic",
             Finding::Stuck { symptoms, .. } => Symptom::name_of_all(symptoms),
             Finding::Unsettled(_) => "eventually",
             Finding::FailedCheck(_) => "a check of the test",
@@ -229,6 +236,7 @@ impl Finding {
         match self {
             Finding::EarlyEnd { problem, .. } => problem.place(),
             Finding::NodeErrors { place } | Finding::Rejected { place, .. } => place.as_deref(),
+            Finding::Panicked(first) => first.place.as_deref(),
             Finding::FailedCheck(check) => check.place.as_deref(),
             Finding::Unsettled(check) => Some(&check.place),
             _ => None,

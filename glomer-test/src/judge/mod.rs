@@ -113,7 +113,7 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
     let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
     let exposes_bug = ranked.iter().any(|index| is_wrong(*index));
     let is_reason = |index: usize| match kind(index) {
-        Kind::NodeError => weight(index) > Weight::Nothing,
+        Kind::NodeError | Kind::Panic => weight(index) > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
         Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
         Kind::NothingChecked | Kind::NoOperation if exposes_bug => false,
@@ -180,6 +180,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             ErrorRule::Warn => Weight::Caveat,
             ErrorRule::Tolerate => Weight::Nothing,
         },
+        Kind::Panic => Weight::Caveat,
         // Checkers may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise if !is_alone && answers.checked_no_success() => inconclusive,
         Kind::BrokenPromise => Weight::Invalid,

@@ -14,7 +14,7 @@ use crate::checks;
 use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::{Explanation, outages};
+use crate::explanation::{Explanation, error_codes, outages};
 use crate::judge::finding::{Finding, Kind};
 use crate::judge::rules::{ErrorRule, Rules};
 use crate::judge::{Inconclusive, Judgement, judge};
@@ -149,9 +149,12 @@ impl Judged {
         let caveats = caveats.filter_map(|finding| match finding.kind() {
             // The run has its own warnings for these.
             Kind::NodeError | Kind::UnusedOption => None,
+            // The explanation of any other run starts with the panic.
+            Kind::Panic if self.judgement.validity != Validity::True => None,
             // The probes alone can expose a bug.
             Kind::NoOperation if self.judgement.validity == Validity::False => None,
-            Kind::Stuck
+            Kind::Panic
+            | Kind::Stuck
             | Kind::Unanswered
             | Kind::SlowReplies
             | Kind::Doubt
@@ -171,6 +174,11 @@ impl Judged {
         });
         let logged = run.node_errors.unused_functions.iter();
         let self_waking = logged.filter(|text| is_self_waking(text)).cloned();
-        self_waking.chain(ended).chain(caveats).collect()
+        let codes = error_codes::warnings(run, plan);
+        self_waking
+            .chain(ended)
+            .chain(caveats)
+            .chain(codes)
+            .collect()
     }
 }

@@ -18,6 +18,7 @@ use crate::case::Case;
 use crate::checks::answers::{Lack, Missing};
 use crate::checks::verdicts::Verdicts;
 use crate::explanation::incident::without_backtraces;
+use crate::explanation::stderr;
 use crate::judge::finding::{Finding, Identity, Kind};
 use crate::judge::rules::{ErrorRule, Rules};
 
@@ -242,8 +243,9 @@ impl Tested {
     pub(crate) fn caveats(&self) -> impl Iterator<Item = (Identity, String)> {
         let errors = &self.run.node_errors;
         let caveats = self.judged.at(&self.judged.judgement.caveats);
-        let words = move |finding: &Finding| match (finding.kind(), errors.causes.first()) {
-            (Kind::NodeError, Some(first)) => {
+        let words = move |finding: &Finding| match (finding, errors.causes.first()) {
+            (Finding::Panicked(first), _) => stderr::panicked(first),
+            (Finding::NodeErrors { .. }, Some(first)) => {
                 let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
                 let who: &str = if is_alone { &first.node } else { "nodes" };
                 let count = counted(errors.total() as usize, "error");
@@ -252,6 +254,14 @@ impl Tested {
             _ => finding.reason(&self.run, &self.plan).headline().to_owned(),
         };
         caveats.map(move |caveat| (caveat.identity(), words(caveat)))
+    }
+
+    /// Returns the first uncaught panic or exception in the logs, as a warning.
+    #[doc(hidden)]
+    pub fn panic(&self) -> Option<String> {
+        let mut findings = self.judged.findings.iter();
+        let panic = findings.find(|finding| finding.kind() == Kind::Panic)?;
+        Some(panic.warning(&self.run, &self.plan))
     }
 
     /// Returns whether the run is neither valid nor excused.

@@ -1,7 +1,8 @@
 //! Finds the first difference between two runs with the same seed.
 
+use std::collections::BTreeSet;
 use std::env::consts::{ARCH, OS};
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::fs;
 use std::path::Path;
 
@@ -11,20 +12,41 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::driver::NodeName;
 
-/// Returns the usual sources of nondeterminism, and the remedies that work on this system.
+/// Returns the usual sources of nondeterminism in a Glomer node, and the remedies that work on this system.
 pub fn causes() -> String {
     causes_on(OS, ARCH)
+}
+
+/// Returns the sources of nondeterminism in a process, which may be written in any language.
+pub fn causes_in_process(is_traced: bool) -> String {
+    if is_traced {
+        return "look for input from the network or from files outside of the run, random numbers of the processor \
+            (`std::random_device` in C++), the name of the working directory, and ids of threads or child processes in messages"
+            .to_owned();
+    }
+    let causes = "look for random numbers and clocks of the system (in Rust, `thread_rng` and `Instant::now`), \
+        files, threads, and iteration over hash tables";
+    if has_tracer(OS, ARCH) {
+        format!("{causes}. With --traced, these follow from the seed")
+    } else {
+        causes.to_owned()
+    }
+}
+
+fn has_tracer(system: &str, processor: &str) -> bool {
+    matches!((system, processor), ("linux", "x86_64" | "aarch64"))
 }
 
 fn causes_on(system: &str, processor: &str) -> String {
     let causes = "look for random numbers of the system (`thread_rng`, `rand::rng`, `getrandom`), system clocks \
         (use `cx.now()`), files, threads, `static` variables, and iteration over a HashMap or HashSet (use a BTreeMap or BTreeSet)";
-    match (system, processor) {
-        ("linux", "x86_64" | "aarch64") => format!(
+    if has_tracer(system, processor) {
+        format!(
             "{causes}. If a library has them, run the node with `glomer test --clock virtual --traced`; in a \
              `Test`, the feature `seeded-hashes` fixes the order of hash tables"
-        ),
-        _ => causes.to_owned(),
+        )
+    } else {
+        causes.to_owned()
     }
 }
 
@@ -87,29 +109,59 @@ fn describe(event: &NetEvent) -> String {
     format!("{kind:?} of {src} → {dest} #{id} at {seconds:.6} s: {body}").to_lowercase()
 }
 
-/// Describes the first difference between the standard error of nodes in two runs. With
-/// `are_truncated`, a log may end anywhere, so only the common length counts.
+/// Describes the first difference between the standard error of nodes in two runs, each with the folder of its
+/// logs. With `are_truncated`, a log may end anywhere, so only the lines that both have count.
 pub fn between_logs(
     nodes: &[NodeName],
-    first: &Path,
-    second: &Path,
+    runs: [(&Run, &Path); 2],
     are_truncated: bool,
 ) -> Option<String> {
     nodes.iter().find_map(|node| {
-        let logs = [first, second].map(|logs| fs::read(node.file(logs, "log")).unwrap_or_default());
-        let common = logs[0].len().min(logs[1].len());
-        let [first, second] = logs.map(|mut bytes| {
-            if are_truncated {
-                bytes.truncate(common);
-            }
-            String::from_utf8_lossy(&bytes).into_owned()
+        let logs = runs.map(|(_, logs)| fs::read(node.file(logs, "log")).unwrap_or_default());
+        let whole_lines = |log: &[u8]| memchr::memchr_iter(b'\n', log).count();
+        let common = whole_lines(&logs[0]).min(whole_lines(&logs[1]));
+        let logs = logs.each_ref().map(|log| String::from_utf8_lossy(log));
+        let [first, second] = [0, 1].map(|index| {
+            let ids = &runs[index].0.journal.stderr.ids;
+            let lines = logs[index].lines().map(move |text| LogLine { text, ids });
+            lines.take(if are_truncated { common } else { usize::MAX })
         });
-        first_difference(
-            &format!("line of {node}.log"),
-            first.lines(),
-            second.lines(),
-        )
+        first_difference(&format!("in {node}.log, line"), first, second)
     })
+}
+
+/// A line of a log. Lines are equal if they differ only in the ids of threads and child processes.
+struct LogLine<'a> {
+    text: &'a str,
+    ids: &'a BTreeSet<u32>,
+}
+
+impl LogLine<'_> {
+    /// Splits the line into numbers and the text between them.
+    fn parts(&self) -> impl Iterator<Item = &[u8]> {
+        let bytes = self.text.as_bytes();
+        bytes.chunk_by(|one, next| one.is_ascii_digit() == next.is_ascii_digit())
+    }
+
+    fn is_id(&self, part: &[u8]) -> bool {
+        let number = str::from_utf8(part).ok().and_then(|part| part.parse().ok());
+        number.is_some_and(|number| self.ids.contains(&number))
+    }
+}
+
+impl PartialEq for LogLine<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        let is_same = |(one, two)| one == two || self.is_id(one) && other.is_id(two);
+        self.text == other.text
+            || self.parts().count() == other.parts().count()
+                && self.parts().zip(other.parts()).all(is_same)
+    }
+}
+
+impl Display for LogLine<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.text)
+    }
 }
 
 fn first_difference<T: Display + PartialEq>(

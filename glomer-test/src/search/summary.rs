@@ -442,9 +442,10 @@ impl Summary {
             .map(|cases| Shortfall::Unreached(cases).to_string())
     }
 
-    /// Returns the caveat about requests that never got a reply.
-    pub fn unanswered(&self) -> Option<String> {
-        self.first_caveat(Kind::Unanswered)
+    /// Returns the caveat about a panic, or else about requests that never got a reply.
+    pub fn caveat_of_challenge(&self) -> Option<String> {
+        self.first_caveat(Kind::Panic)
+            .or(self.first_caveat(Kind::Unanswered))
             .map(|group| self.describe(group))
     }
 
@@ -484,7 +485,7 @@ impl Summary {
             ));
         }
         let most_frequent = by_frequency(&self.caveats).first().copied();
-        let Some(group) = stuck.or(most_frequent) else {
+        let Some(group) = stuck.or(self.first_caveat(Kind::Panic)).or(most_frequent) else {
             let unrepeatable = self
                 .unrepeatable
                 .as_ref()

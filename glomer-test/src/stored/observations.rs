@@ -6,6 +6,7 @@ use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_engine::internal::drivers::run::{Incident, Run, Unsettled};
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::epilogue::Epilogue;
+use glomer_engine::internal::engine::stderr::Stderr;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::FailedCheck;
@@ -41,6 +42,8 @@ pub struct Observations {
     errors: Vec<Cause>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unhandled: Vec<ErrorEvent>,
+    #[serde(skip_serializing_if = "Stderr::is_empty")]
+    stderr: Stderr,
     /// The failed checks of a test, and its notes. Earlier versions have both only under
     /// `objections`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,6 +83,7 @@ impl Observations {
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
             unhandled: run.unhandled.clone(),
+            stderr: run.journal.stderr.clone(),
             of_test: Some((
                 tested.remarks.failed_checks.clone(),
                 tested.remarks.notes.clone(),
@@ -114,5 +118,6 @@ impl Observations {
             run.node_errors.causes = self.errors;
         }
         run.unhandled = self.unhandled;
+        run.journal.stderr = self.stderr;
     }
 }

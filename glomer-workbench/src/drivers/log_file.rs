@@ -7,7 +7,9 @@ use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use memchr::{memchr, memmem, memrchr};
+use memchr::{memchr, memmem, memrchr, memrchr_iter};
+
+use super::panics;
 
 /// Prefixes of the lines that survive truncation, because verdicts depend on them.
 const REPORTS: [&str; 2] = ["\nglomer error: ", "\nglomer warn: "];
@@ -29,6 +31,8 @@ pub(super) struct LogFile {
     tail_offset: u64,
     /// The spared lines of each kind.
     spared: [Vec<u8>; 2],
+    /// The lines around the first uncaught panic.
+    panic: Vec<u8>,
 }
 
 impl LogFile {
@@ -41,6 +45,7 @@ impl LogFile {
             tail_position: 0,
             tail_offset: 0,
             spared: Default::default(),
+            panic: Vec::new(),
         })
     }
 
@@ -111,7 +116,7 @@ impl LogFile {
             self.missing(),
             self.limit
         );
-        let mut rest = [&self.spared.concat(), note.as_bytes()].concat();
+        let mut rest = [&self.spared.concat(), &self.panic, note.as_bytes()].concat();
         self.tail_offset = self.head + rest.len() as u64;
         rest.extend(self.read(start, quarter)?);
         self.file.write_all_at(&rest, self.head)?;
@@ -123,6 +128,14 @@ impl LogFile {
         for from in (self.tail_offset..end).step_by(PIECE as usize) {
             let length = PIECE.min(end - from);
             let piece = self.read(from - 1, length + LINE)?;
+            if self.panic.is_empty()
+                && let Some(at) = panics::first_offset(&piece).filter(|at| *at as u64 <= length)
+            {
+                // Python names the thread in the line before.
+                let start = memrchr_iter(b'\n', &piece[..at]).nth(2).unwrap_or(0);
+                let report = self.read(from - 1 + start as u64, LINE)?;
+                self.panic = report[..memrchr(b'\n', &report).unwrap_or(0)].to_vec();
+            }
             for (report, spared) in REPORTS.iter().zip(&mut self.spared) {
                 for start in memmem::find_iter(&piece, report) {
                     if start as u64 >= length || spared.len() as u64 > self.limit / 16 {
@@ -153,6 +166,9 @@ mod tests {
         let mut log = LogFile::open(node.path(), LIMIT).unwrap();
         let line = |number: usize| match number % 1_000 {
             500 => format!("glomer error: {number}\n"),
+            _ if number % 30_000 == 29_999 => {
+                format!("thread 'a' panicked at a.rs:{number}:\nno\n")
+            }
             _ => format!("line {number}\n"),
         };
         let lines: Vec<String> = (0..100_000).map(line).collect();
@@ -174,6 +190,11 @@ mod tests {
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);
+        let first = &panics::find("n0", &log)[0];
+        assert_eq!(
+            (first.place.as_deref(), &*first.message),
+            (Some("a.rs:29999"), "no")
+        );
         assert_eq!(log.matches("bytes are omitted here").count(), 1);
         for period in [7_001, 33_333, 99_999] {
             assert!(truncated_log(period) == log, "{period}");

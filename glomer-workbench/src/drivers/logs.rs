@@ -1,7 +1,8 @@
 //! The files with the standard error of processes, one for each node.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::{self, BufReader};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -14,7 +15,9 @@ use glomer_test::internal::stored::folder::with_path;
 use glomer_test::internal::stored::logs::{LOG, TIMES, times_text};
 use nix::sys::signal::Signal;
 
+use super::last_lines::of_each_kind;
 use super::log_file::LogFile;
+use super::panics;
 use super::process::NodeProcess;
 use super::stderr::{FOLLOWED, last_lines, take_lines, take_self_waking};
 
@@ -40,6 +43,8 @@ pub(super) struct NodeLogs {
     /// Maximum size of each log in bytes.
     limit: u64,
     watched: Instant,
+    /// The ids of the threads and child processes of traced nodes, which their logs may show.
+    pub(super) ids: BTreeSet<u32>,
 }
 
 #[derive(Default)]
@@ -82,6 +87,7 @@ impl NodeLogs {
             logs: logs.collect(),
             limit: (ALL_BYTES / nodes.len().max(1) as u64).clamp(LEAST_BYTES, MAX_BYTES),
             watched: Instant::now(),
+            ids: BTreeSet::new(),
         })
     }
 
@@ -239,23 +245,39 @@ impl NodeLogs {
         Ok(errors)
     }
 
-    /// Adds the errors that no client saw to the finished run.
+    /// Adds to the finished run the errors that no client saw, the uncaught panics, and the last lines of stuck nodes.
     pub(super) fn add_unhandled(&self, run: &mut Run) -> io::Result<()> {
         let mut errors = UnhandledErrors::default();
-        for NodeLog {
-            node, path, marks, ..
-        } in &self.logs
+        let stuck = run.stuck_nodes();
+        for (
+            index,
+            NodeLog {
+                node, path, marks, ..
+            },
+        ) in self.logs.iter().enumerate()
         {
+            let log = match fs::read(path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                log => log?,
+            };
             // In real time, a mark may come long after its line.
-            let marks: &[(Duration, u64)] = match run.timing {
+            let exact_marks: &[(Duration, u64)] = match run.timing {
                 Timing::Virtual { .. } => marks,
                 Timing::Real { .. } | Timing::Elsewhere => &[],
             };
-            match File::open(path) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                log => errors.read(node, BufReader::new(log?), marks)?,
+            errors.read(node, &*log, exact_marks)?;
+            let log = String::from_utf8_lossy(&log);
+            run.journal.stderr.panics.extend(panics::find(node, &log));
+            if stuck.contains(&index) {
+                let lines = of_each_kind(&log, |end| {
+                    let mark = marks.get(marks.partition_point(|(_, length)| *length < end));
+                    mark.map_or(i64::MAX, |(time, _)| run.time_of(*time))
+                });
+                let lines = (!lines.is_empty()).then(|| (node.clone(), lines));
+                run.journal.stderr.last_lines.extend(lines);
             }
         }
+        run.journal.stderr.ids = self.ids.clone();
         errors.finish(run);
         Ok(())
     }

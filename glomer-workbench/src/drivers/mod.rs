@@ -5,10 +5,12 @@
 mod alarm;
 mod backlog;
 pub mod disks;
+mod last_lines;
 mod log_file;
 pub mod logs;
 mod nodes;
 mod open_files;
+mod panics;
 pub mod process;
 pub mod processes;
 pub mod progress;

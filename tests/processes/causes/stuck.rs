@@ -120,7 +120,7 @@ fn a_write_that_never_shows_is_explained_like_a_lost_value() {
     let add = json!([{"thread": 0, "at": 0, "f": "add", "value": "0"}]);
     let tests = probing(Test::new(workloads::GSet::default()), "g-set", add).run::<Spoke>();
     let said = [
-        "a write that is stuck",
+        "still missing a write",
         "n2 acknowledged value",
         "n0 got it; nobody sent it to n1.",
     ];

@@ -44,7 +44,7 @@ fn never_showing_a_probe_is_a_lack_of_progress() {
         tests
             .warnings()
             .concat()
-            .contains("n0 is waiting for a write")
+            .contains("n0 is still missing a write")
     );
     tests.assert_valid();
 }

@@ -13,8 +13,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{fs, io};
 
+use clap::ValueEnum;
 use clap::builder::PossibleValuesParser;
+use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
 use glomer_test::internal::explanation::incident::without_backtraces;
@@ -29,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use self::table::{CHALLENGES, Challenge};
 use crate::command::options::Output;
 use crate::command::options::program::{self, ProgramOptions};
+use crate::command::terminal::brief::servers;
 use crate::command::terminal::layout::{fitted, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::{Job, Logs};
@@ -66,6 +70,10 @@ pub struct Args {
     /// have many messages.
     #[arg(long, value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
+
+    /// Topology that the broadcast challenges suggest to the nodes. Default: grid
+    #[arg(long, value_name = "SPEC")]
+    topology: Option<Topology>,
 
     /// Directory for the results, and for the list of completed challenges
     #[arg(long, value_name = "DIR", default_value = "store")]
@@ -163,6 +171,9 @@ struct ChallengeResult {
     /// Messages between nodes, and between nodes and services, per operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     messages_per_operation: Option<f64>,
+    /// Those whose messages that figure counts, in words.
+    #[serde(skip)]
+    servers: &'static str,
     /// Number of runs. The last one has these results.
     #[serde(default = "one")]
     runs: u64,
@@ -175,7 +186,7 @@ struct ChallengeResult {
     /// What looks wrong and does not decide the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
-    /// The requests that never got a reply. Maelstrom allows them, so the challenge is still done.
+    /// A panic, or the requests that never got a reply. Maelstrom allows both, so the challenge is still done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     caveat: Option<String>,
     /// What the runs examined.
@@ -218,6 +229,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         .collect();
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
+    if args.topology.is_some() && !wanted.iter().any(|challenge| challenge.has_topology()) {
+        print_error(&"--topology has no effect here, because only challenge 3 has a topology");
+    }
     ignored_variables().for_each(|warning| print_error(&warning));
     let interrupt = signals::interrupt()?;
     let mut outcomes = Vec::new();
@@ -286,6 +300,7 @@ impl Challenge {
             },
             args: args.args.clone(),
             clock: Some(args.clock),
+            topology: args.topology.filter(|_| self.has_topology()),
             // With these two, a stuck node or a late value fails the run, including when the user
             // reproduces it.
             require_progress: Some(true),
@@ -362,6 +377,9 @@ impl Challenge {
         let mut words = this_program();
         words.extend(["challenge", self.name, "--clock", "virtual"].map(str::to_owned));
         words.extend(args.program.iter().flat_map(ProgramOptions::to_args));
+        if let Some(topology) = args.topology.and_then(|shape| shape.to_possible_value()) {
+            words.extend(option("topology", topology.get_name()));
+        }
         if !args.args.is_empty() {
             words.push("--".to_owned());
             words.extend_from_slice(&args.args);
@@ -370,6 +388,10 @@ impl Challenge {
             "One run with faults shows little, since each run has others. To try more:\n  {}",
             shell_command(&words)
         ))
+    }
+
+    fn has_topology(&self) -> bool {
+        self.workload == Broadcast::NAME
     }
 
     fn has_faults(&self) -> bool {
@@ -400,10 +422,14 @@ impl Challenge {
     }
 
     fn outcome(&self, tested: &Tested, summary: &Summary, saver: &Saver<'_>) -> ChallengeResult {
-        let warnings = match summary.total() {
+        let mut warnings = match summary.total() {
             1 => tested.results.warnings.clone(),
             _ => summary.warnings_of_runs(),
         };
+        // The smallest run replaces the reasons of this one, and may lack its panic.
+        if tested.validity() != Validity::True && saver.smallest.is_some() {
+            warnings.splice(0..0, tested.panic());
+        }
         ChallengeResult {
             challenge: self.name.to_owned(),
             done: self.ending(tested) == Ending::Valid,
@@ -413,6 +439,7 @@ impl Challenge {
             },
             targets: self.met(tested),
             messages_per_operation: tested.results.messages_per_operation,
+            servers: servers(tested),
             runs: summary.total(),
             evidence: summary.evidence(),
             why: tested.why().lines().map(str::to_owned).collect(),
@@ -421,7 +448,7 @@ impl Challenge {
                 .map(str::to_owned)
                 .collect(),
             warnings,
-            caveat: summary.unanswered(),
+            caveat: summary.caveat_of_challenge(),
             command: saver.job.command(tested, &saver.dir),
             results: saver.dir.join("index.html").display().to_string(),
         }
@@ -469,11 +496,17 @@ impl TargetResult {
         let TargetResult {
             what, below, unit, ..
         } = self;
-        let word = if self.met { "met" } else { "missed" };
+        let word = if self.met { "met:" } else { "missed: must be" };
+        // Only a count has the limit 1.
+        let goal = if *below == 1.0 {
+            "0".to_owned()
+        } else {
+            format!("below {below}{unit}")
+        };
         let figure = self.figure.map_or("not measured".to_owned(), |figure| {
             format!("{}{unit}", (figure * 100.0).round() / 100.0)
         });
-        format!("{what} {figure} ({word}: below {below}{unit})")
+        format!("{what} {figure} ({word} {goal})")
     }
 }
 
@@ -526,8 +559,12 @@ impl ChallengeResult {
     /// figure by which to compare solutions.
     fn cost(&self) -> Option<String> {
         let each = self.messages_per_operation?;
-        (self.done && self.targets.is_empty() && each > 0.0)
-            .then(|| format!("messages between nodes for an operation {each:.2} (no target)"))
+        (self.done && self.targets.is_empty() && each > 0.0).then(|| {
+            format!(
+                "messages between {} for an operation {each:.2} (no target)",
+                self.servers
+            )
+        })
     }
 
     /// Says how many runs passed, if there were several.

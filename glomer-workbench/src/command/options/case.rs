@@ -388,6 +388,12 @@ impl CaseOptions {
             None => Vec::new(),
         };
         names.extend(self.nodes.iter().chain(&self.node).cloned());
+        if let Some(file) = self.nodes_file.as_ref().filter(|_| names.is_empty()) {
+            return Err(format!(
+                "--nodes-file {}: the file has no names; write one on each line, or use --node-count",
+                file.display()
+            ));
+        }
         NodeName::of_test(&names).map_err(|(_, error)| error.to_string())?;
         Ok(names)
     }

@@ -1,11 +1,12 @@
 //! Finds or builds the program that the nodes run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, ErrorKind, IsTerminal};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use glomer_checkers_core::internal::listed;
 use glomer_test::internal::case::NodeProgram;
 use serde::Deserialize;
 
@@ -48,7 +49,8 @@ pub(crate) const GROUP: &str = "Program";
 pub struct ProgramOptions {
     /// Path to the program that runs a node
     ///
-    /// With --package, this is the name of one of its binaries, as for `cargo run`.
+    /// If no such file exists, this is the name of a binary of the workspace or of --package, as for
+    /// `cargo run`.
     #[arg(long, value_name = "PATH", conflicts_with = "example")]
     #[arg(help_heading = "What to run")]
     bin: Option<PathBuf>,
@@ -125,8 +127,15 @@ impl ProgramOptions {
             _ if self.is_empty() => Err(io::Error::other(
                 "the run does not name a program, since a test stored it, or it ran over NATS",
             )),
-            (Some(path), None) => executable(path),
-            (Some(path), Some(package)) if path.exists() || path.components().count() > 1 => {
+            (Some(path), None) => match package_of_binary(path)? {
+                Some(package) => ProgramOptions {
+                    package: Some(package),
+                    ..self.clone()
+                }
+                .build(),
+                None => executable(path),
+            },
+            (Some(path), Some(package)) if !is_name(path) => {
                 let path = path.display();
                 Err(io::Error::other(format!(
                     "the path --bin {path} cannot be used with --package {package}; with a package, \
@@ -198,6 +207,10 @@ impl ProgramOptions {
         let bin = self.bin.as_ref().map(|name| name.display().to_string());
         let wanted = self.example.as_ref().or(self.binary.as_ref());
         let wanted = wanted.or(bin.as_ref()).or(self.package.as_ref());
+        let names = programs
+            .iter()
+            .filter_map(|path| path.file_name()?.to_str());
+        let remedy = select_one(names);
         if programs.len() > 1 {
             programs.retain(|path| {
                 path.file_name().and_then(|name| name.to_str()) == wanted.map(String::as_str)
@@ -206,7 +219,7 @@ impl ProgramOptions {
         match programs.pop() {
             Some(program) if programs.is_empty() => Ok(program),
             _ => Err(io::Error::other(format!(
-                "{} has no binary of that name; select one with --bin PATH",
+                "{} has no binary of that name{remedy}",
                 self.to_args().join(" ")
             ))),
         }
@@ -219,6 +232,21 @@ struct Metadata {
     packages: Vec<Package>,
     /// The packages that `cargo run` chooses from in the current directory.
     workspace_default_members: Vec<String>,
+}
+
+impl Metadata {
+    /// Returns the names of all binaries, each with its package.
+    fn binaries(&self) -> impl Iterator<Item = (&Package, &str)> {
+        self.packages.iter().flat_map(|package| {
+            let targets = package.targets.iter();
+            let binaries = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
+            binaries.map(move |target| (package, target.name.as_str()))
+        })
+    }
+
+    fn is_default(&self, package: &Package) -> bool {
+        self.workspace_default_members.contains(&package.id)
+    }
 }
 
 #[derive(Deserialize)]
@@ -257,28 +285,55 @@ fn metadata() -> io::Result<Metadata> {
 /// # Errors
 /// If the current directory is not in a crate, or the crate has no binary or several.
 pub(crate) fn current_binary() -> io::Result<ProgramOptions> {
-    let Metadata {
-        packages,
-        workspace_default_members: members,
-    } = metadata()?;
-    let mut binaries = Vec::new();
-    for package in packages
-        .iter()
-        .filter(|package| members.contains(&package.id))
-    {
-        let targets = package.targets.iter();
-        let targets = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
-        binaries.extend(targets.map(|target| (&package.name, &target.name)));
-    }
+    let metadata = metadata()?;
+    let mut binaries: Vec<_> = metadata.binaries().collect();
+    binaries.retain(|(package, _)| metadata.is_default(package));
     let [(package, binary)] = binaries[..] else {
         return Err(io::Error::other(format!(
             "Cargo finds {} binaries in this folder; select the program with --bin PATH, \
-             --package NAME or --example NAME",
+             --bin NAME, --package NAME or --example NAME",
             binaries.len()
         )));
     };
     print_error(&format!("Testing {binary}, the only binary of this crate."));
-    Ok(ProgramOptions::or_package(None, package))
+    Ok(ProgramOptions::or_package(None, &package.name))
+}
+
+/// Returns whether `--bin` may be the name of a binary. A folder may have the same name, as a member of a workspace does.
+fn is_name(bin: &Path) -> bool {
+    !bin.is_file() && bin.file_name() == Some(bin.as_os_str())
+}
+
+/// Returns the package of the workspace that has a binary with this name, if `bin` is a name.
+fn package_of_binary(bin: &Path) -> io::Result<Option<String>> {
+    let Some(Ok(metadata)) = is_name(bin).then(metadata) else {
+        return Ok(None);
+    };
+    let named = metadata
+        .binaries()
+        .filter(|(_, name)| bin == Path::new(name));
+    let mut packages: Vec<&Package> = named.map(|(package, _)| package).collect();
+    if packages.iter().any(|package| metadata.is_default(package)) {
+        packages.retain(|package| metadata.is_default(package));
+    }
+    let names: Vec<&str> = packages.iter().map(|package| &*package.name).collect();
+    if names.len() > 1 {
+        return Err(io::Error::other(format!(
+            "--bin {}: the packages {} each have such a binary; add --package NAME",
+            bin.display(),
+            listed(&names)
+        )));
+    }
+    Ok(names.first().map(|name| (*name).to_owned()))
+}
+
+/// Returns the end of an error that says how to select one of these binaries.
+fn select_one<'a>(binaries: impl Iterator<Item = &'a str>) -> String {
+    let names = Vec::from_iter(BTreeSet::from_iter(binaries));
+    if names.is_empty() {
+        return String::new();
+    }
+    format!("; --bin NAME builds and runs one of {}", names.join(", "))
 }
 
 /// Returns the binaries and examples of the workspace by name. Names have `_` instead of `-`, and
@@ -361,8 +416,8 @@ fn instead_of_folder(path: &Path) -> String {
 fn missing(path: &Path) -> String {
     let full = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let mut text = format!("{} does not exist", full.display());
-    let here = std::env::current_dir().unwrap_or_default();
-    if here.ancestors().any(|dir| dir.join("Cargo.toml").is_file()) {
+    if let Ok(metadata) = metadata() {
+        text += &select_one(metadata.binaries().map(|(_, name)| name));
         text.push_str("; --package NAME or --example NAME builds a program of this workspace");
     }
     text

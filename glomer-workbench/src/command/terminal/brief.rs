@@ -7,6 +7,7 @@ use std::io::{self, IsTerminal};
 use clap::builder::styling::{AnsiColor, Style};
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::set_full;
+use glomer_runtime::driver::is_service;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
@@ -68,6 +69,16 @@ impl Paint {
     }
 }
 
+/// Names those whose messages the figure of the servers counts.
+pub(crate) fn servers(tested: &Tested) -> &'static str {
+    let mut events = tested.run.journal.events().iter();
+    if events.any(|event| is_service(&event.dest)) {
+        "nodes and services"
+    } else {
+        "nodes"
+    }
+}
+
 /// Returns the main figures of a run: the results of its operations, and the messages between
 /// nodes.
 pub(crate) fn brief(tested: &Tested) -> String {
@@ -105,8 +116,9 @@ pub(crate) fn brief(tested: &Tested) -> String {
     if tested.run.journal.total() > 0 {
         let _ = writeln!(
             text,
-            "  {:width$}  {sent:>6} between nodes, {each:.2} an operation",
-            "messages"
+            "  {:width$}  {sent:>6} between {}, {each:.2} an operation",
+            "messages",
+            servers(tested)
         );
     }
     if tested.run.journal.total() > 0 && !tested.plan.has_probes() {

@@ -12,7 +12,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::difference::{self, causes};
+use glomer_test::internal::search::difference::{self, causes_in_process};
 use glomer_test::internal::search::shrink::{Limits, TURNS};
 use glomer_test::internal::search::{Nodes, Purpose, locked};
 
@@ -50,12 +50,12 @@ impl Nodes for Job<'_> {
         }
         self.progress_of(tested.seed)
             .set_activity("repeating the run");
+        let is_traced = self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan);
         match self.difference(&tested, &self.logs.thread_dir(thread)) {
             Ok(None) => tested,
             Ok(Some(difference)) => tested.unrepeatable(format!(
-                "a second run with this seed was different, so the nodes are not deterministic; {}. In other \
-                 languages, look for std::random_device and the numbers of child processes. {difference}",
-                causes()
+                "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
+                causes_in_process(is_traced)
             )),
             // A full disk must not hide the failure.
             Err(error) => tested.amended(|_, remarks| {
@@ -163,8 +163,10 @@ impl Job<'_> {
         let found = match &second.problem {
             Some(problem) if !problem.depends_on_the_seed() => None,
             // An early end kills nodes while they may still write.
-            end => difference::between(&tested.run, &second)
-                .or_else(|| difference::between_logs(&nodes, logs, &again, end.is_some())),
+            end => difference::between(&tested.run, &second).or_else(|| {
+                let runs = [(&tested.run, logs), (&second, &*again)];
+                difference::between_logs(&nodes, runs, end.is_some())
+            }),
         };
         remove(&again)?;
         Ok(found)
@@ -228,7 +230,7 @@ impl Job<'_> {
                     always: case.always.as_ref().map(Path::new),
                     eventually: case.eventually.as_ref().map(Path::new),
                 };
-                let run = if case.traced == Some(true) || plan.fault_for_tracer().is_some() {
+                let run = if needs_tracer(case, &plan) {
                     virtual_processes::run_traced
                 } else {
                     virtual_processes::run_any
@@ -245,6 +247,11 @@ impl Job<'_> {
             }
         }
     }
+}
+
+/// Returns whether even nodes that speak the clock protocol run under the tracer.
+fn needs_tracer(case: &Case, plan: &Plan) -> bool {
+    case.traced == Some(true) || plan.fault_for_tracer().is_some()
 }
 
 /// Removes a folder, if it exists.

@@ -121,6 +121,7 @@ impl Traced {
                 }
             }
         };
+        logs.ids.extend(self.program.new_ids());
         if self.unfinished.is_empty() {
             self.unfinished = output;
         } else {

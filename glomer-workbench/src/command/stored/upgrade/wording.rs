@@ -1,11 +1,9 @@
 //! Rewords stored warnings. Today's checks repeat many of them, and only those with equal headlines merge into one.
 
 /// Former phrases, and today's.
-const PHRASES: [(&str, &str); 6] = [
-    (
-        "stuck on a write that never shows",
-        "waiting for a write that is stuck",
-    ),
+const PHRASES: [(&str, &str); 7] = [
+    ("stuck on a write that never shows", "still missing a write"),
+    ("waiting for a write that is stuck", "still missing a write"),
     ("n a calm network", "n a healed network"),
     ("so the run shows nothing", "so the run is inconclusive"),
     (

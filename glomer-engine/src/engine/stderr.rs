@@ -1,0 +1,51 @@
+//! What the standard error of processes shows, apart from the lines that nodes write for Glomer.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+/// What a driver found in the logs of all nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Stderr {
+    /// For each node and source location, the first panic. Those of a node are in the order of its log.
+    pub panics: Vec<Panic>,
+    /// For each stuck node, its last line of each kind, oldest first.
+    pub last_lines: BTreeMap<String, Vec<LogLine>>,
+    /// The ids of threads and child processes under the tracer, which the seed does not determine.
+    #[serde(skip)]
+    pub ids: BTreeSet<u32>,
+}
+
+impl Stderr {
+    /// Returns whether it has nothing to store.
+    pub fn is_empty(&self) -> bool {
+        self.panics.is_empty() && self.last_lines.is_empty()
+    }
+}
+
+/// An uncaught panic or exception, as the runtime of a language printed it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Panic {
+    /// Name of the node.
+    pub node: String,
+    /// Whether the language calls it an exception.
+    pub is_exception: bool,
+    /// The source location, if the runtime printed one.
+    pub place: Option<String>,
+    /// The first line of the message.
+    pub message: String,
+    /// Number of the node's panics at this source location.
+    pub count: usize,
+}
+
+/// The last of the lines in a log that differ only in their data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogLine {
+    /// The line, shortened if it is long.
+    pub text: String,
+    /// When the node wrote the first such line, in ns on the scale of the history.
+    pub since: i64,
+    /// Whether it wrote more than one.
+    pub recurs: bool,
+}

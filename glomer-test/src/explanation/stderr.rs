@@ -1,0 +1,86 @@
+//! Quotes the standard error of nodes: uncaught panics and exceptions, and the last lines of a stuck node.
+
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::SettingExt;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::stderr::{LogLine, Panic};
+
+/// Maximum number of further source locations, and of last lines.
+const SHOWN: usize = 3;
+
+/// Says what happened, and where: `n0 panicked at src/main.rs:16:59`.
+pub(crate) fn panicked(panic: &Panic) -> String {
+    let verb = if panic.is_exception {
+        "had an uncaught exception"
+    } else {
+        "panicked"
+    };
+    match &panic.place {
+        Some(place) => format!("{} {verb} at {place}", panic.node),
+        None => format!("{} {verb}", panic.node),
+    }
+}
+
+/// Returns the reason for the panics of a run, which begins with `first`.
+pub(super) fn panics_reason(first: &Panic, run: &Run) -> Reason {
+    let described = |panic: &Panic| {
+        let text = format!("{}: {}", panicked(panic), panic.message);
+        text.trim_end_matches(['.', ':', ' ']).to_owned()
+    };
+    let panics = &run.journal.stderr.panics;
+    let mut reason = Reason::new(described(first));
+    let mut places = vec![&first.place];
+    for panic in panics {
+        if places.len() <= SHOWN && !places.contains(&&panic.place) {
+            places.push(&panic.place);
+            reason = reason.because(format!("{}.", described(panic)), []);
+        }
+    }
+    let log = format!("node-logs/{}.log", first.node);
+    let end = match panics.iter().map(|panic| panic.count).sum::<usize>() {
+        1 => format!("See {log}."),
+        count if first.is_exception => format!("The logs have {count} exceptions; see {log}."),
+        count => format!("The logs have {count} panics; see {log}."),
+    };
+    reason.name_nodes([first.node.as_str()]);
+    reason.because(end, [])
+}
+
+/// Adds the last lines of a node that has been stuck since this time. A line is routine if the node wrote others
+/// like it and went on to serve a request, or has written them ever since its start.
+pub(super) fn with_last_lines(
+    reason: Reason,
+    node: &str,
+    since: i64,
+    run: &Run,
+    plan: &Plan,
+) -> Reason {
+    let stderr = &run.journal.stderr;
+    // A panic has a reason of its own.
+    let has_panicked = stderr.panics.iter().any(|panic| panic.node == node);
+    let Some(lines) = stderr.last_lines.get(node).filter(|_| !has_panicked) else {
+        return reason;
+    };
+    let cast = plan.setting.cast();
+    let served = run.pairs().into_iter().rfind(|(begun, ended)| {
+        ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= since)
+            && cast.node_of(begun, *ended) == Some(node)
+    });
+    let is_routine = |line: &LogLine| match served {
+        Some((begun, _)) => line.since < begun.time,
+        None => line.since <= 0 && line.recurs,
+    };
+    let unusual = lines.iter().filter(|line| !is_routine(line));
+    let quoted: Vec<String> = unusual.map(|line| format!("`{}`", line.text)).collect();
+    if quoted.is_empty() {
+        return reason;
+    }
+    let last = quoted[quoted.len().saturating_sub(SHOWN)..].join(", ");
+    reason.because(
+        format!("Apart from routine lines, the standard error of {node} ends with {last}."),
+        [],
+    )
+}

@@ -1,0 +1,266 @@
+//! Finds uncaught panics and exceptions in a log, by the words that the runtimes of languages print.
+
+use glomer_engine::internal::engine::stderr::Panic;
+use glomer_engine::internal::text::excerpt;
+use memchr::memmem;
+
+/// Maximum number of source locations of a node.
+const MAX_PLACES: usize = 20;
+/// Maximum number of lines of a report.
+const LINES: usize = 200;
+
+const TRACEBACK: &str = "Traceback (most recent call last):\n";
+
+/// The source location, if any, and the message.
+type Report = (Option<String>, String);
+
+struct Language {
+    /// Text that each report has.
+    mark: &'static str,
+    is_exception: bool,
+    /// Reads a report from the log before the mark and the log after it. Returns `None` for other text.
+    read: fn(&str, &str) -> Option<Report>,
+}
+
+#[rustfmt::skip]
+const LANGUAGES: [Language; 5] = [
+    Language { mark: " panicked at ", is_exception: false, read: rust },
+    Language { mark: "\n\ngoroutine ", is_exception: false, read: go },
+    Language { mark: TRACEBACK, is_exception: true, read: python },
+    Language { mark: "Exception in thread \"", is_exception: true, read: java },
+    Language { mark: "\n\nNode.js v", is_exception: true, read: node_js },
+];
+
+/// ```text
+/// thread 'worker' (4711) panicked at src/main.rs:16:59:
+/// no such key
+/// ```
+fn rust(before: &str, after: &str) -> Option<Report> {
+    before.rsplit('\n').next()?.find("thread '")?;
+    let mut lines = after.lines();
+    let first = lines.next()?;
+    // Before Rust 1.73, the message came first, in quotes.
+    let (message, place) = match first.strip_prefix('\'') {
+        Some(rest) => rest.rsplit_once("', ").unwrap_or((rest, "")),
+        None => (lines.next().unwrap_or_default(), first.split(": ").next()?),
+    };
+    let place = (!place.is_empty()).then(|| place.trim_end_matches(':').to_owned());
+    Some((place, message.to_owned()))
+}
+
+/// ```text
+/// panic: no such key
+///
+/// goroutine 7 [running]:
+/// main.read(...)
+///     /src/main.go:16 +0x1d
+/// ```
+fn go(before: &str, after: &str) -> Option<Report> {
+    let mut paragraph = before
+        .rsplit('\n')
+        .take(LINES)
+        .take_while(|line| !line.is_empty());
+    let message = paragraph.find_map(|line| {
+        line.strip_prefix("panic: ")
+            .or(line.strip_prefix("fatal error: "))
+    })?;
+    let frames = after.lines().take(LINES);
+    let mut files = frames.filter_map(|line| line.strip_prefix('\t')?.split(" +0x").next());
+    let place = files.find(|file| !file.contains("/runtime/"));
+    Some((place.map(str::to_owned), message.to_owned()))
+}
+
+/// ```text
+/// Exception in thread Thread-1 (read):
+/// Traceback (most recent call last):
+///   File "/src/node.py", line 16, in read
+/// KeyError: 7
+/// ```
+fn python(before: &str, after: &str) -> Option<Report> {
+    const UNCAUGHT: [&str; 4] = [
+        "Exception in thread ",
+        "Exception ignored in thread ",
+        "Exception in callback ",
+        "Task exception was never retrieved",
+    ];
+    let is_frame = |line: &&str| line.starts_with(' ');
+    // A program may also print an exception that it has handled. That traceback begins in the handling function.
+    let mut headers = before
+        .lines()
+        .rev()
+        .take(3)
+        .take_while(|line| !is_frame(line));
+    let is_uncaught = headers.any(|line| UNCAUGHT.iter().any(|words| line.contains(words)))
+        || after.lines().next()?.ends_with(", in <module>");
+    if !is_uncaught {
+        return None;
+    }
+    let mut lines = after.lines().take(LINES);
+    // In a chain of exceptions, the program has handled all but the last one.
+    let (frames, message) = loop {
+        let frames: Vec<&str> = lines.clone().take_while(is_frame).collect();
+        let message = lines.nth(frames.len())?;
+        let link = lines.nth(1).unwrap_or_default();
+        if !link.contains("he above exception") || lines.nth(1) != Some(TRACEBACK.trim_end()) {
+            break (frames, message);
+        }
+    };
+    let files = frames.iter().filter_map(|line| {
+        let (file, rest) = line.strip_prefix("  File \"")?.split_once("\", line ")?;
+        Some(format!("{file}:{}", rest.split(',').next()?))
+    });
+    // The innermost frame outside of libraries.
+    let place = files.max_by_key(|file| !file.contains("/lib/python"));
+    Some((place, message.to_owned()))
+}
+
+/// ```text
+/// Exception in thread "worker" java.lang.IllegalStateException: no such key
+///     at Node.read(Node.java:16)
+/// ```
+fn java(_: &str, after: &str) -> Option<Report> {
+    let (_, message) = after.lines().next()?.split_once("\" ")?;
+    let lines = after.lines().take(LINES);
+    let frames = lines.skip_while(|line| !line.starts_with("\tat "));
+    let mut frames = frames.map_while(|line| line.strip_prefix("\tat "));
+    let frame = frames.find(|frame| !frame.starts_with("java."));
+    Some((frame.and_then(in_parentheses), message.to_owned()))
+}
+
+/// ```text
+/// Error: no such key
+///     at read (/src/node.js:16:9)
+///
+/// Node.js v20.20.0
+/// ```
+fn node_js(before: &str, _: &str) -> Option<Report> {
+    let lines = before.rsplit('\n').take(LINES);
+    // The report begins with the source location, the code there, and a line that points into that code.
+    let is_pointer = |line: &str| line.trim_start().starts_with('^');
+    let mut report: Vec<&str> = lines.clone().take_while(|line| !is_pointer(line)).collect();
+    let thrown_at = lines.clone().nth(report.len() + 2)?;
+    report.reverse();
+    let message = report.iter().find(|line| !line.is_empty())?;
+    let frames = report
+        .iter()
+        .filter_map(|line| line.strip_prefix("    at "));
+    let mut places = frames.map(|frame| in_parentheses(frame).unwrap_or(frame.to_owned()));
+    let place = places.find(|place| place.contains('/') && !place.starts_with("node:"));
+    Some((place.or(Some(thrown_at.to_owned())), (*message).to_owned()))
+}
+
+fn in_parentheses(frame: &str) -> Option<String> {
+    Some(frame.rsplit_once('(')?.1.split_once(')')?.0.to_owned())
+}
+
+/// Returns the reports in a log, in its order. Each has the offset of its mark.
+fn reports(log: &str) -> Vec<(usize, &'static Language, Report)> {
+    let mut reports = Vec::new();
+    for language in &LANGUAGES {
+        for at in memmem::find_iter(log.as_bytes(), language.mark) {
+            let report = (language.read)(&log[..at], &log[at + language.mark.len()..]);
+            reports.extend(report.map(|report| (at, language, report)));
+        }
+    }
+    reports.sort_by_key(|(at, ..)| *at);
+    reports
+}
+
+/// Returns about where the first report in a part of a log begins.
+pub(super) fn first_offset(log: &[u8]) -> Option<usize> {
+    let mut marks = LANGUAGES.iter().map(|language| language.mark);
+    marks.find(|mark| memmem::find(log, mark.as_bytes()).is_some())?;
+    // One byte stands for each other one, so that the offsets stay.
+    let ascii = |byte: &u8| char::from(if byte.is_ascii() { *byte } else { b'?' });
+    let log: String = log.iter().map(ascii).collect();
+    reports(&log).first().map(|(at, ..)| *at)
+}
+
+/// Returns the first panic at each source location in the log of a node.
+pub(super) fn find(node: &str, log: &str) -> Vec<Panic> {
+    let mut panics: Vec<Panic> = Vec::new();
+    for (_, language, (place, message)) in reports(log) {
+        let place = place.map(|place| excerpt(place.as_bytes()));
+        if let Some(known) = panics.iter_mut().find(|known| known.place == place) {
+            known.count += 1;
+        } else if panics.len() < MAX_PLACES {
+            panics.push(Panic {
+                node: node.to_owned(),
+                is_exception: language.is_exception,
+                place,
+                message: excerpt(message.as_bytes()),
+                count: 1,
+            });
+        }
+    }
+    panics
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_language_has_its_location_and_its_message() {
+        let threading = "  File \"/usr/lib/python3.11/threading.py\", line 975, in run\n    go()\n";
+        let python = format!(
+            "Traceback (most recent call last):\n{threading}  File \"/a/node.py\", line 7, in read\n    \
+             json.loads(x)\n  File \"/usr/lib/python3.11/json/decoder.py\", line 3, in decode\nKeyError: 7\n"
+        );
+        for (log, expected) in [
+            (
+                "\nthread '<unnamed>' (47) panicked at src/a.rs:1:2:\nno key\nnote: run with",
+                "src/a.rs:1:2 no key",
+            ),
+            (
+                "thread 'main' panicked at 'no key', src/a.rs:1:2\n",
+                "src/a.rs:1:2 no key",
+            ),
+            (
+                "panic: nil map\n[signal SIGSEGV]\n\ngoroutine 7 [running]:\npanic({0x1})\n\t/go/src/runtime/panic.go:8 \
+                 +0x2\nmain.read()\n\t/a/main.go:16 +0x1d\n\ngoroutine 1 [select]:\nmain.main()\n\t/a/main.go:9\n",
+                "/a/main.go:16 nil map",
+            ),
+            (
+                &format!("Exception in thread Thread-1 (read):\n{python}"),
+                "/a/node.py:7 KeyError: 7",
+            ),
+            (
+                &format!("Task exception was never retrieved\nfuture: <Task finished>\n{python}"),
+                "/a/node.py:7 KeyError: 7",
+            ),
+            (
+                &format!(
+                    "Exception in thread a:\n{TRACEBACK}{threading}OSError\n\n\
+                     During handling of the above exception, another exception occurred:\n\n{python}"
+                ),
+                "/a/node.py:7 KeyError: 7",
+            ),
+            (
+                "Exception in thread \"w\" java.lang.Error: no\n\tat java.base/java.util.List.get(List.java:4)\n\
+                 \tat Node.read(Node.java:16)\n",
+                "Node.java:16 java.lang.Error: no",
+            ),
+            (
+                "/a/n.js:2\n  throw e;\n  ^\n\nError: no\n    at JSON.parse (<anonymous>)\n    at read (/a/n.js:1:9)\n\n\
+                 Node.js v20.1.0\n",
+                "/a/n.js:1:9 Error: no",
+            ),
+        ] {
+            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"))[..] else {
+                panic!("{log}");
+            };
+            let place = panic.place.as_deref().unwrap();
+            assert_eq!(format!("{place} {}", panic.message), expected);
+            assert_eq!(panic.count, 2, "{log}");
+        }
+        for handled in [
+            &format!("ERROR:root:retrying\n{python}"),
+            "glomer error: `read` at src/a.rs:1 panicked at src/a.rs:2:9: no key\n",
+            "dump\n\ngoroutine 1 [running]:\n",
+            "java.lang.Error: no\n\tat Node.read(Node.java:16)\n",
+        ] {
+            assert_eq!(find("n0", handled), []);
+        }
+    }
+}
