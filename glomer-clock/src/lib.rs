@@ -65,6 +65,7 @@
 //! - A real-time signal without a handler ends its process with the status of `SIGKILL`.
 
 mod error;
+mod step;
 #[cfg(all(
     target_os = "linux",
     any(target_arch = "x86_64", target_arch = "aarch64")
@@ -78,10 +79,12 @@ mod turn;
 mod unsupported;
 
 use std::fmt;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 pub use error::Error;
+pub use step::Step;
 use tracer::Tracer;
 pub use turn::{GRID, Turn};
 #[cfg(not(all(
@@ -125,6 +128,26 @@ impl Program {
         Tracer::spawn(&command, seed, stderr).map(Program)
     }
 
+    /// Lets the program stop after each [`Step`]: a write to standard output, or a call that changes or syncs
+    /// something in a folder. Call this before the first turn, and run turns with
+    /// [`proceed`](Program::proceed) and [`take_step`](Program::take_step).
+    ///
+    /// The system no longer syncs the files in that folder, so a crash of the real machine may lose them. The
+    /// order of threads stays the same.
+    ///
+    /// # Errors
+    /// Returns an error if the folder does not exist, or if the program can no longer be controlled.
+    pub fn watch(&mut self, folder: &Path) -> Result<(), Error> {
+        self.0.watch(folder).map_err(|error| Error::Lost { error })
+    }
+
+    /// Takes the step at which [`proceed`](Program::proceed) has stopped, if it has. Dropping the program now kills
+    /// it right after that step. The next call of `proceed` continues the turn, or a new one after
+    /// [`begin`](Program::begin).
+    pub fn take_step(&mut self) -> Option<Step> {
+        self.0.take_step()
+    }
+
     /// Sets the time, adds input, and runs the program until every thread waits.
     ///
     /// Timers that are due expire before the program can read the input. If `now` is earlier than
@@ -135,9 +158,14 @@ impl Program {
     /// can no longer be controlled.
     pub fn turn(&mut self, now: Duration, input: &[u8]) -> Result<Turn, Error> {
         self.begin(now, input);
+        let mut output = Vec::new();
         loop {
-            if let Some(turn) = self.proceed(TURN_LIMIT / 10)? {
+            if let Some(mut turn) = self.proceed(TURN_LIMIT / 10)? {
+                turn.output.splice(0..0, output);
                 return Ok(turn);
+            }
+            if let Some(Step::Output(bytes)) = self.take_step() {
+                output.extend(bytes);
             }
             if self.worked() >= TURN_LIMIT {
                 return Err(Error::NeverRests { after: TURN_LIMIT });
@@ -158,7 +186,7 @@ impl Program {
     }
 
     /// Runs the program until every thread waits, or for about `limit` in real time. Returns `None`
-    /// if a thread still works then.
+    /// if a thread still works then, or if a [watched](Program::watch) program has taken a step.
     ///
     /// # Errors
     /// Returns an error if the program writes too much, or can no longer be controlled.

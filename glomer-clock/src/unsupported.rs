@@ -1,10 +1,12 @@
 //! Replaces the tracer on systems without virtual time.
 
 use std::convert::Infallible;
+use std::io;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::{Error, Turn};
+use crate::{Error, Step, Turn};
 
 pub(crate) const IS_SUPPORTED: bool = false;
 
@@ -14,6 +16,14 @@ pub(crate) struct Tracer(Infallible);
 impl Tracer {
     pub(crate) fn spawn(_: &Command, _: u64, _: Stdio) -> Result<Tracer, Error> {
         Err(Error::Unsupported)
+    }
+
+    pub(crate) fn watch(&mut self, _: &Path) -> io::Result<()> {
+        match self.0 {}
+    }
+
+    pub(crate) fn take_step(&mut self) -> Option<Step> {
+        match self.0 {}
     }
 
     pub(crate) fn begin(&mut self, _: Duration, _: &[u8]) {

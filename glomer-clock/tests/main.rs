@@ -6,6 +6,7 @@
 
 mod permissions;
 mod programs;
+mod steps;
 mod support;
 mod turns;
 mod waits;

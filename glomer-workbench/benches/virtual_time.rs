@@ -8,6 +8,9 @@
 //! - at most 30 µs per turn, which the row of echo shows best: its turns are short and have one
 //!   message each
 //!
+//! A second table has a traced node that appends and syncs for each request, under `power-loss`. Goal: ten times
+//! the writes take at most fifteen times the processor time.
+//!
 //! The columns `a run` and `runs a second` show real time. All other times are processor time, which
 //! hardly depends on other load. The kernel estimates the share of kernel mode by samples, so that
 //! column is only precise for long rows.
@@ -22,12 +25,14 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use glomer_runtime::sim::Latency;
-use glomer_workbench::faults::Partition;
 use glomer_workbench::faults::plan::Plan;
+use glomer_workbench::faults::{Partition, PowerLoss};
 use glomer_workbench::internal::command::options::program::ProgramOptions;
 use glomer_workbench::internal::drivers::process::{Launch, stay_on_one_core};
 use glomer_workbench::internal::drivers::turn_latency;
-use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
+use glomer_workbench::internal::drivers::virtual_processes::{
+    self, DetectedClock, RunControl, StateUse,
+};
 use glomer_workbench::internal::drivers::{Run, Timing};
 use glomer_workbench::internal::outcome::results::{Expectations, check_run};
 use glomer_workbench::verdict::Validity;
@@ -155,7 +160,68 @@ fn main() -> io::Result<()> {
         };
         show(name, runs, &measure(&launch, &plan, runs)?);
     }
+    if glomer_clock::is_supported() {
+        println!("\n| synced appends | processor time |\n| ---: | ---: |");
+        let counts: &[u64] = if is_measuring {
+            &[1_000, 10_000, 100_000]
+        } else {
+            &[100]
+        };
+        for count in counts {
+            println!("| {count} | {:.2?} |", synced_appends(*count)?);
+        }
+    }
     Ok(())
+}
+
+/// Appends each request to a log, and syncs the log before it replies.
+const APPENDS: &str = r#"
+import json, os, sys
+log = os.open(os.environ["GLOMER_DISK"] + "/log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+for line in sys.stdin:
+    os.write(log, line.encode())
+    os.fsync(log)
+    request = json.loads(line)
+    body = {**request["body"], "type": request["body"]["type"] + "_ok", "in_reply_to": request["body"]["msg_id"]}
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
+"#;
+
+/// Returns the processor time of a run with about this number of appends, and a few power losses.
+fn synced_appends(count: u64) -> io::Result<Duration> {
+    let time_limit = Duration::from_millis(count);
+    let plan = Plan {
+        interval: Some(Duration::from_micros(500)),
+        time_limit,
+        faults: PowerLoss.into(),
+        nemesis_interval: time_limit / 8,
+        ..Plan::new(Echo, 1)
+    };
+    let launch = Launch {
+        program: "python3".into(),
+        args: ["-S", "-c", APPENDS].map(Into::into).into(),
+    };
+    let logs = tempfile::tempdir()?;
+    let control = RunControl {
+        interrupt: &AtomicBool::new(false),
+        progress: None,
+        log_stderr: false,
+    };
+    let clock = DetectedClock::default();
+    let (run, cpu) = cost(|| {
+        virtual_processes::run_traced(
+            &clock,
+            plan,
+            Duration::ZERO,
+            &launch,
+            logs.path(),
+            control,
+            StateUse::default(),
+        )
+    })?;
+    match run.problem {
+        Some(problem) => Err(io::Error::other(problem.to_string())),
+        None => Ok(cpu.total()),
+    }
 }
 
 fn show(name: &str, runs: u32, costs: &Costs) {

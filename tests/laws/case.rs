@@ -290,6 +290,11 @@ impl Case {
             if !self.way.is_test() && rounds.chance(0.1) {
                 offered.push("time-jump");
             }
+            // Kills land inside turns by themselves.
+            let is_killed = offered.contains(&"kill") || offered.contains(&"all");
+            if is_killed && Rng::named(self.seed, &["crashes"]).chance(0.4) {
+                offered.push("power-loss");
+            }
             self.set("nemesis", offered.join(","));
             self.set("nemesis-interval", pick(rng, "0.05 0.2 0.5 0.5 1 1 2"));
             if !self.way.is_test() {

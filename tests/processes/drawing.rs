@@ -58,7 +58,7 @@ fn the_sets_have_their_faults_and_take_further_ones() {
 
 #[test]
 fn each_seed_takes_a_few_faults_and_most_seeds_begin_fault_free() {
-    // The node has no disk, so the probes would lose their write in a power loss.
+    // The node has no disk, so the probes would lose their write in the kill of all nodes.
     let test = without_values()
         .probes(false)
         .nemesis(faults::all())

@@ -5,6 +5,7 @@ mod causes;
 mod caveats;
 mod clock;
 mod cluster;
+mod crashes;
 mod diagrams;
 mod disk;
 mod drawing;

@@ -368,22 +368,22 @@ fn the_reason_for_low_availability_counts_the_right_answers() {
 }
 
 #[test]
-fn kills_that_spare_a_majority_end_without_a_power_loss() {
+fn kills_that_spare_a_majority_end_without_a_kill_of_all_nodes() {
     let command = "test -w g-set --node-count 3 --time-limit 1 --rate 0 --nemesis kill --no-shrink";
     let (sandbox, _) = check(
         command,
         &[SOLUTION, "g_set"],
         1,
-        "a power loss killed all nodes",
+        "all nodes were killed right after",
     );
-    assert!(sandbox.kept("index.html").contains("power-loss"));
+    assert!(sandbox.kept("index.html").contains("kill-of-all-nodes"));
     let (sandbox, _) = check(
         &format!("{command} --nemesis-targets minority"),
         &[SOLUTION, "g_set"],
         2,
         "",
     );
-    assert!(!sandbox.kept("probes.edn").contains("power-loss"));
+    assert!(!sandbox.kept("probes.edn").contains("kill-of-all-nodes"));
 }
 
 #[test]

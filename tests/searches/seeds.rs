@@ -153,7 +153,7 @@ fn a_search_draws_what_the_options_do_not_set() {
 #[test]
 fn a_search_counts_inconclusive_runs() {
     let sandbox = Sandbox::new();
-    // The node has no disk, so it would rightly fail the power loss that ends the probes.
+    // The node has no disk, so it would rightly fail the kill of all nodes that ends the probes.
     let options =
         "--nemesis kill --nemesis-interval 60 --time-limit 2 --runs 30 --seed 1 --probes false";
     let output = sandbox.test(&sandbox.node(&[]), options);

@@ -11,4 +11,5 @@ mod keys;
 mod openraft;
 mod replicas;
 mod searches;
+mod storage;
 mod survival;

@@ -1,4 +1,4 @@
-//! Failover and a power loss, for the consensus libraries that run in this process.
+//! Failover and a kill of all nodes, for the consensus libraries that run in this process.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn assert_survives(tests: Tests) {
     let evidence = tests.evidence();
     tests.assert_valid();
     assert!(
-        evidence.contains("failovers") && evidence.contains("power loss"),
+        evidence.contains("failovers") && evidence.contains("kill of all nodes"),
         "{evidence}"
     );
 }

@@ -29,10 +29,11 @@ impl Tracer {
         match stop_or_sleep(tid) {
             // The watch interrupted it once more.
             Some(Stop::Signal(libc::SIGSTOP)) => return self.block(tid, false),
-            // The filter stops a large write again when it restarts.
+            // The filter stops a large or watched write again when it restarts.
             Some(Stop::Event(libc::PTRACE_EVENT_SECCOMP))
-                if Registers::read(tid)
-                    .is_ok_and(|registers| WRITES.contains(&registers.call())) =>
+                if Registers::read(tid).is_ok_and(|registers| {
+                    WRITES.contains(&registers.call()) || self.is_step(registers.call())
+                }) =>
             {
                 return self.block(tid, true);
             }

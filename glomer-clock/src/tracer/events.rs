@@ -222,13 +222,15 @@ impl Tracer {
         let (arguments, result) = (begun.arguments(), end.result());
         match begun.call() {
             libc::SYS_openat | old::SYS_open => {
+                let step = self.task(tid).and_then(|task| task.opening.take());
                 if result >= 0 {
                     self.handle_open_exit(tid, result)?;
+                    self.add_step(step);
                 }
                 // Time stamps must not change the order of threads.
                 if ran && end.with_arguments_of(&begun).is_none() {
                     self.set(tid, State::Runs);
-                    ignore_killed(ptrace::cont(tid, None))?;
+                    self.run_on(tid)?;
                 }
             }
             libc::SYS_sysinfo if result >= 0 => {

@@ -100,6 +100,17 @@ pub(super) fn extend(thread: &mut Borrowed, calls: &[i64], page: u64) -> io::Res
     add(thread, always(calls), page)
 }
 
+/// Lets all threads of a process stop at these calls, and where they map a file for all processes.
+pub(super) fn extend_with_maps(thread: &mut Borrowed, calls: &[i64], page: u64) -> io::Result<()> {
+    let flags = SeccompCmpOp::MaskedEq((MAP_SHARED | MAP_ANONYMOUS) as u64);
+    let is_shared_file =
+        SeccompCondition::new(3, SeccompCmpArgLen::Dword, flags, MAP_SHARED as u64)
+            .and_then(|condition| SeccompRule::new(vec![condition]));
+    let mut rules = always(calls);
+    rules.insert(SYS_mmap, vec![is_shared_file.map_err(io::Error::other)?]);
+    add(thread, rules, page)
+}
+
 /// The conditions under which a thread stops at each call.
 type Rules = BTreeMap<i64, Vec<SeccompRule>>;
 

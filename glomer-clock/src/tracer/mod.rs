@@ -16,6 +16,7 @@ mod real_time_signals;
 mod rng;
 mod signals;
 mod start;
+mod steps;
 mod stops;
 mod tasks;
 mod time;
@@ -38,6 +39,7 @@ use calls::{Timers, WrittenFiles};
 use effort::Effort;
 use pipes::{Input, Output};
 use rng::Rng;
+use steps::Steps;
 use stops::Stop;
 use tasks::{LOOK_AFTER, Process, Resume, State, Task};
 use watch::Heartbeat;
@@ -60,6 +62,8 @@ pub(crate) struct Tracer {
     processes: Vec<Process>,
     timers: Timers,
     written: WrittenFiles,
+    /// `None` unless the caller watches a folder.
+    steps: Option<Steps>,
     /// Threads that stopped before the event of their parents arrived.
     early: Vec<Pid>,
     /// Stops of blocked threads that arrived while others ran. They wait for their turn, so that
@@ -109,14 +113,20 @@ impl Tracer {
         self.written.look(self.now + self.wall_offset);
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
         self.input.add(input);
+        self.reschedule_after_step();
         self.effort = None;
+        self.output.handed_over = 0;
     }
 
     pub(crate) fn proceed(&mut self, limit: Duration) -> Result<Option<Turn>, Error> {
         let lost = |error| Error::Lost { error };
         let began = Instant::now();
         let mut stops = 0;
+        self.continue_after_step().map_err(lost)?;
         while self.exit.is_none() && self.out_of_files.is_none() && !self.output.is_too_long {
+            if self.has_step() {
+                return Ok(None);
+            }
             if self.tasks.iter().any(Task::runs) {
                 self.event().map_err(lost)?;
                 stops += 1;

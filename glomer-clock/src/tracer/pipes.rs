@@ -73,6 +73,8 @@ pub(super) struct Output {
     pipe: ChildStdout,
     /// The bytes read so far.
     pub(super) bytes: Vec<u8>,
+    /// The number of earlier bytes of this turn that steps have handed over.
+    pub(super) handed_over: usize,
     buffer: Vec<u8>,
     /// Whether the program has exceeded the limit.
     pub(super) is_too_long: bool,
@@ -89,6 +91,7 @@ impl Output {
         Ok(Output {
             pipe,
             bytes: Vec::new(),
+            handed_over: 0,
             buffer: vec![0; SIZE],
             is_too_long: false,
         })
@@ -102,7 +105,7 @@ impl Output {
 
     /// Returns whether so many further bytes are within the limit. If not, the turn fails.
     pub(super) fn admits(&mut self, count: u64) -> bool {
-        self.is_too_long |= count > (Output::LIMIT - self.bytes.len()) as u64;
+        self.is_too_long |= count > (Output::LIMIT - self.handed_over - self.bytes.len()) as u64;
         !self.is_too_long
     }
 

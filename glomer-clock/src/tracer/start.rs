@@ -112,6 +112,7 @@ impl Tracer {
             processes: vec![process],
             timers: Timers::default(),
             written: WrittenFiles::default(),
+            steps: None,
             early: Vec::new(),
             late: Vec::new(),
             last: None,

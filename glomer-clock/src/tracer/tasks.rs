@@ -9,6 +9,7 @@ use nix::unistd::Pid;
 use rustix::event::PollFlags;
 
 use super::arch::Registers;
+use crate::Step;
 
 /// The computing time after which the tracer first looks whether a thread waits in a loop.
 pub(super) const LOOK_AFTER: Duration = Duration::from_millis(20);
@@ -68,6 +69,8 @@ pub(super) struct Task {
     pub(super) begun: Option<Registers>,
     /// The registers at the end of a system call that a signal interrupted.
     pub(super) ended: Option<Registers>,
+    /// The step that the thread takes if its current `open` succeeds.
+    pub(super) opening: Option<Step>,
     /// Senders and values of pending signals that the tracer has sent again.
     pub(super) raised_again: Vec<siginfo_t>,
     /// The number of calls such as `stat` since the thread last stopped for another reason.
@@ -204,6 +207,7 @@ impl Task {
             state,
             begun: None,
             ended: None,
+            opening: None,
             raised_again: Vec::new(),
             stats: 0,
             wakes: 0,

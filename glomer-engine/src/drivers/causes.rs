@@ -133,4 +133,9 @@ impl Tracer {
         messages.extend(line.filter(|line| !messages.contains(line)));
         Some(Cause { messages, timer })
     }
+
+    /// Forgets the cause of the node's next message.
+    pub(super) fn skip(&mut self) {
+        self.unsent.pop_front();
+    }
 }

@@ -16,10 +16,10 @@ use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
 use super::timers::Timers;
 use super::unhandled::UnhandledErrors;
-use super::virtual_time::{VirtualNodes, drive};
-use crate::engine::Engine;
+use super::virtual_time::{Outlet, VirtualNodes, drive};
 use crate::engine::journal::Causes;
 use crate::engine::problem::{Problem, ProblemKind};
+use crate::engine::{CrashDetails, Engine};
 use crate::faults::plan::Plan;
 
 /// Number of messages after which a run records no more causes, to limit its memory.
@@ -182,6 +182,15 @@ impl VirtualNodes for InProcess<'_> {
         self.turns.retain(|(other, _)| *other != node);
     }
 
+    // A simulated disk loses unsynced writes at each kill.
+    fn complete_crash(&mut self, _: Duration, details: CrashDetails) {
+        let mut killed = self.killed.iter_mut();
+        if let Some((_, crash)) = killed.find(|(node, _)| *node == details.node) {
+            crash.after = details.after;
+            crash.unsent.splice(0..0, details.unsent);
+        }
+    }
+
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
         self.host.wipe(node);
         self.killed
@@ -242,7 +251,7 @@ impl VirtualNodes for InProcess<'_> {
     fn round(
         &mut self,
         now: Duration,
-        sent: &mut dyn FnMut(usize, &[u8]),
+        outlet: &mut Outlet<'_>,
     ) -> Result<Vec<usize>, Box<Problem>> {
         for (node, crash) in self.killed.drain(..) {
             self.crashes.push((now, node, crash));
@@ -265,7 +274,7 @@ impl VirtualNodes for InProcess<'_> {
         // All these nodes have had their turns, so the record needs their output also after a failed check.
         let mut checked = Ok(());
         for node in &nodes {
-            self.forward_output(now, *node, sent);
+            self.forward_output(now, *node, outlet);
             if self.checks_states && checked.is_ok() {
                 checked = self.check_invariants(now, *node);
             }
@@ -323,7 +332,7 @@ impl InProcess<'_> {
     }
 
     /// Hands over the messages and log lines of a node.
-    fn forward_output(&mut self, now: Duration, node: usize, sent: &mut dyn FnMut(usize, &[u8])) {
+    fn forward_output(&mut self, now: Duration, node: usize, outlet: &mut Outlet<'_>) {
         if self.records.is_some() {
             let timers = self.host.take_timers(node);
             let timers = self.timers.add(now, &self.host.names()[node], timers);
@@ -379,13 +388,19 @@ impl InProcess<'_> {
             match action {
                 NodeAction::Send(batch) => {
                     for message in batch.messages() {
-                        sent(node, message.line);
-                        if let Some(tracer) = self.tracers.get_mut(&node)
-                            && let Some(cause) = tracer.leave(self.next_id)
-                        {
-                            self.causes.sent.insert(self.next_id, cause);
+                        let tracer = self.tracers.get_mut(&node);
+                        if outlet.is_halted(node) {
+                            // The engine withholds the message, which has no number yet.
+                            tracer.into_iter().for_each(Tracer::skip);
+                        } else {
+                            if let Some(cause) =
+                                tracer.and_then(|tracer| tracer.leave(self.next_id))
+                            {
+                                self.causes.sent.insert(self.next_id, cause);
+                            }
+                            self.next_id += 1;
                         }
-                        self.next_id += 1;
+                        outlet.send(node, message.line);
                     }
                 }
                 other => panic!("nodes in this process cannot do {other:?}"),

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_runtime::internal::World;
-use glomer_runtime::sim::{Health, Latency};
+use glomer_runtime::sim::{Health, Latency, NodeStep};
 
 use crate::engine::problem::{Problem, ProblemKind};
-use crate::engine::{Action, Engine, wire};
+use crate::engine::{Action, CrashDetails, Engine, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
 const ROUNDS_AT_ONCE: u32 = 10_000;
@@ -26,6 +26,12 @@ pub trait VirtualNodes {
 
     /// Kills a node and drops the messages that were delivered to it.
     fn kill(&mut self, node: usize);
+
+    /// Completes the kill of a node that ended inside a turn, or lost power.
+    fn complete_crash(&mut self, now: Duration, details: CrashDetails);
+
+    /// Lets a node continue the turn in which the engine [halted](Outlet::is_halted) it.
+    fn continue_turn(&mut self, _node: usize) {}
 
     /// Erases the disk of a node that does not run.
     ///
@@ -72,11 +78,8 @@ pub trait VirtualNodes {
     ///
     /// # Errors
     /// If a node does not complete its turn.
-    fn round(
-        &mut self,
-        now: Duration,
-        sent: &mut dyn FnMut(usize, &[u8]),
-    ) -> Result<Vec<usize>, Box<Problem>>;
+    fn round(&mut self, now: Duration, outlet: &mut Outlet<'_>)
+    -> Result<Vec<usize>, Box<Problem>>;
 
     /// Prints a line that the user asked for.
     fn log(&mut self, line: &str);
@@ -86,6 +89,33 @@ pub trait VirtualNodes {
 
     /// Handles events outside of the run, such as an interruption by the user.
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine);
+}
+
+/// Takes what nodes do in a round.
+#[derive(Debug)]
+pub struct Outlet<'a> {
+    engine: &'a mut Engine,
+    now: Duration,
+    has_lines: bool,
+}
+
+impl Outlet<'_> {
+    /// Takes a line that a node wrote, without its line break.
+    pub fn send(&mut self, node: usize, line: &[u8]) {
+        self.has_lines = true;
+        self.engine.line(self.now, node, line);
+    }
+
+    /// Notes that a node has changed its files.
+    pub fn note_change(&mut self, node: usize, step: NodeStep) {
+        self.engine.note_step(self.now, node, step);
+    }
+
+    /// Returns whether a node must not take another step for now, because a kill may come. The engine withholds
+    /// the lines of a node that cannot stop.
+    pub fn is_halted(&self, node: usize) -> bool {
+        self.engine.halted_node() == Some(node)
+    }
 }
 
 /// Runs an engine with these nodes from start to end. Before a node handles a message, it waits for a
@@ -161,19 +191,32 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
             engine, nodes, now, ..
         } = self;
         let now = *now;
+        let halted = engine.halted_node();
         engine.perform_due(now, with_timeouts);
         for action in engine.actions() {
+            // A node may restart at the moment of its crash.
+            if matches!(action, Action::Spawn(_)) {
+                complete_crashes(engine, *nodes, now);
+            }
             perform(engine, *nodes, now, action);
+        }
+        complete_crashes(engine, *nodes, now);
+        if let Some(node) = halted
+            && engine.halted_node() != halted
+        {
+            nodes.continue_turn(node);
         }
         for (node, offset) in engine.take_wall_clock_steps() {
             nodes.set_wall_clock(node, offset);
         }
         nodes.number_messages_from(engine.next_message_id());
-        let mut has_sent = false;
-        let done = nodes.round(now, &mut |node, line| {
-            has_sent = true;
-            engine.line(now, node, line);
-        });
+        let mut outlet = Outlet {
+            engine,
+            now,
+            has_lines: false,
+        };
+        let done = nodes.round(now, &mut outlet);
+        let has_sent = outlet.has_lines;
         self.rounds += 1;
         match done {
             Ok(nodes) => {
@@ -202,6 +245,12 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }
+    }
+}
+
+fn complete_crashes(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration) {
+    for details in engine.take_crash_details() {
+        nodes.complete_crash(now, details);
     }
 }
 

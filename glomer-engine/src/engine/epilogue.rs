@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// What happened after the main phase and its final reads, where a run's history and figures end.
 /// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
-/// may then test failover, and a power loss.
+/// may then test failover, and a crash of all nodes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -29,6 +29,9 @@ pub struct Epilogue {
     pub failover: Option<Failover>,
     /// When the run killed all nodes after an acknowledged write, in ns on the history's clock.
     pub power_loss: Option<i64>,
+    /// Whether the fault `power-loss` dropped their unsynced writes then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub drops_unsynced: bool,
     /// The requests that timed out before a fault affected a message or a process, and still lacked a reply
     /// at the deadline although their node kept running. The earliest comes first.
     pub unanswered: Vec<SentRequest>,

@@ -51,7 +51,8 @@ impl Engine {
             return effect;
         }
         match effect {
-            Effect::Kill(node) if self.nodes[node] != NodeState::Down => {
+            Effect::Kill(node) | Effect::PowerLoss(node) if self.nodes[node] != NodeState::Down => {
+                self.crashes.drop_output(node);
                 self.network.take_down(self.address(node));
                 self.drop_inbox(now, node);
                 Effect::Pause(node)

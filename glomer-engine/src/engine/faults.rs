@@ -70,17 +70,31 @@ impl Engine {
 
     /// Performs an operation of the nemesis.
     pub(super) fn perform_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
-        let name = operation.fault.name().to_owned();
-        let (f, begins, strike) = (operation.f(), operation.begins, operation.strike);
-        let fault = self.impact.note(&*operation.fault, begins, &strike.effects);
+        self.land_waiting_kill(now);
         if matches!(self.phase, Phase::Main) {
+            let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
-            if begins {
-                self.schedule.begin_fault(&name, at, &strike);
+            if operation.begins {
+                self.schedule.begin_fault(name, at, &operation.strike);
             } else {
-                self.schedule.end_fault(&name, at);
+                self.schedule.end_fault(name, at);
             }
         }
+        if let Some(operation) = self.postpone(now, operation) {
+            self.apply_nemesis_op(now, operation);
+        }
+    }
+
+    /// Applies an operation of the nemesis that the schedule already has.
+    pub(super) fn apply_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
+        let name = operation.fault.name().to_owned();
+        let f = operation.f();
+        let NemesisOp {
+            fault,
+            begins,
+            strike,
+        } = operation;
+        let fault = self.impact.note(&*fault, begins, &strike.effects);
         self.apply_strike(now, name, f, begins, strike, Some(fault));
     }
 
@@ -241,7 +255,10 @@ impl Engine {
                     self.apply_effect(now, &other, Effect::Partition(grudge));
                 }
             }
-            Effect::Kill(node) => {
+            Effect::Kill(node) | Effect::PowerLoss(node) => {
+                // A node that is dead already can still lose its unsynced writes.
+                self.crashes
+                    .end_node(node, matches!(effect, Effect::PowerLoss(_)));
                 if self.nodes[node] == NodeState::Down {
                     return Some((node, Condition::AlreadyDead));
                 }
@@ -331,6 +348,8 @@ impl Engine {
                     self.network.release(now, held);
                 }
             }
+            // `postpone` has removed this effect.
+            Effect::AfterSteps(_) => {}
             Effect::DiskLatency(node, latency) => {
                 self.hits.disks += u64::from(latency != self.plan.disk_latency);
                 self.actions.push(Action::DiskLatency(node, latency));

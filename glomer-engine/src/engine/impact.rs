@@ -341,7 +341,7 @@ impl Engine {
                 impact.end(time, |trap| trap.kind == TrapKind::SlowDisk(node));
                 (latency != plan.disk_latency).then_some(TrapKind::SlowDisk(node))
             }
-            Effect::Kill(_) | Effect::Wipe(_) | Effect::Pause(_) => {
+            Effect::Kill(_) | Effect::PowerLoss(_) | Effect::Wipe(_) | Effect::Pause(_) => {
                 impact.faults[fault].awaits.get_or_insert(Awaited::Node);
                 impact.faults[fault].struck |= self.hits != before;
                 None
@@ -350,7 +350,7 @@ impl Engine {
                 impact.faults[fault].struck |= self.hits != before;
                 None
             }
-            Effect::Start(_) | Effect::Resume(_) => None,
+            Effect::Start(_) | Effect::Resume(_) | Effect::AfterSteps(_) => None,
         };
         if let Some(kind) = trap {
             impact.set(fault, kind, time);

@@ -11,8 +11,8 @@ impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
         // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
-        let is_last_turn = self.message_count.is_some() && self.problem.is_none();
-        if self.is_over() && !is_last_turn {
+        let is_last_turn = self.is_virtual() && self.problem.is_none();
+        if self.is_over() && !is_last_turn || self.crashes.withhold(node, line) {
             return;
         }
         let mut parsed = wire::parse(line);
@@ -45,7 +45,9 @@ impl Engine {
                             return self.stop(Problem::without_node(storm));
                         }
                         if self.admits(node, message.body) {
+                            let id = self.next_message_id();
                             self.send(now, src, dest, message.body.into());
+                            self.note_sent(now, node, id, dest, message.body);
                         }
                         return;
                     }

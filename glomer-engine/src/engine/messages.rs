@@ -213,6 +213,7 @@ impl Engine {
     }
 
     pub(super) fn arrived(&mut self, now: Duration, mut passage: Passage<Arc<str>>) {
+        self.crashes.note_arrival(now, passage.id);
         if self.leads_client_to_lost_node(passage.src, passage.dest) {
             passage.fate = Fate::Dropped(Dropped::Partition);
         }

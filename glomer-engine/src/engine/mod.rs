@@ -6,6 +6,7 @@
 
 pub mod clients;
 mod connections;
+mod crashes;
 pub mod epilogue;
 mod experiments;
 mod faults;
@@ -32,6 +33,7 @@ mod unread;
 pub mod wire;
 mod writes;
 
+pub use crashes::CrashDetails;
 pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
@@ -55,6 +57,7 @@ use glomer_runtime::sim::{Address, Held, Network, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::clients::Clients;
+use self::crashes::Crashes;
 use self::epilogue::{Epilogue, Stuck};
 use self::experiments::PromptMessages;
 use self::impact::Impact;
@@ -216,6 +219,7 @@ pub struct Engine {
     grudges: Vec<(String, Grudge)>,
     /// Nodes with the new offsets of their wall clocks, for the driver.
     wall_clock_steps: Vec<(usize, i64)>,
+    crashes: Crashes,
 
     history: History,
     epilogue: Epilogue,
@@ -343,6 +347,7 @@ impl Engine {
             faults: Vec::new(),
             grudges: Vec::new(),
             wall_clock_steps: Vec::new(),
+            crashes: Crashes::new(&plan),
             history: History::default(),
             epilogue: Epilogue::default(),
             outage_rng: Rng::named(plan.seed, &["outages"]),
@@ -385,6 +390,10 @@ impl Engine {
         // The network uses the seed itself.
         self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
         self.message_count = Some(MessageCount::new(self.nodes.len()));
+    }
+
+    fn is_virtual(&self) -> bool {
+        self.message_count.is_some()
     }
 
     /// Starts the run.
@@ -551,7 +560,7 @@ impl Engine {
         }
     }
 
-    /// Names the request of the set-up during which a node crashed, if it did.
+    /// Names the request of the set-up during which a node crashed, or says that it crashed in a restart.
     fn add_set_up(&self, problem: &mut Problem) {
         let mut nodes = self.plan.setting.nodes.iter().zip(&self.set_up_with);
         if let ProblemKind::Crashed { status, ready } = &mut problem.kind
@@ -559,6 +568,16 @@ impl Engine {
             && !request.is_empty()
         {
             *status += &format!(", after the `{request}` message");
+            *ready = true;
+        }
+        // The advice for a program that does not start would mislead, because this one has run before.
+        if let ProblemKind::Crashed {
+            status,
+            ready: ready @ false,
+        } = &mut problem.kind
+            && self.origin.is_some()
+        {
+            *status += ", while it restarted";
             *ready = true;
         }
     }
@@ -634,6 +653,9 @@ impl Engine {
 
     /// Performs everything that is due. Without timeouts, a later reply at this moment is in time.
     pub(crate) fn perform_due(&mut self, now: Duration, with_timeouts: bool) {
+        if !self.is_over() {
+            self.perform_due_crashes(now);
+        }
         while !self.is_over() {
             while self.problem.is_none()
                 && let Some(event) = self.network.poll(now)
@@ -703,7 +725,12 @@ impl Engine {
             }
             _ => None,
         };
-        let events = [self.network.next_due(), self.inboxes.next_due(), phase];
+        let events = [
+            self.network.next_due(),
+            self.inboxes.next_due(),
+            self.crashes.next_due(),
+            phase,
+        ];
         events.into_iter().flatten().min()
     }
 

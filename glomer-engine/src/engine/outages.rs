@@ -1,4 +1,4 @@
-//! The failures that the epilogue injects: the loss of one node, and a power loss.
+//! The failures that the epilogue injects: the loss of one node, and a crash of all nodes.
 //!
 //! They appear in the journal and in the epilogue's history like any other fault, but not in the
 //! run's figures.
@@ -13,9 +13,11 @@ use super::clients::Owner;
 use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
 use crate::faults::schedule::POWER_LOSS;
+use crate::faults::schedule::crashes::FinalCrash;
 use crate::faults::{Effect, Strike};
 
 const FAILOVER: &str = "failover";
+const KILL_OF_ALL: &str = "kill-of-all-nodes";
 
 impl Engine {
     /// Returns whether the run is testing failover, and a node is cut off.
@@ -96,35 +98,45 @@ impl Engine {
         }
     }
 
-    /// Returns whether the run's faults may kill all nodes at once. In a replay, only the schedule
-    /// counts, so that shrinking can remove the power loss.
-    pub(super) fn may_lose_power(&self) -> bool {
-        let is_planned = match &self.plan.schedule {
-            Some(schedule) => schedule.has_power_loss(),
-            None => self
-                .plan
-                .faults
-                .iter()
-                .any(|fault| fault.may_kill_all(&self.plan)),
-        };
-        is_planned || self.schedule.kills_all()
+    /// Returns how the run ends, if its faults may kill all nodes at once. In a replay, only the schedule
+    /// counts, so that shrinking can remove the crash.
+    pub(super) fn final_crash(&self) -> Option<FinalCrash> {
+        if let Some(schedule) = &self.plan.schedule {
+            let implied = self.schedule.kills_all().then_some(FinalCrash::AfterTurn);
+            return schedule.final_crash().or(implied);
+        }
+        let mut faults = self.plan.faults.iter();
+        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.schedule.kills_all() {
+            return None;
+        }
+        Some(if self.plan.drops_unsynced() {
+            FinalCrash::PowerLoss
+        } else if self.is_virtual() {
+            FinalCrash::Kill
+        } else {
+            FinalCrash::AfterTurn
+        })
     }
 
-    pub(super) fn power_off(&mut self, now: Duration) {
+    pub(super) fn kill_all(&mut self, now: Duration) {
+        let drops_unsynced = self.schedule.final_crash() == Some(FinalCrash::PowerLoss);
         self.epilogue.power_loss = Some(self.history_time(now));
-        self.begin_outage(
-            now,
-            POWER_LOSS,
-            Strike::of_all_nodes(&self.plan, Effect::Kill),
-        );
+        self.epilogue.drops_unsynced = drops_unsynced;
+        let strike = Strike::of_all_nodes(&self.plan, |node| Effect::crash(node, drops_unsynced));
+        self.begin_outage(now, self.name_of_final_crash(), strike);
     }
 
-    pub(super) fn power_on(&mut self, now: Duration) {
-        self.end_outage(
-            now,
-            POWER_LOSS,
-            Strike::of_all_nodes(&self.plan, Effect::Start),
-        );
+    pub(super) fn restart_all(&mut self, now: Duration) {
+        let strike = Strike::of_all_nodes(&self.plan, Effect::Start);
+        self.end_outage(now, self.name_of_final_crash(), strike);
+    }
+
+    fn name_of_final_crash(&self) -> &'static str {
+        if self.epilogue.drops_unsynced {
+            POWER_LOSS
+        } else {
+            KILL_OF_ALL
+        }
     }
 
     fn begin_outage(&mut self, now: Duration, name: &str, strike: Strike) {

@@ -97,7 +97,8 @@ impl Engine {
         while self.next_nemesis_op().is_some_and(|due| due <= passed)
             && let Some(at) = self.nemesis.next()
         {
-            let op = self.nemesis.strike(&self.plan, at, passed);
+            let mut op = self.nemesis.strike(&self.plan, at, passed);
+            self.draw_steps(&mut op);
             self.last_nemesis_op = passed;
             self.perform_nemesis_op(now, op);
             progressed = true;
@@ -144,6 +145,7 @@ impl Engine {
             return Some(progressed);
         };
         self.schedule.time_limit = end;
+        self.land_waiting_kill(now);
         None
     }
 

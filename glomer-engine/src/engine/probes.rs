@@ -30,7 +30,7 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(100), Duration::from_
 /// tell whether it belongs to the epilogue, and advances virtual time even without any latency.
 pub(super) const TICK: Duration = Duration::from_millis(1);
 
-/// Duration of a power loss. It outlasts the messages in flight, which could restore a lost write.
+/// Duration of the crash of all nodes. It outlasts the messages in flight, which could restore a lost write.
 const DOWNTIME: Duration = Duration::from_secs(1);
 
 pub(super) struct Probing {
@@ -105,7 +105,7 @@ impl Engine {
                 .any(|thread| self.workload.unseen(thread).is_some()),
             Step::Probe | Step::Control | Step::ProbeAgain => true,
             Step::Failover { lost, .. } => self.client_nodes[node] != lost,
-            Step::LastWrite { writer } => self.client_nodes[node] == writer,
+            Step::LastWrite { writer, .. } => self.client_nodes[node] == writer,
             Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
         };
         let prober = |thread: usize| Prober {

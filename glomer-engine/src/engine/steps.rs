@@ -25,6 +25,7 @@ use glomer_checkers_core::verdict::{Validity, Verdict};
 
 use super::probes::TICK;
 use super::{Engine, Phase};
+use crate::faults::schedule::crashes::FinalCrash;
 use crate::workloads::Asks;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,10 +46,10 @@ pub(super) enum Step {
     Failover { lost: usize, round: usize },
     /// The network heals after a failed failover, and all nodes try the same again.
     Control,
-    /// All nodes perform the probes after a failover or the power loss.
+    /// All nodes perform the probes after a failover or the crash of all nodes.
     ProbeAgain,
     /// One node performs the probes alone, so that no later write stores what its last one did not.
-    LastWrite { writer: usize },
+    LastWrite { writer: usize, crash: FinalCrash },
     /// All nodes are dead.
     PowerOff,
     /// The nodes restart.
@@ -164,9 +165,9 @@ impl Engine {
                 self.stuck_in_failover = std::mem::take(&mut self.epilogue.stuck);
                 self.end_cut_off(now);
             }
-            Step::LastWrite { .. } => self.schedule.add_power_loss(),
-            Step::PowerOff => self.power_off(now),
-            Step::PowerOn => self.power_on(now),
+            Step::LastWrite { crash, .. } => self.schedule.add_final_crash(crash),
+            Step::PowerOff => self.kill_all(now),
+            Step::PowerOn => self.restart_all(now),
             _ => {}
         }
         if matches!(
@@ -234,10 +235,12 @@ impl Engine {
         }
     }
 
-    /// Returns the first step of the power loss, if the run has one.
+    /// Returns the first step of the crash of all nodes, if the run has one.
     fn last_write(&self) -> Option<Step> {
         let nodes_with_clients = self.threads.count().min(self.client_nodes.len());
-        (self.may_lose_power() && self.checks_probes()).then(|| Step::LastWrite {
+        let crash = self.final_crash()?;
+        self.checks_probes().then(|| Step::LastWrite {
+            crash,
             writer: self.client_nodes[self.outage_rng.below(nodes_with_clients as u64) as usize],
         })
     }

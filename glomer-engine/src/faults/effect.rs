@@ -70,6 +70,13 @@ pub enum Effect {
     /// Sets a node's wall clock ahead of the right time by this many milliseconds, or behind it.
     #[non_exhaustive]
     WallClock(usize, i64),
+    /// Kills a node, unless it is dead, and drops the writes that it had not synced.
+    #[non_exhaustive]
+    PowerLoss(usize),
+    /// Postpones the other effects until the nodes that they kill have taken this number of steps. A step is a
+    /// message, or a change of a file.
+    #[non_exhaustive]
+    AfterSteps(u64),
 }
 
 impl Effect {
@@ -80,9 +87,27 @@ impl Effect {
             | Effect::Leap(..)
             | Effect::Hold(_)
             | Effect::LateCopy(_)
-            | Effect::WallClock(..) => Needs::VirtualTime,
+            | Effect::WallClock(..)
+            | Effect::PowerLoss(_) => Needs::VirtualTime,
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,
             _ => Needs::Nothing,
+        }
+    }
+
+    /// Returns the effect that kills a node, with or without its unsynced writes.
+    pub(crate) fn crash(node: usize, drops_unsynced: bool) -> Effect {
+        if drops_unsynced {
+            Effect::PowerLoss(node)
+        } else {
+            Effect::Kill(node)
+        }
+    }
+
+    /// Returns the node that the effect kills, unless the node loses its whole disk.
+    pub(crate) fn victim(&self) -> Option<usize> {
+        match self {
+            Effect::Kill(node) | Effect::PowerLoss(node) => Some(*node),
+            _ => None,
         }
     }
 }

@@ -8,8 +8,11 @@ use super::{Effect, Fault, Strike, Target};
 
 /// Kills nodes, and restarts them later with the data on their disks.
 ///
-/// If the fault may kill all nodes at once, the run ends with a power loss: it kills all nodes right
-/// after an acknowledged write, restarts them, and reads.
+/// In virtual time, a kill may land inside a turn: right after a message, or after a change of a file. A
+/// process keeps the writes that it has not synced; [`PowerLoss`](super::PowerLoss) drops them.
+///
+/// If the fault may kill all nodes at once, the run ends that way: it kills all nodes at the acknowledgement
+/// of a write, restarts them, and reads.
 #[derive(Clone, Copy, Debug)]
 pub struct Kill;
 

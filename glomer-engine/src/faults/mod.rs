@@ -27,6 +27,7 @@ mod partition;
 mod pause;
 pub(crate) mod period;
 pub mod plan;
+mod power_loss;
 pub(crate) mod replay;
 pub(crate) mod rounds;
 pub mod schedule;
@@ -60,6 +61,7 @@ pub use one_way_partition::OneWayPartition;
 pub use partition::Partition;
 pub use pause::Pause;
 pub use plan::{Fault, Faults, Strike};
+pub use power_loss::PowerLoss;
 pub use sets::{all, network};
 pub use skew::Skew;
 pub use slow::Slow;
@@ -87,7 +89,7 @@ fn groups() -> [Faults; 8] {
 /// Returns the other faults that `--nemesis` offers. Like a custom fault, each has a separate
 /// timer.
 fn later() -> Faults {
-    (Hold, LateCopy, TimeJump).into()
+    (Hold, LateCopy, TimeJump, PowerLoss).into()
 }
 
 /// Returns the fault that `--nemesis` offers under this name. As for Maelstrom, blanks around the

@@ -181,6 +181,20 @@ impl Nemesis {
         }
     }
 
+    /// Notes that the last operation is a kill that waits for steps. In a run with rounds, each kill is theirs.
+    pub(crate) fn wait_for_kill(&mut self, now: Duration) {
+        if let Some(rounds) = &mut self.rounds {
+            rounds.wait_for_kill(now);
+        }
+    }
+
+    /// Notes that this kill has landed.
+    pub(crate) fn note_kill(&mut self, now: Duration) {
+        if let Some(rounds) = &mut self.rounds {
+            rounds.note_kill(now);
+        }
+    }
+
     /// Notes a write, from its invocation to its acknowledgement. Returns whether it ends a round.
     pub(crate) fn note_write(&mut self, write: &Range<Duration>) -> bool {
         let rounds = self.rounds.as_mut();

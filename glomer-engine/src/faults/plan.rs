@@ -158,6 +158,19 @@ impl Plan {
         Some(fault.name())
     }
 
+    /// Returns whether a fault drops the unsynced writes of the nodes that it kills.
+    #[doc(hidden)]
+    pub fn drops_unsynced(&self) -> bool {
+        self.faults.iter().any(|fault| fault.drops_unsynced())
+    }
+
+    /// Returns whether a node may end inside a turn, or lose power. Its driver must then see each of its steps.
+    #[doc(hidden)]
+    pub fn has_crashes(&self) -> bool {
+        let kills = |fault: &Arc<dyn Fault>| fault.cut_kind() == Some(CutKind::Kill);
+        self.faults.iter().any(kills) || self.schedule.as_deref().is_some_and(Schedule::has_crashes)
+    }
+
     /// Returns whether node faults target at most a minority.
     pub(super) fn spares_majority(&self) -> bool {
         self.keeps_majority && self.setting.nodes.len() > 2
@@ -299,9 +312,15 @@ pub trait Fault: fmt::Debug + Send + Sync {
         None
     }
 
-    /// Returns whether the fault changes the wall clock, which only traced programs have.
+    /// Returns whether processes must run under the tracer for this fault.
     #[doc(hidden)]
     fn needs_tracer(&self) -> bool {
+        false
+    }
+
+    /// Returns whether the nodes that the fault kills lose their unsynced writes.
+    #[doc(hidden)]
+    fn drops_unsynced(&self) -> bool {
         false
     }
 

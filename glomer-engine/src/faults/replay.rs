@@ -6,9 +6,10 @@ use std::time::Duration;
 use glomer_runtime::sim::Delivery;
 
 use super::plan::{Fault, Plan, Strike};
+use super::schedule::crashes::planned_value;
 use super::schedule::{Meaning, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
-use super::{FailingDisk, Faults, LyingDisk, SlowDisk};
+use super::{FailingDisk, Faults, LyingDisk, PowerLoss, SlowDisk};
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
@@ -37,7 +38,7 @@ impl Schedule {
         let effects = strike.effects.iter();
         self.faults.push(PlannedFault {
             fault: fault.to_owned(),
-            value: strike.value.clone(),
+            value: planned_value(strike),
             begin: at,
             end: None,
             effects: effects
@@ -83,7 +84,12 @@ impl Schedule {
         }
         let strikes = self.strikes(&plan)?;
         let named = strikes.into_iter().map(|(_, fault, _)| fault);
-        plan.faults = plan.faults.iter().cloned().chain(named).collect();
+        // Only with this fault do drivers note what is durable.
+        let power_loss = self
+            .drops_unsynced()
+            .then(|| Arc::new(PowerLoss) as Arc<dyn Fault>);
+        let faults = plan.faults.iter().cloned().chain(named).chain(power_loss);
+        plan.faults = faults.collect();
         Ok(plan)
     }
 }
@@ -131,11 +137,7 @@ impl ScheduleStrikes for Schedule {
                     ))
                 })?,
             };
-            let strike = Strike {
-                value: planned.value.clone(),
-                effects: planned.effects(&nodes).map_err(invalid)?,
-                done: None,
-            };
+            let strike = planned.strike(&nodes).map_err(invalid)?;
             strikes.push((planned.begin, fault.clone(), Some(strike)));
             strikes.extend(planned.end.map(|end| (end, fault, None)));
         }

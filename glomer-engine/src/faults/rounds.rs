@@ -71,10 +71,12 @@ impl Plan {
 /// The rounds of a run. Times are measured from the start of the main phase.
 pub(super) struct Rounds {
     cuts: Vec<Arc<dyn Fault>>,
-    kill: Option<Arc<dyn Fault>>,
+    kills: Vec<Arc<dyn Fault>>,
     rng: Rng,
     /// The remaining operations of the current round.
     due: VecDeque<(Duration, NemesisOp)>,
+    /// The time since which the round's kill waits for steps. Its downtime begins only when it lands.
+    kill_waits_since: Option<Duration>,
     /// The fault that cuts off the current minority.
     cut: Option<Arc<dyn Fault>>,
     /// The start of the current round, while it waits for a write.
@@ -94,13 +96,14 @@ impl Rounds {
         if faults.is_empty() {
             return None;
         }
-        let (mut kills, cuts): (Vec<_>, Vec<_>) =
+        let (kills, cuts): (Vec<_>, Vec<_>) =
             (faults.into_iter()).partition(|fault| fault.cut_kind() == Some(CutKind::Kill));
         let rng = Rng::named(plan.seed, &["rounds"]);
         Some(Rounds {
             cuts,
-            kill: kills.pop(),
+            kills,
             due: VecDeque::new(),
+            kill_waits_since: None,
             cut: None,
             waiting_since: None,
             end: millis(&rng, FAULT_FREE_START).min(plan.time_limit / 4),
@@ -110,12 +113,27 @@ impl Rounds {
     }
 
     pub(super) fn faults(&self) -> impl Iterator<Item = &Arc<dyn Fault>> {
-        self.cuts.iter().chain(&self.kill)
+        self.cuts.iter().chain(&self.kills)
     }
 
     /// Returns when the next operation is due, unless a write is acknowledged first.
     pub(super) fn next(&self) -> Duration {
+        if self.kill_waits_since.is_some() {
+            return Duration::MAX;
+        }
         self.due.front().map_or(self.end, |(at, _)| *at)
+    }
+
+    pub(super) fn wait_for_kill(&mut self, now: Duration) {
+        self.kill_waits_since = Some(now);
+    }
+
+    pub(super) fn note_kill(&mut self, now: Duration) {
+        if let Some(since) = self.kill_waits_since.take()
+            && let Some((restart, _)) = self.due.front_mut()
+        {
+            *restart += now - since;
+        }
     }
 
     /// Returns the next operation, which takes place now.
@@ -155,9 +173,11 @@ impl Rounds {
             let strike = self.cut_off_minority(&*fault);
             self.due.push_back((now, NemesisOp::begin(fault, strike)));
         }
-        if let Some(kill) = self.kill.clone()
-            && (self.cut.is_none() || self.rng.chance(0.5))
-        {
+        if !self.kills.is_empty() && (self.cut.is_none() || self.rng.chance(0.5)) {
+            let kill = match &self.kills[..] {
+                [kill] => kill.clone(),
+                kills => kills[self.rng.below(kills.len() as u64) as usize].clone(),
+            };
             let strike = self.draw_victims(&*kill, plan);
             let restart = now + millis(&self.rng, DOWNTIME);
             self.due
@@ -202,7 +222,7 @@ impl Rounds {
         }
         Strike {
             value: Target::One.value(),
-            effects: vec![Effect::Kill(self.draw_nodes()[0])],
+            effects: vec![Effect::crash(self.draw_nodes()[0], kill.drops_unsynced())],
             done: None,
         }
     }

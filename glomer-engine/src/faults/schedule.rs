@@ -45,7 +45,7 @@
 //! replay, a node handles messages with a latency in the order of their arrival. In the replay of an earlier
 //! version, the turn latency reorders the messages of different senders, as it did in the recorded run.
 //!
-//! Version 5 also has the power loss that follows the probes, whose `begin` has no meaning:
+//! Version 5 also has the kill of all nodes that follows the probes, whose `begin` has no meaning:
 //! `{"fault":"power-loss","value":":after-probes","begin":0.0,"effects":[]}`. The key `keeps-order` says
 //! whether messages are ordered as in version 4.
 //!
@@ -54,9 +54,14 @@
 //! acknowledges a write that began between these times earlier or later than `end`, the rest of the schedule
 //! moves with it. Version 6 also has the fault `time-jump`. With the value `:wall-clock`, its effect `leap` sets
 //! the offset of a wall clock, which may be negative.
+//!
+//! Version 7 also has kills inside a turn, and the fault `power-loss`. Their value is
+//! `#glomer/crash {:target :one, :after-steps 3, :drops-unsynced? true}`, or a part of that. The entry of version 5
+//! may have the value `[:after-probes :kill]` or `[:after-probes :power-loss]`, and then ends the nodes at the
+//! acknowledgement of the last write, and not after its turn.
 
+pub(crate) mod crashes;
 pub(crate) mod edits;
-mod power_loss;
 mod triggers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -70,16 +75,17 @@ use glomer_checkers_core::internal::counted;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
 
-use super::OneMessage;
+use self::crashes::{CRASH, Details, FinalCrash};
 use super::effect::Effect;
 use super::grudge::Grudge;
 use super::limits::{self, MAX_SLOW};
+use super::{OneMessage, Strike};
 use crate::faults::schedule::edits::ScheduleExt;
 use crate::version;
 use crate::workloads::{AnyWorkload, Notation};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 6;
+pub(super) const VERSION: u64 = 7;
 
 /// The last of the arguments of a schedule that [keeps the order](Schedule::keeps_order). A file has its
 /// version or a key instead. Programs may name all fields of a schedule, so this cannot be a field.
@@ -91,9 +97,9 @@ pub(super) const CHOICE: &str = "choice";
 /// Name of the faults that change a single message.
 pub(super) const MESSAGE: &str = "message";
 
-/// The name and the value of the power loss after the probes. A custom fault may have the same name.
+/// The name of the fault that drops unsynced writes, and of the entry for any crash after the probes. A custom
+/// fault may have the same name.
 pub(crate) const POWER_LOSS: &str = "power-loss";
-const AFTER_PROBES: &str = "after-probes";
 
 /// The name and the value of a trigger.
 const TRIGGER: &str = "trigger";
@@ -274,7 +280,7 @@ impl NamedEffect {
                 NamedEffect::Partition(named(grudge))
             }
             Effect::Heal => NamedEffect::Heal,
-            Effect::Kill(node) => NamedEffect::Kill(name(*node)),
+            Effect::Kill(node) | Effect::PowerLoss(node) => NamedEffect::Kill(name(*node)),
             Effect::Start(node) => NamedEffect::Start(name(*node)),
             Effect::Wipe(node) => NamedEffect::Wipe(name(*node)),
             Effect::Pause(node) => NamedEffect::Pause(name(*node)),
@@ -292,7 +298,8 @@ impl NamedEffect {
             Effect::DropNext(..)
             | Effect::DelayNext(..)
             | Effect::HoldNext(..)
-            | Effect::Release => return None,
+            | Effect::Release
+            | Effect::AfterSteps(_) => return None,
         })
     }
 
@@ -471,9 +478,11 @@ impl Schedule {
         if changes > 0 {
             size += &format!(", {}", counted(changes, "changed message"));
         }
-        if self.has_power_loss() {
-            size += ", a power loss";
-        }
+        size += match self.final_crash() {
+            Some(FinalCrash::PowerLoss) => ", a power loss of all nodes",
+            Some(_) => ", a kill of all nodes",
+            None => "",
+        };
         for (name, value) in self.choices() {
             size += &format!(", {name} = {value}");
         }
@@ -515,8 +524,10 @@ pub(super) enum Meaning {
     Choice,
     /// A change to a single message.
     Message,
-    /// The power loss after the probes.
-    PowerLoss,
+    /// The crash of all nodes after the probes.
+    FinalCrash(FinalCrash),
+    /// A fault whose kills land inside a turn, or drop unsynced writes.
+    Crash,
     /// A write that the rest of the schedule follows.
     Trigger,
     /// A fault whose leaps set wall clocks.
@@ -526,10 +537,15 @@ pub(super) enum Meaning {
 impl PlannedFault {
     /// Returns what this entry of a schedule is. No other code reads that from its name.
     pub(super) fn meaning(&self) -> Meaning {
+        if self.fault == POWER_LOSS
+            && let Some(crash) = FinalCrash::from_value(&self.value)
+        {
+            return Meaning::FinalCrash(crash);
+        }
         match (self.fault.as_str(), &self.value) {
             (CHOICE, _) => Meaning::Choice,
             (MESSAGE, _) => Meaning::Message,
-            (POWER_LOSS, Edn::Keyword(when)) if when == AFTER_PROBES => Meaning::PowerLoss,
+            (_, Edn::Tagged(tag, _)) if tag == CRASH => Meaning::Crash,
             (TRIGGER, Edn::Keyword(event)) if event == ACKNOWLEDGED_WRITE => Meaning::Trigger,
             (TIME_JUMP, Edn::Keyword(clock)) if clock == WALL_CLOCK => Meaning::TimeJump,
             (LATE_COPY, _) => Meaning::LateCopy,
@@ -540,11 +556,11 @@ impl PlannedFault {
     }
 
     /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
-    /// change to a message, a trigger or the power loss after the probes.
+    /// change to a message, a trigger or the crash after the probes.
     pub fn is_fault(&self) -> bool {
         !matches!(
             self.meaning(),
-            Meaning::Choice | Meaning::Message | Meaning::PowerLoss | Meaning::Trigger
+            Meaning::Choice | Meaning::Message | Meaning::FinalCrash(_) | Meaning::Trigger
         )
     }
 
@@ -571,7 +587,23 @@ impl PlannedFault {
             limits::time(*by)?;
         }
         effects.extend(one_message);
+        if let Some(details) = Details::from_value(&self.value)? {
+            details.apply(&mut effects);
+        }
         Ok(effects)
+    }
+
+    /// Returns the beginning of the fault.
+    ///
+    /// # Errors
+    /// As [`effects`](Self::effects).
+    pub(super) fn strike(&self, nodes: &NodeIndices<'_>) -> Result<Strike, String> {
+        let details = Details::from_value(&self.value)?;
+        Ok(Strike {
+            value: details.map_or_else(|| self.value.clone(), |details| details.target),
+            effects: self.effects(nodes)?,
+            done: None,
+        })
     }
 
     /// Checks times, names and numbers, and returns the effects.

@@ -252,7 +252,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// workload has no final phase, a second call also gets the probes, marked as final.
     ///
     /// A test that requires progress may repeat the probes, with `done` starting at 0 again: for each failover,
-    /// and before and after a [power loss](crate::faults::Kill). To expose lost data, begin with a read, and
+    /// and before and after the [kill of all nodes](crate::faults::Kill). To expose lost data, begin with a read, and
     /// end with a write.
     fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
         None

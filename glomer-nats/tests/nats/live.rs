@@ -343,7 +343,7 @@ fn failovers_and_the_power_loss_reach_a_live_cluster() {
     );
     assert_eq!(output.code, 1, "{output:?}");
     assert!(
-        results["why"].to_string().contains("a power loss"),
+        results["why"].to_string().contains("all nodes were killed"),
         "{results}"
     );
 }

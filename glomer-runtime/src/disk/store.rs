@@ -45,7 +45,7 @@ pub enum Durability {
     /// Data survives a crash of the machine.
     Machine,
     /// Data survives the end of the process. This needs no sync, and is enough in virtual time,
-    /// where machines do not crash.
+    /// unless the run has the fault `power-loss`.
     Process,
 }
 

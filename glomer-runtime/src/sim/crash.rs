@@ -1,4 +1,4 @@
-//! The end of a simulated node, and what it undid.
+//! The end of a node in a simulation, and what it undid.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -23,9 +23,44 @@ pub enum CrashCause {
     Panic,
     /// A fault or the test erased the disk.
     Wipe,
+    /// The machine of a process lost power.
+    PowerLoss,
 }
 
-/// The end of a simulated node. As text, it is a sentence without the name of the node: `was killed`.
+/// Something that a node did, and that outlasts its process. As text, it is a noun: ``write to `log` ``.
+/// Files are named by their paths in the node's disk folder.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum NodeStep {
+    /// It sent a message of this type to this receiver.
+    Message(String, String),
+    /// It wrote to a file.
+    Write(String),
+    /// It set the length of a file.
+    Truncation(String),
+    /// It created a file, a folder or a link.
+    Creation(String),
+    /// It gave the first name's file or folder the second name.
+    Rename(String, String),
+    /// It removed a name.
+    Removal(String),
+}
+
+impl fmt::Display for NodeStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            NodeStep::Message(kind, dest) => write!(f, "{kind} to {dest}"),
+            NodeStep::Write(file) => write!(f, "write to `{file}`"),
+            NodeStep::Truncation(file) => write!(f, "truncation of `{file}`"),
+            NodeStep::Creation(file) => write!(f, "creation of `{file}`"),
+            NodeStep::Rename(from, to) => write!(f, "rename of `{from}` to `{to}`"),
+            NodeStep::Removal(file) => write!(f, "removal of `{file}`"),
+        }
+    }
+}
+
+/// The end of a node in a simulation. As text, it is a sentence without the name of the node: `was killed`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Crash {
@@ -33,12 +68,19 @@ pub struct Crash {
     pub cause: CrashCause,
     /// The keys and logs that lost a write.
     pub lost: BTreeSet<String>,
-    /// The type and the receiver of each message that waited for the disk, and so never left.
+    /// The type and the receiver of each message that never left, because it waited for the disk or came
+    /// later in the turn.
     pub unsent: Vec<(String, String)>,
     /// Whether a lying disk had reported a lost write as durable.
     pub disk_lied: bool,
     /// Whether invariants saw the node while a lost write waited for the disk.
     pub was_seen: bool,
+    /// The node's last step, if it ended inside a turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<NodeStep>,
+    /// The changes of files that a power loss undid, in whole or in part.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unsynced: Vec<NodeStep>,
 }
 
 impl Crash {
@@ -47,19 +89,23 @@ impl Crash {
     pub const ADVICE: &str = "The invariant saw a turn that this crash undid. If it remembers states, \
                               let it remember only `Turn::state`, in turns with `Turn::is_durable`.";
 
-    pub(super) fn new(cause: CrashCause) -> Crash {
+    /// Returns a crash that undid nothing.
+    #[doc(hidden)]
+    pub fn new(cause: CrashCause) -> Crash {
         Crash {
             cause,
             lost: BTreeSet::new(),
             unsent: Vec::new(),
             disk_lied: false,
             was_seen: false,
+            after: None,
+            unsynced: Vec::new(),
         }
     }
 
     /// Returns whether the node lost a write or a message.
     pub fn undid_something(&self) -> bool {
-        !self.lost.is_empty() || !self.unsent.is_empty()
+        !self.lost.is_empty() || !self.unsent.is_empty() || !self.unsynced.is_empty()
     }
 
     pub(super) fn lose_writes(&mut self, output: &Output) {
@@ -85,7 +131,15 @@ impl fmt::Display for Crash {
             CrashCause::FailedDisk => "stopped because its disk failed",
             CrashCause::Panic => "ended after a panic",
             CrashCause::Wipe => "had its disk erased",
+            CrashCause::PowerLoss => "lost power",
         })?;
+        if let Some(step) = &self.after {
+            write!(f, " right after its {step}")?;
+        }
+        if !self.unsynced.is_empty() {
+            let steps = self.unsynced.iter().map(|step| format!("its {step}"));
+            write!(f, ", and had not synced {}", first_of(steps))?;
+        }
         if !self.lost.is_empty() {
             let writes = if self.lost.len() == 1 {
                 "write"

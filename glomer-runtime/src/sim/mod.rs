@@ -292,7 +292,7 @@ pub use changes::{ChangedFate, MessageChange};
 pub use check::{check, find_seed};
 pub use client::Client;
 pub use cluster::Cluster;
-pub use crash::{Crash, CrashCause};
+pub use crash::{Crash, CrashCause, NodeStep};
 pub use disk::Health;
 pub use history::{Operation, Pending};
 pub use invariant::{Invariant, Turn};

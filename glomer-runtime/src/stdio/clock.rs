@@ -44,6 +44,8 @@ struct TurnBody<'a> {
     state: bool,
     #[serde(default)]
     choose: Chooser,
+    #[serde(default)]
+    sync: bool,
 }
 
 impl<'a> Turn<'a> {
@@ -63,6 +65,8 @@ pub(super) struct Greeting {
     /// Whether the clock asks for the states of the node.
     state: bool,
     chooser: Chooser,
+    /// Whether the machine may lose power, so that the node must sync its disk.
+    syncs: bool,
 }
 
 impl Greeting {
@@ -75,6 +79,7 @@ impl Greeting {
             origin: Duration::from_nanos(turn.body.now),
             state: turn.body.state,
             chooser: turn.body.choose,
+            syncs: turn.body.sync,
         })
     }
 }
@@ -161,7 +166,7 @@ pub(super) fn serve(
                 break;
             }
             if node.output_len() >= OUTPUT_BATCH {
-                stdout.gather(node, stderr, &mut lines)?;
+                stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
                 stdout.write_gathered(&mut lines)?;
             }
         }
@@ -169,7 +174,7 @@ pub(super) fn serve(
         if handled < messages {
             break;
         }
-        stdout.gather(node, stderr, &mut lines)?;
+        stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
         let mut chosen = choices.made();
         chosen.retain(|name, _| reported.insert(name.clone()));
         let (mut timers, mut timeouts) = (Vec::new(), Vec::new());
@@ -203,7 +208,7 @@ pub(super) fn serve(
         ends(node)?;
     }
     node.finish(now);
-    stdout.gather(node, stderr, &mut lines)?;
+    stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
     Ok(stdout.write_gathered(&mut lines)?)
 }
 

@@ -46,19 +46,14 @@ impl NodeDisk {
         Ok(NodeDisk::default())
     }
 
-    /// Writes the data of an output to the disk. In real time, it survives a crash of the machine;
-    /// in virtual time, only the end of the process, since machines do not crash.
+    /// Writes the data of an output to the disk. With `syncs`, it survives a crash of the machine;
+    /// otherwise only the end of the process.
     #[cfg(feature = "disk")]
-    pub(super) fn keep(
-        &mut self,
-        node: &AnyNode,
-        output: &Output,
-        real_time: bool,
-    ) -> io::Result<()> {
+    pub(super) fn keep(&mut self, node: &AnyNode, output: &Output, syncs: bool) -> io::Result<()> {
         let Some(store) = self.store.as_mut().filter(|_| output.has_writes()) else {
             return Ok(());
         };
-        let durability = if real_time {
+        let durability = if syncs {
             Durability::Machine
         } else {
             Durability::Process

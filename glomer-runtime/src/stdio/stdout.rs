@@ -68,10 +68,11 @@ impl Stdout {
         &mut self,
         node: &mut AnyNode,
         stderr: &mut Stderr,
+        syncs: bool,
         lines: &mut Vec<u8>,
     ) -> io::Result<()> {
         self.take_output(node, stderr)?;
-        self.disk.keep(node, &self.output, false)?;
+        self.disk.keep(node, &self.output, syncs)?;
         lines.extend_from_slice(self.output.before_writes().lines());
         lines.extend_from_slice(self.output.after_writes().lines());
         self.output.clear();

@@ -214,7 +214,7 @@ impl Case {
         let mut all = warnings(rules, style);
         all.extend(past_the_time_limit(schedule));
         if self.probes == Some(false) && schedule.has_power_loss() {
-            all.push("the power loss of the schedule has no effect without the probes, so the replay may pass although \
+            all.push("the final crash of the schedule has no effect without the probes, so the replay may pass although \
                  its failure is not fixed".to_owned());
         }
         let reversed = schedule

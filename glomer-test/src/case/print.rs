@@ -86,7 +86,7 @@ impl Case {
     }
 
     /// Returns the line of Rust that replays a schedule, for a node with the state type `State`.
-    /// Returns `None` for a custom workload, whatever its name, and for a fault that a `Test` refuses.
+    /// Returns `None` for a custom workload, whatever its name, and for a fault that needs the tracer.
     ///
     /// The disks of processes take no virtual time, so those of the test must not either.
     pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {

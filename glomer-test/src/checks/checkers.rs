@@ -133,7 +133,7 @@ fn failed_figures(verdict: &Verdict) -> Vec<String> {
     names
 }
 
-/// Returns whether the checker's reason rests on operations after the power loss that ended the run.
+/// Returns whether the checker's reason rests on operations after the crash of all nodes that ended the run.
 pub(crate) fn follows_power_loss(run: &Run, plan: &Plan, reason: &Reason) -> bool {
     let time = run
         .epilogue

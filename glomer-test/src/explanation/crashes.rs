@@ -41,7 +41,7 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
         .journal
         .crashes()
         .iter()
-        // A power loss has its own sentence.
+        // The crash of all nodes has its own sentence.
         .filter(|event| run.violation.is_some() || run.epilogue.power_loss != Some(event.time))
         .rfind(|event| times.contains(&event.time) && is_concerned(&event.node))
     {
@@ -59,8 +59,12 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
 pub(super) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
     // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
     let is_suspect = |crash: &Crash| {
-        !crash.lost.is_empty()
-            && (is_small(run) || crash.disk_lied || crash.cause == CrashCause::Wipe)
+        if is_small(run) {
+            crash.after.is_some() || !crash.lost.is_empty() || !crash.unsynced.is_empty()
+        } else {
+            !crash.unsynced.is_empty()
+                || !crash.lost.is_empty() && (crash.disk_lied || crash.cause == CrashCause::Wipe)
+        }
     };
     let crashes = run.journal.crashes().iter();
     if let Some(violation) = &run.violation {
@@ -69,6 +73,14 @@ pub(super) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashE
     }
     let mut suspects = crashes.filter(|event| is_suspect(&event.crash)).peekable();
     suspects.peek()?;
+    // A node that cannot restart has stumbled over what its last crash left.
+    if let Some(node) = run
+        .problem
+        .as_ref()
+        .and_then(|problem| problem.node.as_ref())
+    {
+        return suspects.rfind(|event| event.node == *node);
+    }
     let times = cited_times(reason, run);
     let earlier = suspects.filter(|event| event.time <= *times.end());
     earlier.min_by_key(|event| {

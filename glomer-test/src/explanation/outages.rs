@@ -1,4 +1,4 @@
-//! Explains failures during and after the outages that end a run: failovers and the power loss.
+//! Explains failures during and after the outages that end a run: failovers and the crash of all nodes.
 
 use std::collections::BTreeSet;
 
@@ -15,18 +15,28 @@ use super::traffic::{Message, Traffic};
 /// Maximum number of dropped message types that a reason names.
 const MAX_TYPES: usize = 2;
 
-pub(crate) fn power_loss(time: i64) -> String {
+pub(crate) fn final_crash(epilogue: &Epilogue, time: i64) -> String {
     format!(
-        "At {}, a power loss killed all nodes right after an acknowledged write.",
-        seconds(time)
+        "At {}, all nodes {} right after an acknowledged write.",
+        seconds(time),
+        crashed(epilogue)
     )
+}
+
+fn crashed(epilogue: &Epilogue) -> &'static str {
+    if epilogue.drops_unsynced {
+        "lost power"
+    } else {
+        "were killed"
+    }
 }
 
 /// Describes the conditions under which the run ended, as the start of a sentence.
 pub(super) fn conditions(epilogue: &Epilogue) -> String {
     match (epilogue.power_loss, &epilogue.failover) {
         (Some(time), _) => format!(
-            "After all nodes lost power at {} and restarted",
+            "After all nodes {} at {} and restarted",
+            crashed(epilogue),
             seconds(time)
         ),
         (

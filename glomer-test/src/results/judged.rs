@@ -6,6 +6,7 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::CALM_LATENCY;
+use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_runtime::internal::is_self_waking;
 
 use super::remarks::Remarks;
@@ -110,7 +111,7 @@ impl Judged {
             (run.epilogue.power_loss, others.first())
             && checks::follows_power_loss(run, plan, reason)
         {
-            why.explain(&outages::power_loss(time), None);
+            why.explain(&outages::final_crash(&run.epilogue, time), None);
             why.names_kill_of_all = true;
         } else if others
             .first()
@@ -136,7 +137,11 @@ impl Judged {
         why.decisive = tolerated
             .take_while(|index| !self.judgement.failures.contains(index))
             .count();
-        if self.judgement.validity == Validity::False {
+        let has_ended = run
+            .problem
+            .as_ref()
+            .is_some_and(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }));
+        if self.judgement.validity == Validity::False || has_ended {
             why.name_crash(run);
         }
         why.quote_errors(run);

@@ -6,7 +6,7 @@ use std::fmt::{self, Write};
 
 use glomer_checkers_core::internal::{counted, listed, without_numbers};
 use glomer_checkers_core::verdict::Validity;
-use glomer_engine::faults::Faults;
+use glomer_engine::faults::{Fault, Faults, PowerLoss};
 use glomer_engine::internal::engine::Hits;
 use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
 
@@ -44,6 +44,8 @@ pub struct Summary {
     /// Number of operations with a result.
     results: u64,
     failovers: u64,
+    /// Numbers of runs that ended with a kill of all nodes, and with a power loss.
+    final_kills: u64,
     power_losses: u64,
     invariants: usize,
     states: u64,
@@ -132,6 +134,14 @@ impl Summary {
         summary
     }
 
+    /// Says what a valid search has not shown, if its processes were killed and never lost power.
+    pub fn untested_syncs(&self) -> Option<&'static str> {
+        let is_untested = self.final_kills > 0 && !self.faults.contains_key(PowerLoss.name());
+        (is_untested && self.ending() == Ending::Valid).then_some(
+            "A kill keeps unsynced writes. To drop them, add the fault `power-loss` in virtual time.",
+        )
+    }
+
     /// Adds a run. Returns the number of runs that have failed in the same way, or 0 if it did not fail.
     pub fn add(&mut self, tested: &Tested) -> u64 {
         let (seed, run) = (tested.seed, &tested.run);
@@ -147,7 +157,11 @@ impl Summary {
         self.lacks_probes = !tested.plan.has_probes();
         self.results += answers.results;
         self.failovers += run.epilogue.failovers as u64;
-        self.power_losses += u64::from(run.epilogue.power_loss.is_some());
+        if run.epilogue.drops_unsynced {
+            self.power_losses += 1;
+        } else if run.epilogue.power_loss.is_some() {
+            self.final_kills += 1;
+        }
         self.invariants = run.checked_states.len();
         self.states += tested.checked_states();
         self.coverage.add(&tested.run);
@@ -285,12 +299,13 @@ impl Summary {
         if self.failovers > 0 {
             let _ = write!(line, "; {}", amount(self.failovers, "failover"));
         }
+        if self.final_kills > 0 {
+            let runs = amount(self.final_kills, "run");
+            let _ = write!(line, "; {runs} ended with a kill of all nodes");
+        }
         if self.power_losses > 0 {
-            let _ = write!(
-                line,
-                "; {} ended with a power loss",
-                amount(self.power_losses, "run")
-            );
+            let runs = amount(self.power_losses, "run");
+            let _ = write!(line, "; {runs} ended with a power loss");
         }
         if self.inconclusive_runs() > 0 {
             let _ = write!(

@@ -54,7 +54,10 @@ impl Test {
     fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
         let (mut case, of_schedule) = self.whole_case()?;
         let plan = case.plan(&self.workload, 0)?;
-        if let Some(fault) = plan.fault_for_tracer() {
+        // A simulated disk drops unsynced writes without the tracer.
+        let mut faults = plan.faults.iter();
+        if let Some(fault) = faults.find(|fault| fault.needs_tracer() && !fault.drops_unsynced()) {
+            let fault = fault.name();
             return Err(format!(
                 "the fault `{fault}` steps the wall clock, and nodes in a `Test` have none; use `glomer test \
                  --clock virtual`"

@@ -137,8 +137,8 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
         ),
         (
             r#""seed": 3,"#,
-            r#""seed": "new", "version": 7,"#,
-            "written by a newer version of Glomer, in version 7 of its format",
+            r#""seed": "new", "version": 8,"#,
+            "written by a newer version of Glomer, in version 8 of its format",
         ),
         (r#"["a", "b"]"#, "[]", "the schedule has no nodes"),
         (

@@ -1,4 +1,4 @@
-//! A run tests what the cluster claims to survive: the loss of any one node, and a power loss.
+//! A run tests what the cluster claims to survive: the loss of any one node, and a crash of all nodes.
 
 use super::Trial;
 use crate::case::Way;
@@ -47,7 +47,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     check_memory(trial, tally);
 }
 
-/// Kills a witness that keeps its data in memory. Without operations, only the power loss can expose it.
+/// Kills a witness that keeps its data in memory. Without operations, only the crash of all nodes can expose it.
 fn check_memory(trial: &Trial<'_>, tally: &mut Tally) {
     let mut case = trial.case.clone();
     let node = case.node;

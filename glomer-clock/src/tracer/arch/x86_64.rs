@@ -23,9 +23,15 @@ pub(in crate::tracer) const EVENT_SIZE: usize = 12;
 /// System calls that newer processors lack.
 pub(in crate::tracer) mod old {
     pub(in crate::tracer) use nix::libc::{
-        SYS_alarm, SYS_epoll_wait, SYS_getpgrp, SYS_lstat, SYS_open, SYS_pause, SYS_poll,
-        SYS_select, SYS_signalfd, SYS_stat, SYS_time,
+        SYS_alarm, SYS_creat, SYS_epoll_wait, SYS_getpgrp, SYS_link, SYS_lstat, SYS_mkdir,
+        SYS_open, SYS_pause, SYS_poll, SYS_rename, SYS_rmdir, SYS_select, SYS_signalfd, SYS_stat,
+        SYS_symlink, SYS_time, SYS_unlink,
     };
+}
+
+/// System calls that the crate `libc` does not name on all processors.
+pub(in crate::tracer) mod unnamed {
+    pub(in crate::tracer) use nix::libc::{SYS_renameat, SYS_sendfile, SYS_sync_file_range};
 }
 
 /// The bytes of the instructions that read the processor's time-stamp counter.

@@ -162,9 +162,10 @@ impl WrittenFiles {
 }
 
 impl Tracer {
-    pub(super) fn open(&mut self, call: &Call, flags: u64) -> Answer {
+    pub(super) fn open(&mut self, call: &Call, base: u64, path: u64, flags: u64) -> Answer {
         let writes = flags as i32 & libc::O_ACCMODE != libc::O_RDONLY;
-        if writes || self.needs_filter(call.pid) {
+        let is_step = self.begin_open(call.tid, base, path, flags);
+        if writes || is_step || self.needs_filter(call.pid) {
             Answer::CallToExit
         } else {
             Answer::Call

@@ -75,6 +75,7 @@ impl Tracer {
             // The thread was killed.
             return Ok(());
         };
+        let is_step = self.is_step(registers.call());
         let Some(task) = self.task(tid) else {
             return ignore_killed(ptrace::cont(tid, None));
         };
@@ -82,6 +83,9 @@ impl Tracer {
         task.ended = None;
         if file_times::STATS.contains(&registers.call()) {
             return self.stat(tid, pid, &registers);
+        }
+        if is_step {
+            return self.step(tid, pid, registers);
         }
         if WRITES.contains(&registers.call()) {
             return self.write(tid, pid, registers);
@@ -237,8 +241,8 @@ impl Tracer {
             libc::SYS_sysinfo => Ok(Answer::CallToExit),
             old::SYS_open if files::is_jvm_counters(call, first) => Ok(failed(libc::EACCES)),
             libc::SYS_openat if files::is_jvm_counters(call, second) => Ok(failed(libc::EACCES)),
-            old::SYS_open => Ok(self.open(call, second)),
-            libc::SYS_openat => Ok(self.open(call, third)),
+            old::SYS_open => Ok(self.open(call, libc::AT_FDCWD as u64, first, second)),
+            libc::SYS_openat => Ok(self.open(call, first, second, third)),
             old::SYS_epoll_wait => {
                 let until = self.after_millis(call, fourth);
                 self.poll_events(call, until, None)

@@ -18,7 +18,18 @@ pub(in crate::tracer) const WRITES: [i64; 2] = [libc::SYS_write, libc::SYS_write
 impl Tracer {
     /// Handles the start of a write. The thread runs on, so the size of a write does not change the order of
     /// threads.
-    pub(super) fn write(&mut self, tid: Pid, pid: Pid, mut registers: Registers) -> io::Result<()> {
+    pub(super) fn write(&mut self, tid: Pid, pid: Pid, registers: Registers) -> io::Result<()> {
+        self.write_output(tid, pid, registers)?;
+        ignore_killed(ptrace::cont(tid, None))
+    }
+
+    /// Executes a write if its file is the program's output. Returns whether it did.
+    pub(in crate::tracer) fn write_output(
+        &mut self,
+        tid: Pid,
+        pid: Pid,
+        mut registers: Registers,
+    ) -> io::Result<bool> {
         // A few large writes take long, and can fill a log that the caller must truncate.
         self.is_slow = true;
         let file = self.file(pid, registers.arguments()[0]);
@@ -31,11 +42,11 @@ impl Tracer {
             if copy(pid, &registers, &mut self.output).is_some() {
                 registers.answer((self.output.bytes.len() - before) as i64);
                 ignore_killed(registers.set(tid))?;
-            } else {
-                self.output.bytes.truncate(before);
+                return Ok(true);
             }
+            self.output.bytes.truncate(before);
         }
-        ignore_killed(ptrace::cont(tid, None))
+        Ok(false)
     }
 }
 

@@ -177,7 +177,7 @@ impl ScheduleExt for Schedule {
         let faults = self.faults.iter().filter_map(|fault| {
             if matches!(
                 fault.meaning(),
-                Meaning::Choice | Meaning::PowerLoss | Meaning::Trigger
+                Meaning::Choice | Meaning::FinalCrash(_) | Meaning::Trigger
             ) {
                 return Some(fault.clone());
             }
@@ -242,7 +242,8 @@ impl ScheduleExt for Schedule {
         // Older versions of Glomer can read the lower versions.
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
             Meaning::Trigger | Meaning::TimeJump => 6,
-            Meaning::PowerLoss => 5,
+            Meaning::FinalCrash(FinalCrash::AfterTurn) => 5,
+            Meaning::FinalCrash(_) | Meaning::Crash => 7,
             Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
             Meaning::Message => 2,
             Meaning::Plain => 1,

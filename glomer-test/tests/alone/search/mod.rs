@@ -6,6 +6,7 @@ mod choices;
 mod extended;
 mod failover;
 mod foreign;
+mod inside_turns;
 mod links;
 mod looking;
 mod power_loss;

@@ -1,4 +1,4 @@
-//! A run whose faults may kill all nodes ends with a write, a power loss and reads.
+//! A run whose faults may kill all nodes ends with a write, a crash of all nodes and reads.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
 use glomer_test::faults::schedule::Schedule;
-use glomer_test::faults::{Kill, Pause};
+use glomer_test::faults::{Kill, Pause, PowerLoss};
 use glomer_test::workloads::{GCounter, GSet, Kafka, LinKv, TxnListAppend, UniqueIds, Workload};
 use glomer_test::{Test, Tests};
 use serde_json::{Value, json};
@@ -158,7 +158,7 @@ fn each_workload_finds_a_write_that_was_not_stored() {
         let test = replay(workload, 1, &[power_loss()]).shrink(Duration::ZERO);
         run::<W>(test.clone().require_progress(), "").assert_valid();
         let text = failure(run::<W>(test, request));
-        assert!(text.contains("a power loss killed all nodes"), "{text}");
+        assert!(text.contains("all nodes were killed right after"), "{text}");
     }
     check(GSet::default(), "add");
     check(GCounter, "add");
@@ -191,10 +191,31 @@ fn only_faults_that_may_kill_all_nodes_end_with_a_power_loss() {
     let evidence = tests.evidence();
     tests.assert_valid();
     assert!(
-        evidence.contains("3 runs ended with a power loss"),
+        evidence.contains("3 runs ended with a kill of all nodes"),
         "{evidence}"
     );
     run::<GSet>(test.nemesis(Pause), "add").assert_valid();
+}
+
+#[test]
+fn a_test_takes_a_power_loss_for_a_kill() {
+    let test = Test::new(GSet::default())
+        .nodes(1)
+        .time_limit(secs(5))
+        .seeds(0..3)
+        .nemesis(PowerLoss);
+    let tests = run::<GSet>(test.clone(), "");
+    let evidence = tests.evidence();
+    tests.assert_valid();
+    assert!(
+        evidence.contains("3 runs ended with a power loss"),
+        "{evidence}"
+    );
+    let text = failure(run::<GSet>(test, "add"));
+    assert!(
+        text.contains("is lost") && text.contains("power-loss until"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -203,14 +224,14 @@ fn a_replay_loses_power_only_if_its_schedule_did_or_kills_all_nodes() {
     let skipped = replay(GSet::default(), 1, &[power_loss()]).probes(false);
     let warnings = run::<GSet>(skipped, "add").warnings().join("\n");
     assert!(
-        warnings.contains("the power loss of the schedule has no effect"),
+        warnings.contains("the final crash of the schedule has no effect"),
         "{warnings}"
     );
     let kill = json!({"fault": "kill", "value": ":all", "begin": 0, "end": 0.1, "effects": [{"kill": "n0"}]});
     let text = failure(run::<GSet>(replay(GSet::default(), 1, &[kill]), "add"));
     for part in [
-        "→ 0 operations, 0 faults, a power loss",
-        "power-loss until",
+        "→ 0 operations, 0 faults, a kill of all nodes",
+        "kill-of-all-nodes until",
         "(probe)",
         "n0 killed",
     ] {

@@ -125,11 +125,17 @@ pub(crate) fn brief(tested: &Tested) -> String {
             format!("{} ×", epilogue.failovers)
         );
     }
-    if epilogue.power_loss.is_some() {
+    if epilogue.drops_unsynced {
         let _ = writeln!(
             text,
             "  {:width$}  {:>6} lost by all nodes, right after a write",
             "power", "1 ×"
+        );
+    } else if epilogue.power_loss.is_some() {
+        let _ = writeln!(
+            text,
+            "  {:width$}  {:>6} of all nodes, right after a write",
+            "kill", "1 ×"
         );
     }
     if let Some(states) = tested.run.checked_states.iter().flatten().max() {

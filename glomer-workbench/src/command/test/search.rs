@@ -217,6 +217,7 @@ fn totals(summary: &Summary, began: Instant) -> Vec<String> {
     // The first failure may have ended the search before a fault could take effect.
     if summary.failures.is_empty() {
         lines.push(summary.evidence());
+        lines.extend(summary.untested_syncs().map(str::to_owned));
         lines.extend(
             summary
                 .warnings()

@@ -44,6 +44,9 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     if summary.total() > 1 && summary.ending() == Ending::Valid {
         print_error(&summary.evidence());
     }
+    if let Some(note) = summary.untested_syncs() {
+        print_error(&note);
+    }
     Ok(summary.ending())
 }
 

@@ -4,7 +4,9 @@
 //! `glomer_runtime::guide::clock` documents the protocol. All other programs run under
 //! `glomer-clock`.
 
+mod crashes;
 mod detect;
+mod durable;
 mod eventually;
 mod node;
 mod nodes;
@@ -29,6 +31,7 @@ use glomer_engine::internal::drivers::virtual_time::{VirtualNodes, drive};
 use glomer_engine::internal::engine::{Engine, Warn};
 use memchr::memmem::Finder;
 
+use self::crashes::Crashes;
 use self::detect::ClockSupport;
 use self::eventually::Eventually;
 use self::node::{CLOCK, NodeSlot};
@@ -141,6 +144,7 @@ fn run_as(
         chooser: plan.chooser(),
         logs,
         disks,
+        crashes: Crashes::new(&plan),
         directory: directory.path(),
         slots: names
             .iter()
@@ -184,7 +188,8 @@ fn run_as(
             format!("--always skipped a state of {node} that is not JSON: {line}")
         });
     let origin = engine.origin().unwrap_or_default();
-    if let Some(warning) = nodes.logs.finish(origin)? {
+    let of_crashes = nodes.crashes.warning().map(str::to_owned);
+    for warning in nodes.logs.finish(origin)?.into_iter().chain(of_crashes) {
         nodes.warn(&warning);
         engine.warn(warning);
     }
@@ -214,6 +219,7 @@ fn run_as(
     }
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
+    nodes.crashes.finish(&mut run);
     if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
         let last = states.last(&run.stuck_nodes()).into_iter();
         run.last_states = last.map(|(node, state)| (node, start_of(&state))).collect();

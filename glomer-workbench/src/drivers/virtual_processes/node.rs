@@ -34,6 +34,23 @@ impl VirtualProcess {
     }
 }
 
+/// The state of a turn that the engine may have halted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Halt {
+    None,
+    Halted,
+    /// The turn continues in the next round.
+    Released,
+}
+
+/// What the first turn tells a node.
+pub(super) struct Greeting<'a> {
+    pub(super) seed: u64,
+    pub(super) shows_state: bool,
+    pub(super) syncs: bool,
+    pub(super) chooser: &'a Chooser,
+}
+
 /// A node, whether or not it runs.
 pub(super) struct NodeSlot {
     pub(super) name: String,
@@ -51,6 +68,8 @@ pub(super) struct NodeSlot {
     pub(super) turn: u64,
     /// Whether the last turn is still in progress.
     pub(super) is_in_turn: bool,
+    /// How far the engine has let the last turn of a traced node get.
+    pub(super) halt: Halt,
     /// When the node wants its next turn, by its own clock.
     pub(super) next: Option<Duration>,
     /// Whether the node has sent anything besides the ends of its turns.
@@ -72,6 +91,7 @@ impl NodeSlot {
             messages: 0,
             turn: 0,
             is_in_turn: false,
+            halt: Halt::None,
             next: None,
             has_sent: false,
             due: None,
@@ -99,24 +119,32 @@ impl NodeSlot {
 
     /// Returns when the node is due for its next turn.
     pub(super) fn deadline(&self) -> Option<Duration> {
-        if self.process.is_none() || self.is_paused {
+        if self.process.is_none() || self.is_paused || self.halt == Halt::Halted {
             return None;
         }
-        if self.turn == 0 || self.messages > 0 {
+        if self.turn == 0 || self.messages > 0 || self.halt == Halt::Released {
             return Some(Duration::ZERO);
         }
         self.next.map(|next| self.clock.when(next))
     }
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
-    /// accepts them. The first turn asks the node to show its state, if that is wanted.
-    pub(super) fn begin_turn(
-        &mut self,
-        now: Duration,
-        seed: u64,
-        shows_state: bool,
-        chooser: &Chooser,
-    ) {
+    /// accepts them.
+    pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>) {
+        let was_halted = std::mem::replace(&mut self.halt, Halt::None) == Halt::Released;
+        if was_halted
+            && self.is_in_turn
+            && let Some(VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process)) =
+                &mut self.process
+        {
+            return process.begin_turn(self.clock.at(now), self.wall_clock_offset, &[]);
+        }
+        let Greeting {
+            seed,
+            shows_state,
+            syncs,
+            chooser,
+        } = greeting;
         let is_first_turn = self.turn == 0;
         self.turn += 1;
         self.is_in_turn = true;
@@ -138,6 +166,9 @@ impl NodeSlot {
             body += &format!(r#","seed":{seed}"#);
             if shows_state {
                 body += r#","state":true"#;
+            }
+            if syncs {
+                body += r#","sync":true"#;
             }
             if *chooser != Chooser::default() {
                 body += &format!(r#","choose":{}"#, serde_json::json!(chooser));

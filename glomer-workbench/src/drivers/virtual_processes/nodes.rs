@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
-use glomer_engine::internal::drivers::virtual_time::VirtualNodes;
+use glomer_engine::internal::drivers::virtual_time::{Outlet, VirtualNodes};
 use glomer_engine::internal::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
-use glomer_engine::internal::engine::{Engine, wire};
+use glomer_engine::internal::engine::{CrashDetails, Engine, wire};
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
@@ -20,13 +20,14 @@ use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::signal::Signal;
 
 use super::RunControl;
+use super::crashes::Crashes;
 use super::detect::{ClockSupport, is_clock_reply};
 use super::eventually::Eventually;
-use super::node::{NodeSlot, TurnLine, VirtualProcess, read};
+use super::node::{Greeting, Halt, NodeSlot, TurnLine, VirtualProcess, read};
 use super::search_notes::{SearchNotes, too_many_notes};
 use super::state_checks::{StateChecker, start_of};
 use super::state_lines::StateLines;
-use super::traced::Traced;
+use super::traced::{Traced, TurnContext, TurnEnd};
 use crate::drivers::backlog;
 use crate::drivers::disks::Disks;
 use crate::drivers::logs::NodeLogs;
@@ -56,6 +57,7 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) launch: &'a Launch,
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
+    pub(super) crashes: Crashes,
     /// The current directory of all nodes.
     pub(super) directory: &'a Path,
     pub(super) notes: SearchNotes,
@@ -98,6 +100,8 @@ impl VirtualNodes for ProcessNodes<'_> {
         let spawned = self.logs.open(node).and_then(|log| {
             let (launch, disk, directory) =
                 (self.launch, self.disks.prepare(node)?, self.directory);
+            self.crashes.start(node, disk)?;
+            let may_crash = self.crashes.are_possible;
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
                     VirtualProcess::ClockProtocol(NodeProcess::spawn_in(
@@ -105,10 +109,10 @@ impl VirtualNodes for ProcessNodes<'_> {
                     )?)
                 }
                 ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
-                    Traced::spawn(launch, directory, disk, log, seed)?,
+                    Traced::spawn(launch, directory, disk, log, seed, may_crash)?,
                 )),
                 ClockSupport::None => VirtualProcess::Traced(Box::new(Traced::spawn(
-                    launch, directory, disk, log, seed,
+                    launch, directory, disk, log, seed, may_crash,
                 )?)),
             })
         });
@@ -131,12 +135,27 @@ impl VirtualNodes for ProcessNodes<'_> {
         let slot = &mut self.slots[node];
         slot.process = None;
         slot.is_paused = false;
+        slot.halt = Halt::None;
         slot.inbox.clear();
         slot.messages = 0;
         self.update_due(node);
     }
 
+    fn complete_crash(&mut self, now: Duration, details: CrashDetails) {
+        if let Err(error) = self.crashes.add(now, &self.slots[details.node], details) {
+            self.failure.get_or_insert(error);
+        }
+    }
+
+    fn continue_turn(&mut self, node: usize) {
+        if self.slots[node].halt == Halt::Halted {
+            self.slots[node].halt = Halt::Released;
+            self.update_due(node);
+        }
+    }
+
     fn wipe(&mut self, node: usize) -> Result<(), ProblemKind> {
+        self.crashes.wipe(node);
         let wiped = self.disks.wipe(node);
         wiped.map_err(|error| ProblemKind::NotStarted {
             error: error.to_string(),
@@ -192,7 +211,7 @@ impl VirtualNodes for ProcessNodes<'_> {
     fn round(
         &mut self,
         now: Duration,
-        sent: &mut dyn FnMut(usize, &[u8]),
+        outlet: &mut Outlet<'_>,
     ) -> Result<Vec<usize>, Box<Problem>> {
         // All nodes have their turns at the same time, so no node receives in this round what
         // another sends in it.
@@ -200,16 +219,21 @@ impl VirtualNodes for ProcessNodes<'_> {
         let mut due: Vec<usize> = due.map(|(_, node)| *node).collect();
         due.sort();
         for node in &due {
-            self.take_strays(*node, sent);
+            self.take_strays(*node, &mut |node, line| outlet.send(node, line));
             let slot = &mut self.slots[*node];
-            let seed = node_seed(self.seed, &slot.name, slot.incarnation - 1);
-            slot.begin_turn(now, seed, self.lines.is_some(), &self.chooser);
+            let greeting = Greeting {
+                seed: node_seed(self.seed, &slot.name, slot.incarnation - 1),
+                shows_state: self.lines.is_some(),
+                syncs: self.crashes.drops_unsynced,
+                chooser: &self.chooser,
+            };
+            slot.begin_turn(now, greeting);
         }
         // All these nodes have begun their turns, so the record needs their output even after a
         // failed check.
         let mut checked = Ok(());
         for node in &due {
-            let ended = self.end_turn(now, *node, sent);
+            let ended = self.end_turn(now, *node, outlet);
             self.update_due(*node);
             let logged = self.logs.mark(*node, now);
             if let Err(problem) = ended {
@@ -388,26 +412,13 @@ impl ProcessNodes<'_> {
         &mut self,
         now: Duration,
         node: usize,
-        sent: &mut dyn FnMut(usize, &[u8]),
+        outlet: &mut Outlet<'_>,
     ) -> Result<(), Box<Problem>> {
-        let slot = &mut self.slots[node];
-        match &mut slot.process {
-            Some(VirtualProcess::ClockProtocol(_)) => self.end_protocol_turn(now, node, sent),
-            Some(VirtualProcess::Traced(process)) => {
-                let (name, interrupt) = (&slot.name, self.control.interrupt);
-                let line = |line: &[u8]| sent(node, line);
-                slot.next =
-                    match process.end_turn(name, TURN_LIMIT, interrupt, &mut self.logs, line) {
-                        Ok(next) => next?,
-                        Err(error) => return Err(self.fail(error)),
-                    };
-                slot.is_in_turn = false;
-                if let Some(why) = process.unrepeatable() {
-                    self.stray.get_or_insert_with(|| format!("{name}: {why}"));
-                }
-                Ok(())
+        match &self.slots[node].process {
+            Some(VirtualProcess::ClockProtocol(_)) => {
+                self.end_protocol_turn(now, node, &mut |node, line| outlet.send(node, line))
             }
-            Some(VirtualProcess::TracedProtocol(_)) => self.end_traced_turn(now, node, sent),
+            Some(_) => self.end_traced_turn(now, node, outlet),
             None => Ok(()),
         }
     }
@@ -503,47 +514,73 @@ impl ProcessNodes<'_> {
         }
     }
 
-    /// Ends the turn of a node that speaks the clock protocol under `glomer-clock`. The node's reply says
+    /// Ends the turn of a node under `glomer-clock`. If the node speaks the clock protocol, its reply says
     /// when it needs its next turn, whatever its other threads wait for.
     fn end_traced_turn(
         &mut self,
         now: Duration,
         node: usize,
-        sent: &mut dyn FnMut(usize, &[u8]),
+        outlet: &mut Outlet<'_>,
     ) -> Result<(), Box<Problem>> {
         let slot = &mut self.slots[node];
-        let Some(VirtualProcess::TracedProtocol(process)) = &mut slot.process else {
-            return Ok(());
+        let (process, has_protocol) = match &mut slot.process {
+            Some(VirtualProcess::Traced(process)) => (process, false),
+            Some(VirtualProcess::TracedProtocol(process)) => (process, true),
+            _ => return Ok(()),
         };
-        let (name, turn, mut done) = (&slot.name, slot.turn, None);
-        let ended = process.end_turn(
+        let name = &slot.name;
+        let cx = TurnContext {
+            node,
             name,
-            TURN_LIMIT,
-            self.control.interrupt,
-            &mut self.logs,
-            |line| match read(line, turn, &self.for_clock) {
+            limit: TURN_LIMIT,
+            interrupt: self.control.interrupt,
+            logs: &mut self.logs,
+            crashes: &mut self.crashes,
+            outlet,
+        };
+        let mut done = None;
+        let ended = process.end_turn(cx, |outlet, line| {
+            if !has_protocol {
+                return outlet.send(node, line);
+            }
+            match read(line, slot.turn, &self.for_clock) {
                 TurnLine::Done(next, state, timers, notes) => {
                     done = Some(self.notes.add(name, notes).map(|()| (next, state, timers)));
                 }
                 TurnLine::TooLarge => done = Some(Err(too_many_notes(name))),
-                TurnLine::Message | TurnLine::NotDone => sent(node, line),
-            },
-        );
-        match ended {
-            Ok(next) => next?,
+                TurnLine::Message | TurnLine::NotDone => outlet.send(node, line),
+            }
+        });
+        let end = match ended {
+            Ok(end) => end?,
             Err(error) => return Err(self.fail(error)),
         };
         if let Some(why) = process.unrepeatable() {
             self.stray.get_or_insert_with(|| format!("{name}: {why}"));
         }
-        // A node that sleeps inside its turn would never end it, since time stands still.
-        let hangs = || Problem::of(name, ProblemKind::Hangs { after: TURN_LIMIT });
-        let (next, state, timers) = done
-            .ok_or_else(hangs)?
-            .map_err(|kind| Problem::of(name, kind))?;
-        self.timers.add(now, name, timers);
-        self.new_state = state;
-        (slot.next, slot.is_in_turn) = (next, false);
+        let has_reply = done.is_some();
+        if let Some(done) = done {
+            let (next, state, timers) = done.map_err(|kind| Problem::of(name, kind))?;
+            self.timers.add(now, name, timers);
+            self.new_state = state;
+            slot.next = next;
+            slot.is_in_turn = false;
+        }
+        match end {
+            TurnEnd::Halted => slot.halt = Halt::Halted,
+            TurnEnd::Waits(next) if !has_protocol => {
+                slot.next = next;
+                slot.is_in_turn = false;
+            }
+            // A node that sleeps inside its turn would never end it, since time stands still.
+            TurnEnd::Waits(_) if !has_reply => {
+                return Err(Box::new(Problem::of(
+                    name,
+                    ProblemKind::Hangs { after: TURN_LIMIT },
+                )));
+            }
+            TurnEnd::Waits(_) => {}
+        }
         Ok(())
     }
 

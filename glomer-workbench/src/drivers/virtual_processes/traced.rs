@@ -7,16 +7,22 @@ use std::process::Stdio;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use glomer_clock::{Error, Program, Turn};
+use glomer_clock::{Error, Program, Step, Turn};
+use glomer_engine::internal::drivers::virtual_time::Outlet;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use memchr::memrchr;
 
+use super::crashes::Crashes;
+use super::durable;
 use crate::drivers::logs::{NodeLogs, WATCH_INTERVAL};
 use crate::drivers::open_files;
 use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
 
 /// Minimum length of the path of a disk, in bytes.
 const PATH_LENGTH: usize = 256;
+
+/// Number of steps between two looks at the duration of a turn.
+const STEPS_PER_LOOK: u32 = 256;
 
 /// Pads a path with separators, so that a seed reproduces its run in any directory. Some runtimes
 /// order data by memory address, and addresses depend on the size of the environment.
@@ -31,6 +37,25 @@ fn padded(path: &Path) -> PathBuf {
     path.into()
 }
 
+/// What a turn of a node works with.
+pub(super) struct TurnContext<'a, 'o> {
+    pub(super) node: usize,
+    pub(super) name: &'a str,
+    pub(super) limit: Duration,
+    pub(super) interrupt: &'a AtomicBool,
+    pub(super) logs: &'a mut NodeLogs,
+    pub(super) crashes: &'a mut Crashes,
+    pub(super) outlet: &'a mut Outlet<'o>,
+}
+
+/// The reason why a node no longer runs.
+pub(super) enum TurnEnd {
+    /// It waits, and wants its next turn at this time.
+    Waits(Option<Duration>),
+    /// The engine has halted it.
+    Halted,
+}
+
 /// A program that gets its time from `glomer-clock`.
 pub(super) struct Traced {
     program: Program,
@@ -41,6 +66,7 @@ pub(super) struct Traced {
 
 impl Traced {
     /// Starts a node in a directory, with a folder as its disk. Its standard error goes to `log`.
+    /// With `may_crash`, the node can be halted inside a turn.
     ///
     /// # Errors
     /// If the program cannot be started, or not in virtual time.
@@ -50,16 +76,20 @@ impl Traced {
         disk: &Path,
         log: File,
         seed: u64,
+        may_crash: bool,
     ) -> io::Result<Traced> {
         let command = launch.command(directory, &padded(disk));
         let spawned = Program::spawn_with(command, seed, Stdio::from(log));
-        let program = spawned.map_err(|error| match error {
+        let mut program = spawned.map_err(|error| match error {
             Error::NotStarted { error } => explained(&launch.program, error),
             Error::Lost { error } if open_files::are_exhausted(&error) => {
                 explained(&launch.program, error)
             }
             error => error.into(),
         })?;
+        if may_crash {
+            program.watch(disk)?;
+        }
         Ok(Traced {
             program,
             unfinished: Vec::new(),
@@ -73,26 +103,51 @@ impl Traced {
         self.program.begin(now, lines);
     }
 
-    /// Waits until the turn is over, and hands over the lines that the program wrote. Returns when
-    /// the program wants its next turn, or the problem of the node.
+    /// Waits until the turn is over, and hands over the lines that the program wrote. Returns how
+    /// the turn ended, or the problem of the node.
     ///
     /// # Errors
-    /// If `glomer-clock` runs out of open files, or a log cannot be truncated. Neither is the fault
-    /// of the node.
+    /// If `glomer-clock` runs out of open files, or a file cannot be truncated or copied. Neither is
+    /// the fault of the node.
     pub(super) fn end_turn(
         &mut self,
-        name: &str,
-        limit: Duration,
-        interrupt: &AtomicBool,
-        logs: &mut NodeLogs,
-        mut line: impl FnMut(&[u8]),
-    ) -> io::Result<Result<Option<Duration>, Box<Problem>>> {
+        cx: TurnContext<'_, '_>,
+        mut line: impl FnMut(&mut Outlet<'_>, &[u8]),
+    ) -> io::Result<Result<TurnEnd, Box<Problem>>> {
+        let TurnContext {
+            node,
+            name,
+            limit,
+            interrupt,
+            logs,
+            crashes,
+            outlet,
+        } = cx;
+        let mut steps = 0;
         let failed = |kind| Ok(Err(Box::new(Problem::of(name, kind))));
         let Turn {
             output, next, exit, ..
         } = loop {
             logs.watch([])?;
-            match self.program.proceed(WATCH_INTERVAL) {
+            let proceeded = self.program.proceed(WATCH_INTERVAL);
+            if let Some(step) = self.program.take_step() {
+                crashes.follow(node, &step)?;
+                if let Some(change) = durable::change(&step) {
+                    outlet.note_change(node, change);
+                } else if let Step::Output(output) = step
+                    && let Err(kind) = self.hand_over(output, |text| line(outlet, text))
+                {
+                    return failed(kind);
+                }
+                if outlet.is_halted(node) {
+                    return Ok(Ok(TurnEnd::Halted));
+                }
+                steps += 1;
+                if proceeded.is_ok() && steps % STEPS_PER_LOOK != 0 {
+                    continue;
+                }
+            }
+            match proceeded {
                 Ok(Some(turn)) => break turn,
                 Ok(None) if interrupt.load(Ordering::Relaxed) => {
                     return Ok(Err(Box::new(Problem::interrupted())));
@@ -121,25 +176,35 @@ impl Traced {
                 }
             }
         };
-        if self.unfinished.is_empty() {
-            self.unfinished = output;
-        } else {
-            self.unfinished.extend(output);
-        }
-        if let Some(end) = memrchr(b'\n', &self.unfinished) {
-            self.has_sent = true;
-            let lines = self.unfinished[..end].split(|byte| *byte == b'\n');
-            lines.for_each(&mut line);
-            self.unfinished = self.unfinished.split_off(end + 1);
-        }
-        if self.unfinished.len() > LINE_LIMIT {
-            return failed(ProblemKind::LineTooLong { limit: LINE_LIMIT });
+        if let Err(kind) = self.hand_over(output, |text| line(outlet, text)) {
+            return failed(kind);
         }
         if let Some(status) = exit {
             let (status, ready) = (describe(status), self.has_sent);
             return failed(ProblemKind::Crashed { status, ready });
         }
-        Ok(Ok(next))
+        Ok(Ok(TurnEnd::Waits(next)))
+    }
+
+    /// Hands over the lines that this output completes.
+    fn hand_over(&mut self, output: Vec<u8>, line: impl FnMut(&[u8])) -> Result<(), ProblemKind> {
+        let end = memrchr(b'\n', &output).map(|end| self.unfinished.len() + end);
+        if self.unfinished.is_empty() {
+            self.unfinished = output;
+        } else {
+            self.unfinished.extend(output);
+        }
+        if let Some(end) = end {
+            self.has_sent = true;
+            self.unfinished[..end]
+                .split(|byte| *byte == b'\n')
+                .for_each(line);
+            self.unfinished = self.unfinished.split_off(end + 1);
+        }
+        if self.unfinished.len() > LINE_LIMIT {
+            return Err(ProblemKind::LineTooLong { limit: LINE_LIMIT });
+        }
+        Ok(())
     }
 
     /// Returns the size of the waiting input and of the unfinished line, in bytes.

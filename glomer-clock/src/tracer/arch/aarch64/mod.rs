@@ -35,6 +35,22 @@ pub(in crate::tracer) mod old {
     pub(in crate::tracer) const SYS_time: i64 = -10;
     pub(in crate::tracer) const SYS_lstat: i64 = -11;
     pub(in crate::tracer) const SYS_stat: i64 = -12;
+    pub(in crate::tracer) const SYS_creat: i64 = -13;
+    pub(in crate::tracer) const SYS_link: i64 = -14;
+    pub(in crate::tracer) const SYS_mkdir: i64 = -15;
+    pub(in crate::tracer) const SYS_rename: i64 = -16;
+    pub(in crate::tracer) const SYS_rmdir: i64 = -17;
+    pub(in crate::tracer) const SYS_symlink: i64 = -18;
+    pub(in crate::tracer) const SYS_unlink: i64 = -19;
+}
+
+/// System calls that the crate `libc` does not name on all processors.
+pub(in crate::tracer) mod unnamed {
+    #![allow(non_upper_case_globals)]
+
+    pub(in crate::tracer) const SYS_renameat: i64 = 38;
+    pub(in crate::tracer) const SYS_sendfile: i64 = 71;
+    pub(in crate::tracer) const SYS_sync_file_range: i64 = 84;
 }
 
 /// The register with the number of a system call. Its arguments are in the first ones, and its

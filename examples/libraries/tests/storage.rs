@@ -1,0 +1,56 @@
+//! Storage engines survive kills and power losses with their durable settings, and lose data without syncs.
+
+use std::process::Command;
+
+const SEARCH: &str = "test -w g-set --node-count 1 --clock virtual --traced --time-limit 3 --seed 0 --runs 200 \
+    --until-failure --no-shrink";
+
+/// Returns the exit code and the output of a search.
+fn search(engine: &str, setting: &str, options: &str) -> (Option<i32>, String) {
+    let folder = tempfile::tempdir().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_libraries-workbench"))
+        .args(SEARCH.split_whitespace().chain(options.split_whitespace()))
+        .args([
+            "--bin",
+            env!("CARGO_BIN_EXE_storage-node"),
+            "--",
+            engine,
+            setting,
+        ])
+        .current_dir(folder.path())
+        .output()
+        .unwrap();
+    let text = [output.stdout, output.stderr].concat();
+    (output.status.code(), String::from_utf8(text).unwrap())
+}
+
+fn check(engine: &str) {
+    let (code, text) = search(engine, "durable", "--nemesis kill,power-loss");
+    assert!(
+        code == Some(0) && text.contains("Everything looks good!"),
+        "{text}"
+    );
+    // With one job, a later seed whose engine cannot open its files does not end the search first.
+    let (code, text) = search(engine, "unsynced", "--nemesis kill,power-loss --jobs 1");
+    assert!(code == Some(1) && text.contains("is lost"), "{text}");
+}
+
+#[test]
+fn sqlite() {
+    check("sqlite");
+}
+
+#[test]
+fn redb() {
+    check("redb");
+}
+
+#[test]
+fn fjall() {
+    check("fjall");
+}
+
+#[test]
+fn lmdb() {
+    check("lmdb");
+}

@@ -1,0 +1,236 @@
+//! Translates system calls into steps.
+
+use std::fs;
+use std::os::fd::OwnedFd;
+use std::path::PathBuf;
+
+use nix::libc;
+use nix::unistd::Pid;
+use rustix::fs::{OFlags, fcntl_getfl, fstat, tell};
+
+use super::folder::{Folder, Opened};
+use crate::Step;
+use crate::tracer::arch::{Registers, old, unnamed};
+use crate::tracer::memory;
+
+/// The calls that change or sync files, apart from `open` and `mmap`.
+pub(super) const WATCHED: &[i64] = &[
+    libc::SYS_copy_file_range,
+    old::SYS_creat,
+    libc::SYS_fallocate,
+    libc::SYS_fdatasync,
+    libc::SYS_fsync,
+    libc::SYS_ftruncate,
+    libc::SYS_io_setup,
+    old::SYS_link,
+    libc::SYS_linkat,
+    old::SYS_mkdir,
+    libc::SYS_mkdirat,
+    libc::SYS_msync,
+    libc::SYS_openat2,
+    libc::SYS_pwrite64,
+    libc::SYS_pwritev,
+    libc::SYS_pwritev2,
+    old::SYS_rename,
+    unnamed::SYS_renameat,
+    libc::SYS_renameat2,
+    old::SYS_rmdir,
+    unnamed::SYS_sendfile,
+    libc::SYS_splice,
+    old::SYS_symlink,
+    libc::SYS_symlinkat,
+    libc::SYS_sync,
+    unnamed::SYS_sync_file_range,
+    libc::SYS_syncfs,
+    libc::SYS_truncate,
+    old::SYS_unlink,
+    libc::SYS_unlinkat,
+    libc::SYS_write,
+    libc::SYS_writev,
+];
+
+/// The base of a path that starts in the current directory.
+const CWD: u64 = libc::AT_FDCWD as u64;
+
+const RELINKED: Step = Step::Other("a file that is open under a removed name");
+
+/// What a system call is about to do in the folder.
+pub(super) enum Intent {
+    /// The call only waits for the disk, so the kernel need not execute it.
+    Sync(Step),
+    Change(Change),
+}
+
+/// A call that is a step if it succeeds.
+pub(super) enum Change {
+    Known(Step),
+    /// A call whose step depends on the state of an open file after it.
+    OfFile {
+        file: PathBuf,
+        number: u64,
+        kind: FileCall,
+    },
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum FileCall {
+    /// A write at an offset, or at the file's position, with the flags of `pwritev2`.
+    Write(Option<u64>, i32),
+    /// A copy of bytes from another file.
+    Copy,
+    /// `fallocate`, with its mode.
+    Allocate(i32),
+    Map,
+}
+
+/// Returns `None` if a call does not concern the folder.
+pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option<Intent> {
+    let [first, second, third, fourth, fifth, sixth] = registers.arguments();
+    let name = |base: u64, at: u64| folder.name(tid, base, at);
+    let of_file = |number: u64, kind: FileCall| {
+        Some(Intent::Change(match folder.opened(tid, number)? {
+            Opened::Named(file) => Change::OfFile { file, number, kind },
+            Opened::Relinked => Change::Known(RELINKED),
+        }))
+    };
+    let step_of = |number: u64, step: &dyn Fn(PathBuf) -> Step| match folder.opened(tid, number)? {
+        Opened::Named(file) => Some(step(file)),
+        Opened::Relinked => Some(RELINKED),
+    };
+    let step = match registers.call() {
+        libc::SYS_write | libc::SYS_writev => return of_file(first, FileCall::Write(None, 0)),
+        libc::SYS_pwrite64 | libc::SYS_pwritev => {
+            return of_file(first, FileCall::Write(Some(fourth), 0));
+        }
+        libc::SYS_pwritev2 => {
+            let offset = (fourth != u64::MAX).then_some(fourth);
+            return of_file(first, FileCall::Write(offset, sixth as i32));
+        }
+        unnamed::SYS_sendfile => return of_file(first, FileCall::Copy),
+        libc::SYS_copy_file_range | libc::SYS_splice => return of_file(third, FileCall::Copy),
+        libc::SYS_fallocate => return of_file(first, FileCall::Allocate(second as i32)),
+        libc::SYS_mmap => return of_file(fifth, FileCall::Map),
+
+        libc::SYS_fsync | libc::SYS_fdatasync => {
+            return step_of(first, &Step::Sync).map(Intent::Sync);
+        }
+        libc::SYS_sync | libc::SYS_syncfs => return Some(Intent::Sync(Step::SyncAll)),
+        libc::SYS_msync if third as i32 & libc::MS_SYNC != 0 => {
+            return Some(Intent::Sync(Step::Sync(folder.mapped(tid, first)?)));
+        }
+
+        libc::SYS_ftruncate => step_of(first, &|file| Step::Resize(file, second))?,
+        libc::SYS_truncate => Step::Resize(folder.target(tid, CWD, first)?, second),
+        old::SYS_creat => open(
+            folder,
+            tid,
+            CWD,
+            first,
+            (libc::O_CREAT | libc::O_TRUNC) as u64,
+        )?,
+        libc::SYS_openat2 => open(
+            folder,
+            tid,
+            first,
+            second,
+            memory::read_u64(tid, third).ok()?,
+        )?,
+        old::SYS_mkdir => Step::Create(name(CWD, first)?),
+        libc::SYS_mkdirat => Step::Create(name(first, second)?),
+        old::SYS_symlink => Step::Create(name(CWD, second)?),
+        libc::SYS_symlinkat => Step::Create(name(second, third)?),
+        old::SYS_link => link(name(CWD, first), name(CWD, second)?),
+        libc::SYS_linkat if fifth as i32 & libc::AT_SYMLINK_FOLLOW != 0 => {
+            link(folder.target(tid, first, second), name(third, fourth)?)
+        }
+        libc::SYS_linkat => link(name(first, second), name(third, fourth)?),
+        old::SYS_unlink | old::SYS_rmdir => Step::Remove(name(CWD, first)?),
+        libc::SYS_unlinkat => Step::Remove(name(first, second)?),
+        old::SYS_rename => rename(name(CWD, first), name(CWD, second))?,
+        libc::SYS_renameat2 if fifth as u32 & libc::RENAME_EXCHANGE != 0 => {
+            name(first, second).or_else(|| name(third, fourth))?;
+            Step::Other("`RENAME_EXCHANGE`")
+        }
+        unnamed::SYS_renameat | libc::SYS_renameat2 => {
+            rename(name(first, second), name(third, fourth))?
+        }
+
+        // Without this flag, the call is only a hint.
+        unnamed::SYS_sync_file_range if fourth as u32 & libc::SYNC_FILE_RANGE_WAIT_AFTER != 0 => {
+            return step_of(first, &|_| Step::Other("`sync_file_range`")).map(Intent::Sync);
+        }
+        libc::SYS_io_setup => Step::Other("`io_setup`"),
+        _ => return None,
+    };
+    Some(Intent::Change(Change::Known(step)))
+}
+
+/// Returns the step of an `open` that is about to create or truncate a file.
+pub(super) fn open(folder: &Folder, tid: Pid, base: u64, path: u64, flags: u64) -> Option<Step> {
+    let has = |flag: i32| flags as i32 & flag != 0;
+    if !has(libc::O_CREAT | libc::O_TRUNC) {
+        return None;
+    }
+    let file = folder.target(tid, base, path)?;
+    match fs::metadata(folder.absolute(&file)) {
+        Ok(about) => (has(libc::O_TRUNC) && about.is_file()).then_some(Step::Resize(file, 0)),
+        Err(_) => Some(Step::Create(file)),
+    }
+}
+
+fn link(from: Option<PathBuf>, to: PathBuf) -> Step {
+    match from {
+        Some(from) => Step::Link(from, to),
+        None => Step::Create(to),
+    }
+}
+
+fn rename(from: Option<PathBuf>, to: Option<PathBuf>) -> Option<Step> {
+    match (from, to) {
+        (Some(from), Some(to)) => Some(Step::Rename(from, to)),
+        (Some(from), None) => Some(Step::Remove(from)),
+        (None, to) => to.map(Step::Create),
+    }
+}
+
+impl Change {
+    /// Returns the step of a call that has succeeded with this result. `open_file` returns a file by its number.
+    pub(super) fn step(
+        self,
+        result: u64,
+        open_file: impl FnOnce(u64) -> Option<OwnedFd>,
+    ) -> Option<Step> {
+        let (file, number, kind) = match self {
+            Change::Known(step) => return Some(step),
+            Change::OfFile { file, number, kind } => (file, number, kind),
+        };
+        let handle = open_file(number)?;
+        let flags = fcntl_getfl(&handle).ok()?;
+        let length = || fstat(&handle).ok().map(|about| about.st_size as u64);
+        // `O_SYNC` includes this flag.
+        let mut is_synced = flags.bits() as i32 & libc::O_DSYNC != 0;
+        let range = match kind {
+            // `mprotect` can make any such mapping writable.
+            FileCall::Map => return flags.contains(OFlags::RDWR).then_some(Step::Map(file)),
+            FileCall::Allocate(0) => return Some(Step::Resize(file, length()?)),
+            FileCall::Allocate(libc::FALLOC_FL_KEEP_SIZE) => return None,
+            FileCall::Write(..) | FileCall::Copy if result == 0 => return None,
+            FileCall::Allocate(_) | FileCall::Copy => None,
+            FileCall::Write(offset, call_flags) => {
+                is_synced |= call_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
+                let appends = flags.contains(OFlags::APPEND) || call_flags & libc::RWF_APPEND != 0;
+                let end = match offset {
+                    _ if appends => length(),
+                    Some(offset) => Some(offset + result),
+                    None => tell(&handle).ok(),
+                };
+                end.map(|end| end.saturating_sub(result)..end)
+            }
+        };
+        Some(Step::Write {
+            file,
+            range,
+            is_synced,
+        })
+    }
+}

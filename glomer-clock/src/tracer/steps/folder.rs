@@ -1,0 +1,95 @@
+//! Finds out which file of the watched folder a system call means.
+
+use std::ffi::OsStr;
+use std::fs;
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use nix::libc;
+use nix::unistd::Pid;
+
+use crate::tracer::memory;
+
+/// The watched folder. Its methods return paths relative to it, and `None` for anything outside.
+pub(super) struct Folder(PathBuf);
+
+/// An open file or folder.
+pub(super) enum Opened {
+    Named(PathBuf),
+    /// The name under which the program opened it is gone, but it has another.
+    Relinked,
+}
+
+impl Folder {
+    pub(super) fn new(path: &Path) -> io::Result<Folder> {
+        path.canonicalize().map(Folder)
+    }
+
+    fn relative(&self, path: &Path) -> Option<PathBuf> {
+        path.strip_prefix(&self.0).ok().map(Path::to_owned)
+    }
+
+    pub(super) fn absolute(&self, path: &Path) -> PathBuf {
+        self.0.join(path)
+    }
+
+    /// Returns the regular file or folder with this number in a thread, unless it has no name.
+    pub(super) fn opened(&self, tid: Pid, number: u64) -> Option<Opened> {
+        let link = format!("/proc/{tid}/fd/{}", number as i32);
+        let path = fs::read_link(&link).ok()?;
+        let relative = self.relative(&path)?;
+        let about = fs::metadata(&link).ok()?;
+        if about.nlink() == 0 || !(about.is_file() || about.is_dir()) {
+            return None;
+        }
+        let is_named = fs::symlink_metadata(&path).is_ok_and(|named| named.ino() == about.ino());
+        Some(if is_named {
+            Opened::Named(relative)
+        } else {
+            Opened::Relinked
+        })
+    }
+
+    /// Returns the name at an address of a thread. `base` is the number of the folder where it starts.
+    pub(super) fn name(&self, tid: Pid, base: u64, at: u64) -> Option<PathBuf> {
+        self.relative(&resolve(tid, base, at)?)
+    }
+
+    /// Like [`name`](Self::name), but follows a symbolic link at the end.
+    pub(super) fn target(&self, tid: Pid, base: u64, at: u64) -> Option<PathBuf> {
+        let name = resolve(tid, base, at)?;
+        self.relative(&name.canonicalize().unwrap_or(name))
+    }
+
+    /// Returns the file that a thread has mapped at an address.
+    pub(super) fn mapped(&self, tid: Pid, address: u64) -> Option<PathBuf> {
+        let maps = fs::read(format!("/proc/{tid}/maps")).ok()?;
+        let path = maps.split(|byte| *byte == b'\n').find_map(|line| {
+            // A line has the range, four other fields, and the path.
+            let mut fields = line.splitn(6, |byte| *byte == b' ');
+            let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
+            let number = |text: &str| u64::from_str_radix(text, 16).ok();
+            (number(start)?..number(end)?)
+                .contains(&address)
+                .then(|| fields.nth(4))?
+        })?;
+        self.relative(Path::new(OsStr::from_bytes(path.trim_ascii_start())))
+    }
+}
+
+/// Returns the absolute path that a thread means, without symbolic links before its last component.
+fn resolve(tid: Pid, base: u64, at: u64) -> Option<PathBuf> {
+    let bytes = memory::read_to_end(tid, at, libc::PATH_MAX as usize).ok()?;
+    let given = Path::new(OsStr::from_bytes(bytes.split(|byte| *byte == 0).next()?));
+    let base = match base as i32 {
+        libc::AT_FDCWD => format!("/proc/{tid}/cwd"),
+        number => format!("/proc/{tid}/fd/{number}"),
+    };
+    let path = match given.strip_prefix("/proc/self") {
+        Ok(rest) => Path::new(&format!("/proc/{tid}")).join(rest),
+        Err(_) => Path::new(&base).join(given),
+    };
+    Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
+}

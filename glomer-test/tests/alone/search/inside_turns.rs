@@ -1,0 +1,95 @@
+//! A kill may land inside a turn, and the node then loses the messages that it had not sent yet.
+
+use std::collections::BTreeSet;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, secs};
+use glomer_test::faults::Kill;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::workloads::GSet;
+use glomer_test::{Test, Tests};
+use serde_json::json;
+
+use super::{failure, per_run};
+
+/// Stores an element, and sends it to each peer once.
+#[derive(Debug, Default)]
+struct Relay(BTreeSet<u64>);
+
+#[handler("init")]
+fn init(node: &mut Relay, cx: &Context) -> Result<(), Error> {
+    node.0 = cx.disk().load("elements")?.unwrap_or_default();
+    Ok(())
+}
+
+#[handler("add")]
+fn add(node: &mut Relay, cx: &Context, element: u64) {
+    node.0.insert(element);
+    cx.disk().put("elements", &node.0);
+    for peer in cx.peers() {
+        cx.send(peer, Pass { element });
+    }
+}
+
+#[handler("pass")]
+fn pass(node: &mut Relay, cx: &Context, element: u64) {
+    node.0.insert(element);
+    cx.disk().put("elements", &node.0);
+}
+
+#[handler("read", reply = "value")]
+fn read(node: &Relay) -> &BTreeSet<u64> {
+    &node.0
+}
+
+fn replay(steps: u64) -> Tests {
+    let schedule = json!({
+        "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0", "n1", "n2"], "concurrency": 3, "time-limit": 3,
+        "operations": [{"thread": 0, "at": 1.1, "f": "add", "value": "7"}],
+        "faults": [{
+            "fault": "kill", "value": format!("#glomer/crash {{:after-steps {steps}}}"),
+            "begin": 1, "end": 2, "effects": [{"kill": "n0"}],
+        }],
+    });
+    let schedule = Schedule::from_json(&schedule.to_string()).unwrap();
+    Test::new(GSet::default()).schedule(schedule).run::<Relay>()
+}
+
+#[test]
+fn the_rest_of_the_turn_is_lost() {
+    let text = failure(replay(1));
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        text.contains(
+            "n0 was killed right after its pass to n1; its pass to n2, add_ok to c3 never left"
+        ),
+        "{text}"
+    );
+    replay(2).assert_valid();
+    // The node takes only three steps, so this kill lands between turns.
+    replay(4).assert_valid();
+}
+
+#[test]
+fn some_kills_of_a_search_wait_for_steps() {
+    let test = Test::new(GSet::default())
+        .nodes(1)
+        .nemesis(Kill)
+        .disk_latency(Latency::default());
+    let counts = per_run::<Relay, _>(test.time_limit(secs(10)).seeds(0..10), |tested| {
+        let kills = tested
+            .run
+            .schedule
+            .faults
+            .iter()
+            .filter(|entry| entry.is_fault());
+        Vec::from_iter(kills.map(|kill| kill.value.to_string().contains(":after-steps")))
+    });
+    let waits = counts.concat();
+    let waiting = waits.iter().filter(|waits| **waits).count();
+    assert!(
+        (waits.len() / 5..waits.len() / 2).contains(&waiting),
+        "{waiting} of {}",
+        waits.len()
+    );
+}

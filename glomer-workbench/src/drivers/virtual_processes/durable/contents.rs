@@ -1,0 +1,258 @@
+//! The durable content of one file: a copy, which each sync brings up to date.
+
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::path::Path;
+
+use glomer_runtime::Rng;
+use glomer_runtime::sim::NodeStep;
+use rustix::fs::{SeekFrom, seek};
+use rustix::io::Errno;
+use tempfile::{NamedTempFile, TempPath};
+
+/// A disk writes this many bytes atomically, and a file system writes whole pages.
+const SECTOR: u64 = 512;
+const PAGE: u64 = 4096;
+
+/// The number of bytes that are copied at once.
+const CHUNK: u64 = 256 << 10;
+
+/// More ranges of unsynced writes than this are merged into one.
+const MAX_RANGES: usize = 1_000;
+
+const WHOLE: Range<u64> = 0..u64::MAX;
+
+pub(super) struct Contents {
+    /// `None` before the first sync.
+    copy: Option<TempPath>,
+    permissions: Permissions,
+    /// Where the file may differ from its copy. With a whole copy at each sync, the cost of a log would grow
+    /// with the square of its length.
+    written: Vec<Range<u64>>,
+    resized: Option<Resized>,
+    /// Whether any byte may change without a system call.
+    is_mapped: bool,
+}
+
+/// The lengths that the program has set since the last sync.
+#[derive(Clone, Copy)]
+struct Resized {
+    shortest: u64,
+    last: u64,
+}
+
+impl Contents {
+    /// Returns the contents of a file that is empty until its first sync.
+    pub(super) fn new(permissions: Permissions) -> Contents {
+        Contents {
+            copy: None,
+            permissions,
+            written: Vec::new(),
+            resized: None,
+            is_mapped: false,
+        }
+    }
+
+    /// Notes a write. Without a range, any byte may have changed.
+    pub(super) fn write(&mut self, range: Option<Range<u64>>) {
+        let range = range.unwrap_or(WHOLE);
+        let is_full = self.written.len() == MAX_RANGES;
+        match self.written.last_mut() {
+            Some(last) if is_full || range.start <= last.end && last.start <= range.end => {
+                *last = last.start.min(range.start)..last.end.max(range.end);
+            }
+            _ => self.written.push(range),
+        }
+    }
+
+    pub(super) fn resize(&mut self, length: u64) {
+        let shortest = self
+            .resized
+            .map_or(length, |resized| resized.shortest.min(length));
+        self.resized = Some(Resized {
+            shortest,
+            last: length,
+        });
+    }
+
+    pub(super) fn map(&mut self) {
+        self.is_mapped = true;
+    }
+
+    fn changed(&self) -> Vec<Range<u64>> {
+        if self.is_mapped {
+            vec![WHOLE]
+        } else {
+            self.written.clone()
+        }
+    }
+
+    fn open_copy(&mut self, copies: &Path) -> io::Result<File> {
+        let path = match &mut self.copy {
+            Some(path) => path,
+            none => none.insert(NamedTempFile::new_in(copies)?.into_temp_path()),
+        };
+        File::options().read(true).write(true).open(path)
+    }
+
+    /// Makes the content of the file at a path durable. `copies` is the folder for the copy.
+    pub(super) fn sync(&mut self, path: &Path, copies: &Path) -> io::Result<()> {
+        let file = File::open(path)?;
+        let copy = self.open_copy(copies)?;
+        let about = file.metadata()?;
+        let mut changed = self.changed();
+        let before = copy.metadata()?.len();
+        let mut kept = self
+            .resized
+            .map_or(before, |resized| resized.shortest.min(before));
+        if changed.contains(&WHOLE) {
+            // The file may have new holes.
+            kept = 0;
+        }
+        if kept < before {
+            copy.set_len(kept)?;
+        }
+        changed
+            .iter_mut()
+            .for_each(|range| range.end = range.end.min(kept));
+        changed.push(kept..about.len());
+        for range in changed {
+            copy_data(&file, &copy, range)?;
+        }
+        copy.set_len(about.len())?;
+        self.permissions = about.permissions();
+        self.written.clear();
+        self.resized = None;
+        Ok(())
+    }
+
+    /// Makes a random part of the unsynced changes durable: a new length or none, some sectors of overwrites,
+    /// and a prefix of an appended tail.
+    pub(super) fn sync_part(&mut self, path: &Path, copies: &Path, rng: &Rng) -> io::Result<()> {
+        let file = File::open(path)?;
+        let copy = self.open_copy(copies)?;
+        let length = file.metadata()?.len();
+        let mut end = copy.metadata()?.len();
+        let mut has_tail = true;
+        match self.resized {
+            Some(Resized { shortest, last }) if rng.chance(0.5) => {
+                copy.set_len(shortest.min(end))?;
+                copy.set_len(last)?;
+                end = last;
+            }
+            // Bytes beyond a truncation go to new blocks, so they never mix with the old ones.
+            Some(Resized { shortest, .. }) => {
+                end = end.min(shortest);
+                has_tail = false;
+            }
+            None => {}
+        }
+        for range in self.changed() {
+            for data in data_in(&file, range.start..range.end.min(end))? {
+                let sectors = data.start / SECTOR..data.end.div_ceil(SECTOR);
+                for sector in sectors.filter(|_| rng.chance(0.5)) {
+                    copy_data(
+                        &file,
+                        &copy,
+                        sector * SECTOR..end.min((sector + 1) * SECTOR),
+                    )?;
+                }
+            }
+        }
+        if has_tail && end < length {
+            // No file system tears a page, so a file of whole pages keeps whole pages.
+            let mut units = [PAGE, SECTOR].into_iter();
+            let unit = units
+                .find(|unit| end % unit == 0 && length % unit == 0)
+                .unwrap_or(1);
+            let torn = end + unit * rng.below((length - end) / unit + 1);
+            copy_data(&file, &copy, end..torn)?;
+            copy.set_len(torn)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the change that the file at a path has and its durable content lacks, if any.
+    pub(super) fn unsynced(&self, path: &Path, name: String) -> io::Result<Option<NodeStep>> {
+        let file = File::open(path)?;
+        let length = file.metadata()?.len();
+        let copy = self.copy.as_ref().map(File::open).transpose()?;
+        let is_same = match &copy {
+            Some(copy) if copy.metadata()?.len() == length => {
+                let mut changed = self.changed();
+                changed.extend(self.resized.map(|resized| resized.shortest..length));
+                has_same_data(&file, copy, &changed)? && has_same_data(copy, &file, &changed)?
+            }
+            Some(_) => false,
+            None => length == 0,
+        };
+        Ok(if is_same {
+            None
+        } else if self.changed().is_empty() {
+            Some(NodeStep::Truncation(name))
+        } else {
+            Some(NodeStep::Write(name))
+        })
+    }
+
+    /// Creates a file with the durable content.
+    pub(super) fn restore(&mut self, path: &Path) -> io::Result<()> {
+        let file = File::create(path)?;
+        if let Some(copy) = &self.copy {
+            let copy = File::open(copy)?;
+            copy_data(&copy, &file, WHOLE)?;
+            file.set_len(copy.metadata()?.len())?;
+        }
+        self.written.clear();
+        self.resized = None;
+        self.is_mapped = false;
+        fs::set_permissions(path, self.permissions.clone())
+    }
+}
+
+/// Returns the parts of a range that are not holes of a file, in pieces of at most [`CHUNK`] bytes. Storage
+/// engines reserve gigabytes as holes.
+fn data_in(file: &File, range: Range<u64>) -> io::Result<Vec<Range<u64>>> {
+    let mut pieces = Vec::new();
+    let mut offset = range.start;
+    while offset < range.end {
+        let start = match seek(file, SeekFrom::Data(offset)) {
+            Err(Errno::NXIO) => break,
+            start => start?,
+        };
+        offset = seek(file, SeekFrom::Hole(start))?
+            .min(start + CHUNK)
+            .min(range.end);
+        if start < offset {
+            pieces.push(start..offset);
+        }
+    }
+    Ok(pieces)
+}
+
+fn read(file: &File, range: &Range<u64>) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; (range.end - range.start) as usize];
+    file.read_exact_at(&mut bytes, range.start)?;
+    Ok(bytes)
+}
+
+fn copy_data(from: &File, to: &File, range: Range<u64>) -> io::Result<()> {
+    for piece in data_in(from, range)? {
+        to.write_all_at(&read(from, &piece)?, piece.start)?;
+    }
+    Ok(())
+}
+
+/// Returns whether another file of the same length has the data that a file has in these ranges.
+fn has_same_data(file: &File, other: &File, ranges: &[Range<u64>]) -> io::Result<bool> {
+    for range in ranges {
+        for piece in data_in(file, range.clone())? {
+            if read(file, &piece)? != read(other, &piece)? {
+                return Ok(false);
+            }
+        }
+    }
+    Ok(true)
+}

@@ -1,0 +1,330 @@
+//! What a power loss leaves in a node's disk folder.
+//!
+//! The node works on the real folder. This module copies a file when the node syncs it, and notes which names are
+//! durable. After a power loss, it rebuilds the folder from these. `docs/reference/faults.md` has the rules.
+//!
+//! Invariant: where this module cannot follow the node, it keeps all data.
+
+mod contents;
+mod names;
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::fs::{self, Permissions};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{MetadataExt, symlink};
+use std::path::{Path, PathBuf};
+
+use glomer_clock::Step;
+use glomer_runtime::Rng;
+use glomer_runtime::sim::NodeStep;
+use tempfile::TempDir;
+
+use self::contents::Contents;
+use self::names::{Change, Id, Names, ROOT};
+use crate::drivers::process::empty_directory;
+
+/// The shares of the power losses that keep nothing and everything of what was not synced. The rest keeps a part.
+const KEEPS_NOTHING: f64 = 0.5;
+const KEEPS_EVERYTHING: f64 = 0.1;
+
+/// The number of new files between two searches for copies that nothing needs any more.
+const FILES_PER_SWEEP: Id = 64;
+
+const FROM_OUTSIDE: &str = "a file that it had written outside of that folder";
+const UNSEEN_FILE: &str = "a file whose creation the tracer had not seen";
+
+enum Item {
+    File(Contents),
+    Folder(Permissions),
+    Link(PathBuf),
+}
+
+/// The durable state of a disk folder. It outlasts kills.
+pub(super) struct DurableDisk {
+    folder: PathBuf,
+    items: BTreeMap<Id, Item>,
+    /// Dropped after `items`, which remove their copies.
+    copies: TempDir,
+    last_id: Id,
+    next_sweep: Id,
+    names: Names,
+    /// What the node has used since the last power loss, if the rules do not cover it.
+    unknown: Option<&'static str>,
+}
+
+/// The result of a power loss.
+pub(super) enum Loss {
+    /// These changes were undone.
+    Dropped(Vec<NodeStep>),
+    /// The folder stayed as it was, because the node used this.
+    Unknown(&'static str),
+}
+
+/// Returns the step as a change of a file, if it is one.
+pub(super) fn change(step: &Step) -> Option<NodeStep> {
+    Some(match step {
+        Step::Write { file, .. } => NodeStep::Write(name(file)),
+        Step::Resize(file, _) => NodeStep::Truncation(name(file)),
+        Step::Create(file) | Step::Link(_, file) => NodeStep::Creation(name(file)),
+        Step::Rename(from, to) => NodeStep::Rename(name(from), name(to)),
+        Step::Remove(file) => NodeStep::Removal(name(file)),
+        _ => return None,
+    })
+}
+
+fn name(path: &Path) -> String {
+    path.to_string_lossy().replace(char::is_control, " ")
+}
+
+impl DurableDisk {
+    /// Takes all that a folder has now for durable.
+    pub(super) fn new(folder: &Path) -> io::Result<DurableDisk> {
+        let mut disk = DurableDisk {
+            folder: folder.to_owned(),
+            items: BTreeMap::new(),
+            copies: empty_directory()?,
+            last_id: ROOT,
+            next_sweep: FILES_PER_SWEEP,
+            names: Names::default(),
+            unknown: None,
+        };
+        disk.add_content(Path::new(""), &mut BTreeMap::new())?;
+        disk.sync_all()?;
+        Ok(disk)
+    }
+
+    /// Adds all that is in a folder. `inodes` has the files that were added so far.
+    fn add_content(&mut self, folder: &Path, inodes: &mut BTreeMap<u64, Id>) -> io::Result<()> {
+        let entries = fs::read_dir(self.folder.join(folder))?;
+        let mut entries = entries.collect::<io::Result<Vec<_>>>()?;
+        entries.sort_by_key(|entry| entry.file_name());
+        for entry in entries {
+            let path = folder.join(entry.file_name());
+            let about = entry.metadata()?;
+            match inodes.entry(about.ino()) {
+                Entry::Occupied(known) => self.set_name(&path, *known.get()),
+                Entry::Vacant(new) => drop(self.add(&path)?.map(|id| new.insert(id))),
+            }
+            if about.is_dir() {
+                self.add_content(&path, inodes)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds what is at a path as new and empty. Returns `None` for a socket or a pipe, which have no data.
+    fn add(&mut self, path: &Path) -> io::Result<Option<Id>> {
+        let real = self.folder.join(path);
+        let about = fs::symlink_metadata(&real)?;
+        let item = if about.is_file() {
+            Item::File(Contents::new(about.permissions()))
+        } else if about.is_dir() {
+            Item::Folder(about.permissions())
+        } else if about.is_symlink() {
+            Item::Link(fs::read_link(&real)?)
+        } else {
+            return Ok(None);
+        };
+        if self.last_id >= self.next_sweep {
+            let reachable = self.names.retain_reachable();
+            self.items.retain(|id, _| reachable.contains(id));
+            self.next_sweep = self.last_id + FILES_PER_SWEEP.max(self.items.len() as Id);
+        }
+        self.last_id += 1;
+        self.items.insert(self.last_id, item);
+        self.set_name(path, self.last_id);
+        Ok(Some(self.last_id))
+    }
+
+    fn set_name(&mut self, path: &Path, id: Id) {
+        self.change_names(&[(path, Some(id))], NodeStep::Creation(name(path)));
+    }
+
+    fn change_names(&mut self, paths: &[(&Path, Option<Id>)], step: NodeStep) {
+        let entries = paths
+            .iter()
+            .map(|(path, id)| Some((self.names.current.entry(path)?, *id)));
+        match entries.collect() {
+            Some(entries) => self.names.change(Change { entries, step }),
+            None => self.note_unknown(UNSEEN_FILE),
+        }
+    }
+
+    fn note_unknown(&mut self, what: &'static str) {
+        self.unknown.get_or_insert(what);
+    }
+
+    fn find(&mut self, path: &Path) -> Option<Id> {
+        let id = self.names.current.find(path);
+        if id.is_none() {
+            self.note_unknown(UNSEEN_FILE);
+        }
+        id
+    }
+
+    fn update(&mut self, path: &Path, update: impl FnOnce(&mut Contents)) {
+        let id = self.find(path);
+        if let Some(Item::File(contents)) = id.and_then(|id| self.items.get_mut(&id)) {
+            update(contents);
+        }
+    }
+
+    /// Follows a step of the node, while the node is stopped.
+    pub(super) fn follow(&mut self, step: &Step) -> io::Result<()> {
+        if self.unknown.is_some() {
+            return Ok(());
+        }
+        match step {
+            Step::Write {
+                file,
+                range,
+                is_synced,
+            } => {
+                self.update(file, |contents| contents.write(range.clone()));
+                if *is_synced {
+                    self.sync(file)?;
+                }
+            }
+            Step::Resize(file, length) => self.update(file, |contents| contents.resize(*length)),
+            Step::Map(file) => self.update(file, Contents::map),
+            Step::Create(path) if has_data(&self.folder.join(path))? => {
+                self.note_unknown(FROM_OUTSIDE)
+            }
+            Step::Create(path) => drop(self.add(path)?),
+            Step::Link(from, to) => {
+                if let Some(id) = self.find(from) {
+                    self.set_name(to, id);
+                }
+            }
+            Step::Rename(from, to) => {
+                // A rename between two names of one file does nothing.
+                if let Some(id) = self.find(from)
+                    && self.names.current.find(to) != Some(id)
+                {
+                    let step = NodeStep::Rename(name(from), name(to));
+                    self.change_names(&[(from, None), (to, Some(id))], step);
+                }
+            }
+            Step::Remove(path) => self.change_names(&[(path, None)], NodeStep::Removal(name(path))),
+            Step::Sync(path) => self.sync(path)?,
+            Step::SyncAll => self.sync_all()?,
+            Step::Other(what) => self.note_unknown(what),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn sync(&mut self, path: &Path) -> io::Result<()> {
+        let Some(id) = self.find(path) else {
+            return Ok(());
+        };
+        self.names.sync_creation(id);
+        match self.items.get_mut(&id) {
+            Some(Item::File(contents)) => {
+                contents.sync(&self.folder.join(path), self.copies.path())?
+            }
+            _ => self.names.sync_folder(id),
+        }
+        Ok(())
+    }
+
+    fn sync_all(&mut self) -> io::Result<()> {
+        self.names.sync_first(self.names.unsynced_count());
+        for (path, id) in self.names.current.paths() {
+            if let Some(Item::File(contents)) = self.items.get_mut(&id) {
+                contents.sync(&self.folder.join(path), self.copies.path())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Drops what was not synced, or a part of it, from the folder of a node that does not run. What remains is
+    /// durable.
+    pub(super) fn lose_power(&mut self, rng: &Rng) -> io::Result<Loss> {
+        if let Some(what) = self.unknown {
+            *self = DurableDisk::new(&self.folder)?;
+            return Ok(Loss::Unknown(what));
+        }
+        let draw = rng.unit();
+        let keeps_part = draw >= KEEPS_NOTHING + KEEPS_EVERYTHING;
+        if keeps_part {
+            // A journal keeps the order of names.
+            self.names
+                .sync_first(rng.below(self.names.unsynced_count() as u64 + 1) as usize);
+        } else if draw >= KEEPS_NOTHING {
+            self.sync_all()?;
+        }
+        let before = self.names.current.paths();
+        let mut dropped = Vec::new();
+        for (path, id) in &before {
+            let Some(Item::File(contents)) = self.items.get_mut(id) else {
+                continue;
+            };
+            let real = self.folder.join(path);
+            match rng.below(4) {
+                0 if keeps_part => contents.sync(&real, self.copies.path())?,
+                1 | 2 if keeps_part => contents.sync_part(&real, self.copies.path(), rng)?,
+                _ => {}
+            }
+            dropped.extend(contents.unsynced(&real, name(path))?);
+        }
+        for step in self.names.drop_unsynced() {
+            if !dropped.contains(&step) {
+                dropped.push(step);
+            }
+        }
+        if !dropped.is_empty() {
+            self.remove(&before)?;
+            self.restore()?;
+        }
+        Ok(Loss::Dropped(dropped))
+    }
+
+    /// Removes these paths. A folder stays if it has a socket or a pipe.
+    fn remove(&self, paths: &[(PathBuf, Id)]) -> io::Result<()> {
+        for (path, id) in paths.iter().rev() {
+            let real = self.folder.join(path);
+            let removed = match self.items.get(id) {
+                Some(Item::Folder(_)) => fs::remove_dir(real),
+                _ => fs::remove_file(real),
+            };
+            removed.or_else(|error| match error.kind() {
+                ErrorKind::DirectoryNotEmpty => Ok(()),
+                _ => Err(error),
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Creates all that is durable.
+    fn restore(&mut self) -> io::Result<()> {
+        let mut files: BTreeMap<Id, PathBuf> = BTreeMap::new();
+        for (path, id) in self.names.durable.paths() {
+            let real = self.folder.join(path);
+            match (self.items.get_mut(&id), files.get(&id)) {
+                (_, Some(first)) => fs::hard_link(first, real)?,
+                (Some(Item::File(contents)), None) => {
+                    contents.restore(&real)?;
+                    files.insert(id, real);
+                }
+                (Some(Item::Folder(permissions)), None) => {
+                    fs::create_dir_all(&real)?;
+                    fs::set_permissions(real, permissions.clone())?;
+                }
+                (Some(Item::Link(target)), None) => symlink(target, real)?,
+                (None, None) => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether a path is a file or a folder that is not empty.
+fn has_data(path: &Path) -> io::Result<bool> {
+    let about = fs::symlink_metadata(path)?;
+    Ok(
+        about.is_file() && about.len() > 0
+            || about.is_dir() && fs::read_dir(path)?.next().is_some(),
+    )
+}
