@@ -44,6 +44,9 @@ SCENARIOS = {
     "rename": lambda: (put("b", b"x", 0, True), os.rename("b", "a")),
     "rename of an unsynced file": lambda: (put("b", b"x"), os.rename("b", "a"), sync(".")),
     "rename between folders": lambda: (os.rename("a", "d/a"), sync(".")),
+    "rename out of a removed folder": lambda: (
+        os.renames("a", "d/a"), os.mkdir("e"), sync("."), os.renames("d/a", "e/a"), sync(".")
+    ),
     "rotation": lambda: (os.rename("a", "b"), put("a", b"x", 0, True)),
     "links": lambda: (os.link("a", "b"), os.symlink("a", "c"), sync("."), put("b", b"1", os.O_APPEND, True)),
 }

@@ -261,6 +261,7 @@ const OUTCOMES: &[(&str, &[&str])] = &[
     ("rename", &["a=old b=x", "a=x"]),
     ("rename of an unsynced file", &["a=", "a=x"]),
     ("rename between folders", &["d/a=old"]),
+    ("rename out of a removed folder", &["e/a=old"]),
     ("rotation", &["a=x b=old"]),
     ("links", &["a=old1 b=old1 c=old1"]),
 ];
@@ -285,7 +286,10 @@ fn a_power_loss_keeps_everything_after_a_call_that_it_does_not_know() {
     if !has_tracer() {
         return;
     }
-    let (outcomes, text) = outcomes("--nemesis power-loss --time-limit 1", "moves-a-file-in");
+    let (outcomes, text) = outcomes(
+        "--nemesis power-loss --time-limit 1 --rate 100",
+        "moves-a-file-in",
+    );
     for (scenario, possible) in OUTCOMES {
         assert_eq!(
             Vec::from_iter(&outcomes[*scenario]),

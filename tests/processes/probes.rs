@@ -391,7 +391,7 @@ fn a_passing_run_says_what_it_survived() {
     let command = "test -w lin-kv --node-count 3 --time-limit 12 --rate 10 --require-failover --nemesis kill --nemesis-timing shared";
     let (_, text) = check(command, &[SOLUTION, "lin_kv"], 0, GOOD);
     assert!(
-        text.contains("6 × served") && text.contains("lost by all nodes"),
+        text.contains("6 × served") && text.contains("1 × of all nodes"),
         "{text}"
     );
 }

@@ -229,7 +229,8 @@ impl Engine {
         }
         waiting.steps -= 1;
         if waiting.steps == 0 {
-            waiting.due = now;
+            // An event's time must tell whether it came before the kill.
+            waiting.due = now + INSTANT;
             self.halt(node, step, HaltEnd::Kill);
         }
     }
@@ -249,7 +250,7 @@ impl Engine {
         if !may_acknowledge && self.crashes.waiting.is_none() {
             return;
         }
-        let step = NodeStep::Message(kind_of(body), self.names[dest.index()].to_string());
+        let step = NodeStep::Sent(kind_of(body), self.names[dest.index()].to_string());
         if may_acknowledge {
             self.halt(node, step, HaltEnd::Arrival(id));
         } else {

@@ -34,7 +34,7 @@ pub enum CrashCause {
 #[non_exhaustive]
 pub enum NodeStep {
     /// It sent a message of this type to this receiver.
-    Message(String, String),
+    Sent(String, String),
     /// It wrote to a file.
     Write(String),
     /// It set the length of a file.
@@ -50,7 +50,7 @@ pub enum NodeStep {
 impl fmt::Display for NodeStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            NodeStep::Message(kind, dest) => write!(f, "{kind} to {dest}"),
+            NodeStep::Sent(kind, dest) => write!(f, "{kind} to {dest}"),
             NodeStep::Write(file) => write!(f, "write to `{file}`"),
             NodeStep::Truncation(file) => write!(f, "truncation of `{file}`"),
             NodeStep::Creation(file) => write!(f, "creation of `{file}`"),

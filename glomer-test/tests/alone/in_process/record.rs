@@ -57,7 +57,14 @@ fn check_with_faults(check: fn(&[NetEvent], &str)) {
             let test = test.nemesis((Kill, Pause)).nemesis_interval(ms(50));
             let test = test.judge(move |tested| {
                 for node in &tested.run.schedule.nodes {
-                    check(tested.run.journal.events(), node);
+                    // A kill comes 1 µs after the turn that it ends, whose further answers are lost.
+                    let crashes = tested.run.journal.crashes().iter();
+                    let cut =
+                        crashes.filter(|event| event.node == *node && event.crash.after.is_some());
+                    let cut: Vec<i64> = cut.map(|event| event.time - 1_000).collect();
+                    let mut events = tested.run.journal.events().to_vec();
+                    events.retain(|event| !cut.contains(&event.time));
+                    check(&events, node);
                 }
             });
             test.run::<Witness>().assert_valid();

@@ -61,7 +61,7 @@ fn the_rest_of_the_turn_is_lost() {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(
         text.contains(
-            "n0 was killed right after its pass to n1; its pass to n2, add_ok to c3 never left"
+            "n0 was killed right after its pass to n1; its pass to n2, add_ok to c6 never left"
         ),
         "{text}"
     );

@@ -169,8 +169,10 @@ fn some_rounds_kill_nodes_which_restart_within_milliseconds() {
     for (keeps_majority, schedule) in &runs {
         let kills = entries(schedule, &["kill"]);
         for kill in kills.iter().filter(|kill| kill.begin < secs(19)) {
+            let waits = kill.value.to_string().contains(":after-steps");
+            let longest = if waits { ms(550) } else { ms(50) };
             assert!(
-                (ms(1)..ms(50)).contains(&(kill.end.unwrap() - kill.begin)),
+                (ms(1)..longest).contains(&(kill.end.unwrap() - kill.begin)),
                 "{kill:?}"
             );
         }
@@ -295,7 +297,7 @@ fn a_replay_has_the_same_history_and_the_same_schedule() {
             .tolerate_unknown();
         for (history, schedule) in per_run::<Tally, _>(test.clone().seeds(0..6), record) {
             let json = schedule.to_json().unwrap();
-            assert!(json.starts_with("{\n  \"version\": 6,"), "{json}");
+            assert!(json.contains(":acknowledged-write"), "{json}");
             let replay = Test::new(GCounter).schedule(Schedule::from_json(&json).unwrap());
             let (again, recorded) = per_run::<Tally, _>(replay, record).remove(0);
             assert_eq!(recorded.faults, schedule.faults, "seed {}", schedule.seed);

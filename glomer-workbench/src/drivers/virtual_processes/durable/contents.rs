@@ -102,7 +102,7 @@ impl Contents {
         let file = File::open(path)?;
         let copy = self.open_copy(copies)?;
         let about = file.metadata()?;
-        let mut changed = self.changed();
+        let changed = self.changed();
         let before = copy.metadata()?.len();
         let mut kept = self
             .resized
@@ -114,13 +114,14 @@ impl Contents {
         if kept < before {
             copy.set_len(kept)?;
         }
-        changed
-            .iter_mut()
-            .for_each(|range| range.end = range.end.min(kept));
-        changed.push(kept..about.len());
+        // A file system that compresses may store an overwrite with zeros as a hole, so this copies holes, too.
         for range in changed {
-            copy_data(&file, &copy, range)?;
+            let end = range.end.min(kept).min(about.len());
+            for start in (range.start..end).step_by(CHUNK as usize) {
+                copy.write_all_at(&read(&file, &(start..end.min(start + CHUNK)))?, start)?;
+            }
         }
+        copy_data(&file, &copy, kept..about.len())?;
         copy.set_len(about.len())?;
         self.permissions = about.permissions();
         self.written.clear();
@@ -198,17 +199,21 @@ impl Contents {
     }
 
     /// Creates a file with the durable content.
-    pub(super) fn restore(&mut self, path: &Path) -> io::Result<()> {
+    pub(super) fn restore(&self, path: &Path) -> io::Result<()> {
         let file = File::create(path)?;
         if let Some(copy) = &self.copy {
             let copy = File::open(copy)?;
             copy_data(&copy, &file, WHOLE)?;
             file.set_len(copy.metadata()?.len())?;
         }
+        fs::set_permissions(path, self.permissions.clone())
+    }
+
+    /// Notes that the file has its durable content, and that no process uses it.
+    pub(super) fn forget_changes(&mut self) {
         self.written.clear();
         self.resized = None;
         self.is_mapped = false;
-        fs::set_permissions(path, self.permissions.clone())
     }
 }
 

@@ -141,12 +141,20 @@ impl DurableDisk {
         self.change_names(&[(path, Some(id))], NodeStep::Creation(name(path)));
     }
 
+    /// Gives these paths new targets. Only the last path may lose what it names.
     fn change_names(&mut self, paths: &[(&Path, Option<Id>)], step: NodeStep) {
         let entries = paths
             .iter()
             .map(|(path, id)| Some((self.names.current.entry(path)?, *id)));
+        let displaced = paths
+            .last()
+            .and_then(|(path, _)| self.names.current.find(path));
         match entries.collect() {
-            Some(entries) => self.names.change(Change { entries, step }),
+            Some(entries) => self.names.change(Change {
+                entries,
+                step,
+                displaced,
+            }),
             None => self.note_unknown(UNSEEN_FILE),
         }
     }
@@ -278,6 +286,11 @@ impl DurableDisk {
             self.remove(&before)?;
             self.restore()?;
         }
+        for item in self.items.values_mut() {
+            if let Item::File(contents) = item {
+                contents.forget_changes();
+            }
+        }
         Ok(Loss::Dropped(dropped))
     }
 
@@ -298,11 +311,11 @@ impl DurableDisk {
     }
 
     /// Creates all that is durable.
-    fn restore(&mut self) -> io::Result<()> {
+    fn restore(&self) -> io::Result<()> {
         let mut files: BTreeMap<Id, PathBuf> = BTreeMap::new();
         for (path, id) in self.names.durable.paths() {
             let real = self.folder.join(path);
-            match (self.items.get_mut(&id), files.get(&id)) {
+            match (self.items.get(&id), files.get(&id)) {
                 (_, Some(first)) => fs::hard_link(first, real)?,
                 (Some(Item::File(contents)), None) => {
                     contents.restore(&real)?;

@@ -62,6 +62,8 @@ pub(super) struct Change {
     /// The entries with their new targets. A rename has two.
     pub(super) entries: Vec<(Entry, Option<Id>)>,
     pub(super) step: NodeStep,
+    /// What has lost its name, and got no new one.
+    pub(super) displaced: Option<Id>,
 }
 
 impl Change {
@@ -109,18 +111,23 @@ impl Names {
         });
     }
 
-    /// Makes changes durable, with the earlier changes that they depend on: those of the same names, and those
-    /// that placed their folders. Otherwise, a new file could replace one that has only been renamed.
+    /// Makes changes durable, with the earlier changes that they depend on: those of the same names, those
+    /// that placed their folders, and those that saved data from a removal. Otherwise, a new file could replace one
+    /// that has only been renamed.
     fn sync(&mut self, is_synced: impl Fn(&Change) -> bool) {
         let mut entries: BTreeSet<Entry> = BTreeSet::new();
         let mut folders: BTreeSet<Id> = BTreeSet::new();
+        let mut displaced: BTreeSet<Id> = BTreeSet::new();
         let mut needed = vec![false; self.unsynced.len()];
         for (change, needed) in self.unsynced.iter().zip(&mut needed).rev() {
             *needed = is_synced(change)
                 || change.entries.iter().any(|(entry, target)| {
-                    entries.contains(entry) || target.is_some_and(|id| folders.contains(&id))
+                    entries.contains(entry)
+                        || displaced.contains(&entry.0)
+                        || target.is_some_and(|id| folders.contains(&id) || displaced.contains(&id))
                 });
             if *needed {
+                displaced.extend(change.displaced);
                 entries.extend(change.entries.iter().map(|(entry, _)| entry.clone()));
                 folders.extend(change.entries.iter().map(|((folder, _), _)| *folder));
             }
