@@ -12,7 +12,7 @@ pub mod typed;
 
 pub(crate) use self::entry::{
     EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, REFUSED, RETURNED_VERSION,
-    is_transaction,
+    is_transaction, step,
 };
 pub use self::entry::{Op, OpType, Process};
 pub use self::error::HistoryError;

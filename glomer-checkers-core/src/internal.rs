@@ -51,7 +51,7 @@ pub mod objects {
     pub use crate::objects::counters::counter;
     pub use crate::objects::guess::{advice, likely};
     pub use crate::objects::ids::{Generate, unique_ids};
-    pub use crate::objects::inconclusive::{nothing, requiring_reads};
+    pub use crate::objects::inconclusive::{has_reads, nothing, requiring_reads};
     pub use crate::objects::locks::{AcquireOrRelease, fenced_lock, mutex};
     pub use crate::objects::logs::{LogsOp, LogsOutput, logs};
     pub use crate::objects::queues::{EnqueueOrDequeue, queues};

@@ -99,6 +99,7 @@ pub struct Reason {
     /// The first value that a node lacks, and the index of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
+    is_whole: bool,
     source: Source,
 }
 
@@ -163,6 +164,7 @@ impl Reason {
             nodes: Vec::new(),
             missing: None,
             is_accepted_by_maelstrom: false,
+            is_whole: false,
             source: Source(Location::caller()),
         }
     }

@@ -27,11 +27,15 @@ const SIZES: [usize; 4] = [1_000, 10_000, 100_000, 1_000_000];
 const CLIENTS: u64 = 10;
 /// The name of the search that finds no order.
 const NO_ORDER: &str = "sequentially_consistent";
+/// Transactions on five registers, of which a third read null from an empty replica.
+const NULL_READS: &str = "null-reads";
+/// The same, with one write skew at the end.
+const WRITE_SKEW: &str = "null-reads-and-write-skew";
 /// The time after which larger histories are skipped.
 const LONGEST: Duration = Duration::from_secs(60);
 
 /// The checkers, and the consistency model for transactions.
-const CHECKERS: [(&str, Option<&str>); 21] = [
+const CHECKERS: [(&str, Option<&str>); 25] = [
     ("lin-kv", None),
     ("txn-list-append", None),
     ("txn-list-append", Some("serializable")),
@@ -45,6 +49,10 @@ const CHECKERS: [(&str, Option<&str>); 21] = [
     ("txn-rw-register", Some("read-atomic")),
     ("txn-rw-register", Some("read-committed")),
     ("txn-rw-register", Some("causal")),
+    (NULL_READS, Some("snapshot-isolation")),
+    (NULL_READS, Some("strict-serializable")),
+    (WRITE_SKEW, Some("snapshot-isolation")),
+    (WRITE_SKEW, Some("serializable")),
     ("g-set", None),
     ("counter", None),
     ("unique-ids", None),
@@ -173,7 +181,13 @@ fn one(object: &str, model: &str, size: usize) {
     if object == NO_ORDER {
         return no_order(size as u64 - 1);
     }
-    let history = history(object, size);
+    let has_null_reads = [NULL_READS, WRITE_SKEW].contains(&object);
+    let is_valid = !has_null_reads || model == "snapshot-isolation";
+    let (object, history) = if has_null_reads {
+        ("txn-rw-register", null_reads(size, object == WRITE_SKEW))
+    } else {
+        (object, history(object, size))
+    };
     let mut expected = Expected::default();
     if !model.is_empty() {
         expected.consistency_models = vec![model.parse().unwrap()];
@@ -181,7 +195,7 @@ fn one(object: &str, model: &str, size: usize) {
     measure(|| {
         let verdict = Object::named(object).unwrap().check(&history, &expected);
         let reasons = verdict.reasons();
-        assert_eq!(verdict.validity(), Validity::True, "{reasons:?}");
+        assert_eq!(verdict.validity(), Validity::from(is_valid), "{reasons:?}");
         if object.starts_with("txn") {
             assert!(verdict.warnings().is_empty(), "{:?}", verdict.warnings());
         }
@@ -225,6 +239,36 @@ impl Recorder {
             ..Op::new(kind, Process::Client(client), f, value)
         });
     }
+}
+
+fn null_reads(size: usize, has_write_skew: bool) -> History {
+    let mut recorder = Recorder {
+        ops: Vec::with_capacity(2 * size),
+        in_flight: vec![None; 3],
+    };
+    let mop =
+        |f, key: usize, value: Option<usize>| Edn::vector([Edn::kw(f), key.into(), value.into()]);
+    for number in 0..size {
+        let (client, round) = (number % 3, number / 3);
+        let (f, asked, returned) = match client {
+            0 => ("w", Some(round), Some(round)),
+            1 => ("r", None, Some(round)),
+            _ => ("r", None, None),
+        };
+        let [asked, returned] =
+            [asked, returned].map(|value| Edn::vector([mop(f, round % 5, value)]));
+        recorder.operation(client as u64, "txn", asked, returned);
+        recorder.finish(client as u64);
+    }
+    if has_write_skew {
+        for client in [0, 1] {
+            let txn = Edn::vector([mop("r", 5 + client, None), mop("w", 6 - client, Some(1))]);
+            recorder.operation(client as u64, "txn", txn.clone(), txn);
+        }
+        recorder.finish(0);
+        recorder.finish(1);
+    }
+    History(recorder.ops)
 }
 
 fn history(object: &str, size: usize) -> History {

@@ -41,7 +41,7 @@ fn a_value_is_not_taken_for_an_operation() {
 {:process 1, :type :ok, :f :generate, :value (operation 2), :time 40}";
     let first = &why("unique-ids", "serializable", twice).lines()[0];
     assert!(
-        first.ends_with("operation 2) at 20 (lines 1 and 2)."),
+        first.ends_with("operation 2) at 20 (lines 1 and 2, process 0)."),
         "{first}"
     );
 }
@@ -71,7 +71,6 @@ fn transactions_that_read_each_others_writes_are_explained() {
     let reason = why("txn-rw-register", "read-uncommitted", crossed);
     assert!(reason.kind().starts_with("G0: "), "{reason}");
     let end = "T1 came before T2: T1 wrote 5 to key 1, and then read 6, which T2 wrote.
-  But T2 came before T1: T2 wrote 7 to key 2, and then read 8, which T1 wrote.
-  Maelstrom would accept this.";
+  But T2 came before T1: T2 wrote 7 to key 2, and then read 8, which T1 wrote.";
     assert!(reason.to_string().ends_with(end), "{reason}");
 }

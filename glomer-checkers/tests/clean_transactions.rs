@@ -2,12 +2,9 @@
 
 use std::time::Duration;
 
-use glomer_checkers::checker::{ListOp, RegisterOp, rw_register};
+use glomer_checkers::checker::ListOp;
 use glomer_checkers::history::typed::{Operation, Outcome, TypedHistory};
-use glomer_checkers::internal::TypedHistoryExt;
-use glomer_checkers::internal::txn::{
-    are_clean, are_clean_registers, describe_lists, describe_registers,
-};
+use glomer_checkers::internal::txn::{are_clean, describe_lists};
 use glomer_checkers::verdict::{Validity, Verdict};
 use glomer_runtime::Rng;
 
@@ -49,7 +46,7 @@ fn drawn(rng: &Rng) -> TypedHistory<Txn, Txn> {
         free[thread] = end + 1;
         let operation = Operation::new(processes[thread], asked, ms(start));
         let outcome = rng.below(20);
-        if outcome < 2 {
+        if outcome == 0 || outcome == 1 && rng.chance(0.5) {
             processes[thread] += 4;
         }
         match outcome {
@@ -83,59 +80,6 @@ fn clean_histories_have_no_anomalies() {
         if are_clean(&history, &models) {
             clean += 1;
             assert_eq!(verdict, Verdict::new(true), "seed {seed}: {history:?}");
-        }
-    }
-    assert!(
-        2 * clean > valid && clean > 250,
-        "{clean} of {valid} valid histories"
-    );
-}
-
-/// The same for registers, with the values of the lists as those of the registers.
-#[test]
-fn clean_histories_of_registers_have_no_anomalies() {
-    type Registers = Vec<RegisterOp<u64, u64>>;
-    let registers = |txn: &Txn| -> Registers {
-        let ops = txn.iter().map(|op| match op {
-            ListOp::Append(key, value) => RegisterOp::Write(*key, *value),
-            ListOp::Read(key, read) => {
-                let last = read.as_ref().and_then(|read| read.last());
-                RegisterOp::Read(*key, last.copied())
-            }
-        });
-        ops.collect()
-    };
-    let models = [
-        "strict-serializable",
-        "strong-session-serializable",
-        "serializable",
-        "snapshot-isolation",
-        "read-committed",
-        "causal",
-    ];
-    let (mut valid, mut clean) = (0, 0);
-    for seed in 0..3_000 {
-        let lists = drawn(&Rng::seeded(seed));
-        let operations = lists.iter().map(|operation| {
-            let mut one =
-                Operation::new(operation.process, registers(&operation.op), Duration::ZERO);
-            one.invoked = operation.invoked;
-            one.completed = operation.completed;
-            one.outcome = match &operation.outcome {
-                Outcome::Ok(done) => Outcome::Ok(registers(done)),
-                Outcome::Fail => Outcome::Fail,
-                Outcome::Info => Outcome::Info,
-            };
-            one
-        });
-        let history: TypedHistory<Registers, Registers> = TypedHistory::of(operations.collect());
-        let models = [models[seed as usize % models.len()].parse().unwrap()];
-        let verdict = describe_registers(&history, &models);
-        valid += usize::from(verdict.validity() == Validity::True);
-        if are_clean_registers(&history, &models) {
-            clean += 1;
-            let expected = rw_register(&history, &models);
-            assert_eq!(verdict, expected, "seed {seed}, {models:?}: {history:?}");
         }
     }
     assert!(

@@ -122,8 +122,8 @@ fn errors_have_the_operation_and_the_cause() {
             "operation 1: process 0 still has an operation in flight",
         ),
         (
-            "{:index 4, :type :invoke, :process 0, :f :x} {:index 4, :type :ok, :process 0, :f :x}",
-            "operation 1: index 4 after index 4",
+            "{:index 4, :type :invoke, :process 0, :f :x} {:index 3, :type :ok, :process 0, :f :x}",
+            "operation 1: index 3 after index 4",
         ),
     ] {
         let error = History::from_edn(text).expect_err(text).to_string();

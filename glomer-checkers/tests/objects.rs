@@ -91,7 +91,7 @@ fn the_key_can_be_a_separate_field() {
 #[test]
 fn every_read_of_a_counter_is_checked() {
     let why = "a read returned 500, but at most 1 was possible.
-  The node of process 1 returned 500 at 0.003 s (operation 2).
+  The store returned 500 at 0.003 s (operation 2).
   All additions that had begun by then sum to 1.";
     let lines = "
         0 invoke add 1
@@ -130,7 +130,7 @@ fn a_history_of_another_workload_is_an_error_with_a_solution() {
         (
             "unique-ids",
             "0 invoke add 1\n0 ok add 1\n0 invoke read\n0 ok read 1",
-            "unknown operation `add`, expected one of: generate, in {:index 0, :time 0, :type :invoke, \
+            "unknown operation `add`, expected one of: generate, in operation 0: {:index 0, :time 0, :type :invoke, \
              :process 0, :f :add, :value 1}. The history contains the operations add and read: check it \
              with `--workload g-counter` or `--workload pn-counter`",
         ),
@@ -183,9 +183,9 @@ fn every_read_of_a_set_is_checked() {
         "set-full",
         &lines("#{2}"),
         "value 1 is lost.
-  The node of process 0 acknowledged it at 0.001 s (operation 0).
-  A client read it from the node of process 1 at 0.002 s (operation 2).
-  The read from the node of process 1 at 0.006 s (operation 6) lacks it.",
+  The store acknowledged it at 0.001 s (operation 0).
+  A client read it from the store at 0.002 s (operation 2).
+  The read from the store at 0.006 s (operation 6) lacks it.",
     );
     assert_wrong(
         "set",
@@ -228,7 +228,7 @@ const TRANSFERS: &str = "
 #[test]
 fn transfers_keep_the_total_of_a_bank() {
     let why = "a read has a total of 80 instead of 100.
-  The node of process 0 returned it at 0.004 s (operation 3).
+  The store returned it at 0.004 s (operation 3).
   The missing 20 is the amount of the transfer from 1 to 2 (operation 2), which was in flight: the \
                read has one side of it.";
     assert_wrong("bank", TRANSFERS, why);

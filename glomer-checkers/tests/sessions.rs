@@ -31,6 +31,8 @@ struct Access {
     process: u64,
     /// The index of its transaction.
     transaction: usize,
+    /// Whether its transaction timed out, and so may take effect after later ones of the process.
+    timed_out: bool,
     key: u64,
     /// The written value, or the result of a read.
     what: Result<u64, Vec<u64>>,
@@ -52,7 +54,8 @@ fn comes_before(
     other: usize,
 ) -> bool {
     let (a, b) = (&accesses[one], &accesses[other]);
-    let same = a.process == b.process && one < other;
+    let same =
+        a.process == b.process && one < other && (!a.timed_out || a.transaction == b.transaction);
     let own = view.is_none_or(|process| process == a.process);
     let saw = |reader: &Access, writer: &Access| match (&reader.what, &writer.what) {
         (Err(read), Ok(value)) => reader.key == writer.key && read.contains(value),
@@ -198,7 +201,8 @@ fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<Span>) {
         let outcome = match rng.below(12) {
             0 => Outcome::Fail,
             1 | 2 => {
-                processes[thread] += 3;
+                // Jepsen's clients start a new process, and others continue.
+                processes[thread] += 3 * rng.below(2);
                 Outcome::Info
             }
             _ => Outcome::Ok(()),
@@ -206,6 +210,7 @@ fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<Span>) {
         let begin = free[thread] + 1 + rng.below(3);
         let end = begin + 1 + rng.below(8);
         free[thread] = end;
+        let timed_out = outcome == Outcome::Info;
         times.push((2 * begin, 2 * end + 1, outcome));
         for _ in 0..1 + rng.below(2) {
             let key = rng.below(2);
@@ -230,6 +235,7 @@ fn random(rng: &Rng, register: bool) -> (Vec<Access>, Vec<Span>) {
             accesses.push(Access {
                 process,
                 transaction,
+                timed_out,
                 key,
                 what,
             });

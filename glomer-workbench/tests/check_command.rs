@@ -190,9 +190,9 @@ fn the_explanation_goes_to_stderr_and_into_the_results() {
     assert_eq!(
         answer(&output),
         "Why: value 3 is lost.\n  \
-         The node of process 4 acknowledged it at 318628475 (lines 9 and 10).\n  \
-         A client read it from the node of process 4 at 20046298065 (lines 406 and 408).\n  \
-         The final read from the node of process 1 at 20047435045 (lines 407 and 410) lacks it. \
+         The store acknowledged it at 318628475 (lines 9 and 10, process 4).\n  \
+         A client read it from the store at 20046298065 (lines 406 and 408, process 4).\n  \
+         The final read from the store at 20047435045 (lines 407 and 410, process 1) lacks it. \
          The same holds for 5 other values.\n"
     );
     let results = Edn::parse(text(&output.stdout)).unwrap();
@@ -311,7 +311,7 @@ fn the_explanation_names_a_failed_write_that_was_read() {
     let output = check(&["-w", "lin-kv", "-"], &history.concat());
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let output_text = text(&output.stderr).to_owned() + text(&output.stdout);
-    let named = "Operation 2, write 2 to key 7, would explain it, but is recorded as failed.";
+    let named = "Operation 2 (lines 3 and 4), write 2 to key 7, would explain it, but is recorded as failed.";
     assert!(output_text.contains(named), "{output_text}");
 }
 
@@ -330,11 +330,12 @@ fn the_workload_follows_from_the_operations() {
             && answer(&output).starts_with("Why: "),
         "{output:?}"
     );
-    let unknown = "{:process 0, :type :invoke, :f :dance} {:process 0, :type :ok, :f :dance}";
+    let unknown = "{:process 0, :type :invoke, :f :dance}\n{:process 0, :type :ok, :f :dance}";
     let output = check(&["-"], unknown);
     assert_eq!(output.status.code(), Some(255), "{output:?}");
     assert!(
-        text(&output.stderr).contains("such as `dance`: name the workload"),
+        text(&output.stderr)
+            .contains("such as `dance` (lines 1 and 2, process 0): name the workload"),
         "{output:?}"
     );
 }

@@ -10,7 +10,7 @@ use crate::cli_terminal::TERMINAL;
 
 pub(crate) const VALID: i32 = 0;
 pub(crate) const INVALID: i32 = 1;
-const UNKNOWN: i32 = 2;
+pub(crate) const UNKNOWN: i32 = 2;
 pub(crate) const REFUSED: i32 = 255;
 
 /// Returns a log of operations such as `put "value": 1`, one after the other, by two clients.
@@ -119,7 +119,7 @@ fn options_apply_or_say_that_they_do_not() {
         {:type :ok, :process 0, :value [[:r 1 7] [:r 2 7]]}";
     expect(skew, "--initial-value 0", INVALID, "registers begin with 0");
     expect(skew, "--unknown-initial-values", INVALID, "Why: ");
-    expect(skew, "", INVALID, "strict-serializable-violation");
+    expect(skew, "", INVALID, "Why: G2-item");
 
     let counter = log(&[r#"add "value": 1"#, r#"read "value": 1"#]);
     expect(
@@ -152,7 +152,7 @@ fn a_store_that_began_empty_has_no_default_value() {
     let (history, model) = (history.concat(), "--consistency-models serializable");
     expect(&history, model, VALID, "values that were never written");
     let empty = format!("{model} --initial-value null");
-    expect(&history, &empty, INVALID, "never got that value");
+    expect(&history, &empty, INVALID, "no transaction wrote 999");
     expect(&history.replace("999", "nil"), &empty, VALID, "");
 }
 
@@ -414,8 +414,11 @@ fn a_log_gets_a_page_on_request() {
 
 #[test]
 fn a_function_that_never_ended_gets_a_warning() {
-    let log: String = stale().replace("150", "null").replace("250", "null");
-    expect(&log, "", VALID, "Warning: no `put` has an end.");
+    let endless = log(&[r#"put "value": 1"#, r#"get "value": 1"#]).replace("150", "null");
+    expect(&endless, "", VALID, "Warning: no `put` has an end.");
+    // A client that continues has given up.
+    let abandoned = stale().replace("150", "null").replace("250", "null");
+    expect(&abandoned, "", VALID, "Warning: no `put` succeeded.");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! because linking takes longer than compiling most of them.
 
 mod check_command;
+mod check_databases;
 mod check_logs;
 mod check_objects;
 mod checkers_recorded;

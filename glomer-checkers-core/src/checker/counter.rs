@@ -110,7 +110,8 @@ pub fn counter<Op, Output>(
     reads.sort();
     let Some(acceptable) = possible_sums(sum, &indeterminate) else {
         return Verdict::unknown(format!(
-            "the indeterminate additions allow more than {MAX_RANGES} separate ranges of sums"
+            "the indeterminate additions allow more than {MAX_RANGES} separate ranges of sums: \
+             add smaller numbers"
         ));
     };
 
@@ -250,7 +251,11 @@ pub fn counter_at_any_time<Op, Output>(
         let reason = between_sums(history, &adds, read);
         return verdict.because(reason.and_others(wrong.len() - 1, "read"));
     }
-    let (who, index, end) = (history.who(read.process), read.start.index, read.end);
+    let (who, index, end) = (
+        history.node_phrase(read.process),
+        read.start.index,
+        read.end,
+    );
     let reason = Reason::new(if sum < min {
         format!("a read returned {sum}, but the sum was at least {min}")
     } else {

@@ -119,8 +119,8 @@ impl Element {
 /// assert_eq!(
 ///     verdict.reasons()[0].to_string(),
 ///     "element 7 was dequeued 2 times, but enqueued once.
-///   The node of process 0 returned it at 0.030 s (operation 2).
-///   The node of process 1 returned it at 0.035 s (operation 3)."
+///   The store returned it at 0.030 s (operation 2).
+///   The store returned it at 0.035 s (operation 3)."
 /// );
 /// ```
 pub fn queue<'h, Op, Output, E>(

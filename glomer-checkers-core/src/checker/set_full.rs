@@ -265,9 +265,14 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
     let verdict = reasons.into_iter().fold(verdict, Verdict::because);
     let first = duplicated.first();
     let warning = first.map(|(element, times)| {
+        let aside = if history.is_foreign() {
+            ""
+        } else {
+            " (Maelstrom accepts duplicates)"
+        };
         format!(
             "reads returned {} elements more than once, such as {}, {times} times in one \
-             read: a set contains each element once (Maelstrom accepts duplicates)",
+             read: a set contains each element once{aside}",
             duplicated.len(),
             Excerpt(&edn(*element))
         )

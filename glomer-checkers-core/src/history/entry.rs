@@ -171,11 +171,18 @@ impl Op {
 
 /// Returns whether a value is a list of micro-operations: `[[:append 1 2] [:r 1 nil]]`.
 pub fn is_transaction(value: &Edn) -> bool {
-    let is_micro_operation = |mop: &Edn| match mop.as_seq() {
-        Some([f, _, _]) => f.name().is_some(),
-        _ => false,
-    };
-    value
-        .as_seq()
-        .is_some_and(|mops| mops.iter().all(is_micro_operation))
+    let mops = value.as_seq();
+    mops.is_some_and(|mops| mops.iter().all(|mop| step(mop).is_some()))
+}
+
+/// Returns the function, key and value of a micro-operation. As in Elle, `[:r key]` is `[:r key nil]`.
+pub(crate) fn step(mop: &Edn) -> Option<(&str, &Edn, &Edn)> {
+    let (f, rest) = mop.as_seq()?.split_first()?;
+    match (f.name()?.trim_start_matches(':'), rest) {
+        ("r", [key]) => Some(("r", key, &Edn::Nil)),
+        ("read", [key, value]) => Some(("r", key, value)),
+        ("write", [key, value]) => Some(("w", key, value)),
+        (f, [key, value]) => Some((f, key, value)),
+        _ => None,
+    }
 }

@@ -11,7 +11,7 @@ use crate::edn::Edn;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
 use crate::history::typed::cast::TypedHistoryExt;
 use crate::history::{self, Op as Entry, OpType, Process};
-use crate::verdict::phrase::{Part, Phrase, phrase};
+use crate::verdict::phrase::{Part, Phrase};
 
 /// The position of an invocation or a completion in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,8 +45,8 @@ pub enum Outcome<Output> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Operation<Op, Output> {
-    /// The process that did the operation. A process does one operation at a time, and ends after
-    /// an operation with an unknown outcome.
+    /// The process that did the operation. A process does one operation at a time. If it continues
+    /// after an operation with an unknown outcome, that operation may take effect after its later ones.
     pub process: u64,
     /// The operation itself, in the type of the workload.
     pub op: Op,
@@ -196,17 +196,28 @@ impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns the node that got the requests of a process, for use in a sentence: `n2`. Returns `the node of
     /// process 7` if it is unknown, as in histories of other tools, and `a node` if there were several.
     pub fn who(&self, process: u64) -> String {
-        self.node_phrase(process).to_string()
+        match self.node(process) {
+            Some(_) => self.node_phrase(process).to_string(),
+            None => format!("the node of {}", self.node_or_client(process)),
+        }
     }
 
-    /// Returns the words of [`who`](TypedHistory::who) as a phrase.
+    /// Returns who answered the requests of a process. A log does not say whether its system has nodes.
     pub(crate) fn node_phrase(&self, process: u64) -> Phrase {
-        match (self.only_node(process), self.client(process)) {
+        match (self.only_node(process), self.node(process)) {
             (Some(node), _) => node.into(),
-            (None, _) if self.node(process).is_some() => "a node".into(),
-            (None, Some(Edn::String(name))) => format!("the node of client {name}").into(),
-            (None, Some(name)) => format!("the node of client {name}").into(),
-            (None, None) => phrase!("the node of {}", Part::Process(process)),
+            (None, Some(_)) => "a node".into(),
+            (None, None) => "the store".into(),
+        }
+    }
+
+    /// Returns the node of a process if that is known, and otherwise its client.
+    pub(crate) fn node_or_client(&self, process: u64) -> Phrase {
+        match (self.node(process), self.client(process)) {
+            (Some(_), _) => self.node_phrase(process),
+            (None, Some(Edn::String(name))) => format!("client {name}").into(),
+            (None, Some(name)) => format!("client {name}").into(),
+            (None, None) => Part::Process(process).into(),
         }
     }
 
@@ -267,7 +278,13 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
             index: op.index,
             time: Duration::from_nanos(op.time.max(0).unsigned_abs()),
         };
-        let wrong = |error| format!("{error}, in {}", invocation.to_edn());
+        let wrong = |error, op: &Entry| {
+            format!(
+                "{error}, in operation {}: {}",
+                invocation.index,
+                op.to_edn()
+            )
+        };
         let Process::Client(process) = invocation.process else {
             return Ok(None);
         };
@@ -276,10 +293,11 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
             value: invocation.value.clone(),
             extra: invocation.extra.clone(),
         })
-        .map_err(wrong)?;
+        .map_err(|error| wrong(error, invocation))?;
         let output = match completion {
-            Some(completion) => Output::told(completion)
-                .map_err(|error| format!("{error}, in {}", completion.to_edn()))?,
+            Some(completion) => {
+                Output::told(completion).map_err(|error| wrong(error, completion))?
+            }
             None => None,
         };
         let (outcome, partial) = match (completion.map(|completion| completion.kind), output) {

@@ -71,11 +71,16 @@ pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Ver
     let mut reads = history
         .iter()
         .filter(|operation| operation.op == TransferOrRead::Read);
-    let wrong =
-        reads.find_map(|operation| operation.output().filter(|read| balances(read).is_none()));
-    if let Some(wrong) = wrong {
+    let wrong = reads.find_map(|read| {
+        Some((
+            read.invoked.index,
+            read.output().filter(|read| balances(read).is_none())?,
+        ))
+    });
+    if let Some((index, wrong)) = wrong {
         return Verdict::unknown(format!(
-            "a read returned {wrong}, which is not a map or a vector of balances"
+            "a read returned {wrong}, which is not a map or a vector of balances: operation {index} \
+             must return an integer for each account"
         ));
     }
     bank.check(history, |operation| {

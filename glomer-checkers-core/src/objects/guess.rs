@@ -135,8 +135,9 @@ fn returned(op: &Op) -> bool {
 
 /// Returns whether all operations are transactions over lists or registers, whatever their function.
 fn are_transactions(history: &History) -> bool {
-    let is_known = |op: &Op| op.value.is_nil() || is_known_transaction(&op.value);
-    history.client_ops().all(is_known) && history.client_ops().any(|op| !op.value.is_nil())
+    let is_empty = |op: &Op| op.value.is_nil() || op.f == "txn" && op.value.as_seq() == Some(&[]);
+    let mut others = history.client_ops().filter(|op| !is_empty(op)).peekable();
+    others.peek().is_some() && others.all(|op| is_known_transaction(&op.value))
 }
 
 /// Returns whether a value is a transaction over lists or registers.

@@ -16,9 +16,7 @@ pub fn nothing() -> Verdict {
 
 /// Makes the verdict on a history without reads inconclusive, unless the writes contradict each other.
 pub fn requiring_reads(history: &History, verdict: Verdict) -> Verdict {
-    let split = independent::split(history);
-    let mut operations = split.as_ref().unwrap_or(history).pairs().into_iter();
-    if operations.any(|(start, end)| end.is_some_and(|end| reads(start, end)))
+    if has_reads(history, |_| true)
         || verdict.error().is_some()
         || verdict.validity() == Validity::False && !only_misses_polls(&verdict.to_edn(history))
     {
@@ -27,6 +25,13 @@ pub fn requiring_reads(history: &History, verdict: Verdict) -> Verdict {
     let unknown = Verdict::inconclusive("the history has no reads, so it is inconclusive");
     let figures = verdict.figures().iter().cloned();
     figures.fold(unknown, |merged, (name, value)| merged.figure(name, value))
+}
+
+/// Returns whether an operation revealed the state of its object. `counts` selects the ends to consider.
+pub fn has_reads(history: &History, counts: impl Fn(&Op) -> bool) -> bool {
+    let split = independent::split(history);
+    let mut operations = split.as_ref().unwrap_or(history).pairs().into_iter();
+    operations.any(|(start, end)| end.is_some_and(|end| counts(end) && reads(start, end)))
 }
 
 /// Returns whether the end of an operation may say something about the state of its object.

@@ -1,30 +1,26 @@
-//! Lets the registers of transactions begin with a value.
-//!
-//! The checker knows one initial state, null. So a read of the initial value becomes a read of null.
+//! Applies the user's options about the initial values of registers to transactions.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::expected::Expected;
 use crate::checker::ConsistencyModel;
-use crate::checker::txn::forbids_stale_reads;
+use crate::checker::txn::{Initial, forbids_stale_reads};
 use crate::edn::Edn;
-use crate::history::{History, Op, OpType};
-use crate::verdict::{Reason, Validity, Verdict};
+use crate::history::{History, Op, OpType, step};
+use crate::verdict::{Validity, Verdict};
 
-const READ: [&str; 2] = ["r", "read"];
-const WRITE: [&str; 2] = ["w", "write"];
+const READ: &str = "r";
+const WRITE: &str = "w";
 
-/// Returns the key and the value of a micro-operation that has one of these names.
-fn access<'o>(mop: &'o Edn, names: [&str; 2]) -> Option<(&'o Edn, &'o Edn)> {
-    match mop.as_seq()? {
-        [f, key, value] if names.contains(&f.name()?.trim_start_matches(':')) => Some((key, value)),
-        _ => None,
-    }
+/// Returns the key and the value of a micro-operation with this function.
+fn access<'o>(mop: &'o Edn, function: &str) -> Option<(&'o Edn, &'o Edn)> {
+    let (f, key, value) = step(mop)?;
+    (f == function).then_some((key, value))
 }
 
-fn accesses<'o>(op: &'o Op, names: [&'static str; 2]) -> impl Iterator<Item = (&'o Edn, &'o Edn)> {
+fn accesses<'o>(op: &'o Op, function: &'static str) -> impl Iterator<Item = (&'o Edn, &'o Edn)> {
     let mops = op.value.as_seq().unwrap_or_default().iter();
-    mops.filter_map(move |mop| access(mop, names))
+    mops.filter_map(move |mop| access(mop, function))
 }
 
 fn writes(history: &History) -> impl Iterator<Item = (&Edn, &Edn)> {
@@ -34,6 +30,22 @@ fn writes(history: &History) -> impl Iterator<Item = (&Edn, &Edn)> {
 fn reads(history: &History) -> impl Iterator<Item = (&Edn, &Edn)> {
     let ends = history.client_ops().filter(|op| op.kind == OpType::Ok);
     ends.flat_map(|op| accesses(op, READ))
+}
+
+/// Returns the invocation's index and the key of the first successful read, or the first write, that fits.
+fn find<'a>(
+    history: &'a History,
+    function: &'static str,
+    fits: impl Fn(&Edn, &Edn) -> bool,
+) -> Option<(usize, &'a Edn)> {
+    history.pairs().into_iter().find_map(|(start, end)| {
+        let op = match function {
+            READ => end.filter(|end| end.kind == OpType::Ok)?,
+            _ => start,
+        };
+        let (key, _) = accesses(op, function).find(|(key, value)| fits(key, value))?;
+        Some((start.index, key))
+    })
 }
 
 /// Returns the first value of each key that a transaction read although none wrote it.
@@ -58,70 +70,82 @@ pub(super) fn with_initial_values(
     history: &History,
     expected: &Expected,
     models: &[ConsistencyModel],
-    check: impl Fn(&History) -> Verdict,
+    check: impl Fn(&History, Initial<'_>) -> Verdict,
 ) -> Verdict {
-    let initial: FxHashMap<&Edn, &Edn> = match &expected.initial_value {
-        _ if expected.unknown_initial_values => unwritten(history),
-        Edn::Nil if expected.is_initial_value_given => FxHashMap::default(),
-        Edn::Nil => return check(history),
-        value => reads(history).map(|(key, _)| (key, value)).collect(),
+    match &expected.initial_value {
+        _ if expected.unknown_initial_values => with_unknown_values(history, models, check),
+        Edn::Nil if expected.is_initial_value_given => check(history, Initial::Given(&Edn::Nil)),
+        Edn::Nil => check(history, Initial::Unstated),
+        initial => with_given_value(history, initial, check),
+    }
+}
+
+fn with_given_value(
+    history: &History,
+    initial: &Edn,
+    check: impl Fn(&History, Initial<'_>) -> Verdict,
+) -> Verdict {
+    if let Some((index, key)) = find(history, READ, |_, value| value.is_nil()) {
+        return read_of_null(index, key, initial);
+    }
+    let verdict = check(history, Initial::Given(initial));
+    let is_proved = verdict.validity() == Validity::True && verdict.warnings().is_empty();
+    if is_proved || verdict.validity() == Validity::False {
+        return verdict;
+    }
+    let read: FxHashSet<&Edn> = reads(history).map(|(key, _)| key).collect();
+    match find(history, WRITE, |key, value| {
+        value == initial && read.contains(key)
+    }) {
+        Some((index, key)) => Verdict::unknown(format!(
+            "operation {index} writes the initial value {initial} to key {key}, so a read of it does \
+             not show which write it saw: check the history with `--workload multi-register`"
+        )),
+        None => verdict,
+    }
+}
+
+fn with_unknown_values(
+    history: &History,
+    models: &[ConsistencyModel],
+    check: impl Fn(&History, Initial<'_>) -> Verdict,
+) -> Verdict {
+    let initial = unwritten(history);
+    let is_lost = |key: &Edn, value: &Edn| value.is_nil() && initial.contains_key(key);
+    if let Some((index, key)) = find(history, READ, is_lost) {
+        return read_of_null(index, key, initial[key]);
+    }
+    let verdict = check(history, Initial::Unknown);
+    if verdict.validity() != Validity::False {
+        return verdict;
+    }
+    let ambiguous = ambiguous_reads(history, models);
+    let Some(first) = ambiguous.first() else {
+        return verdict;
     };
-    if let Some((key, _)) =
-        reads(history).find(|(key, value)| value.is_nil() && initial.contains_key(key))
-    {
-        return Verdict::unknown(format!(
-            "a transaction read null from key {key}, although that register begins with {}",
-            initial[key]
-        ));
+    // An anomaly that remains without these reads does not depend on what they saw.
+    let mut rest = history.clone();
+    for read in ambiguous.iter().rev() {
+        read.remove_from(&mut rest);
     }
-    let mut from_null = history.clone();
-    for op in &mut from_null.0 {
-        let (Edn::Vector(mops) | Edn::List(mops)) = &mut op.value else {
-            continue;
-        };
-        for mop in mops {
-            if let Edn::Vector(parts) | Edn::List(parts) = mop
-                && let [_, key, value] = parts.as_mut_slice()
-                && initial.get(key) == Some(&&*value)
-            {
-                *value = Edn::Nil;
-            }
-        }
+    let verdict = check(&rest, Initial::Unknown);
+    if verdict.validity() == Validity::False {
+        return verdict;
     }
-    let mut verdict = check(&from_null);
-    let is_invalid = verdict.validity() == Validity::False;
-    if expected.unknown_initial_values {
-        if is_invalid && let ambiguous @ [first, ..] = &ambiguous_reads(history, models)[..] {
-            // An anomaly that remains without these reads does not depend on what they saw.
-            for read in ambiguous.iter().rev() {
-                read.remove_from(&mut from_null);
-            }
-            verdict = check(&from_null);
-            if verdict.validity() != Validity::False {
-                return Verdict::unknown(format!(
-                    "the history is invalid unless a register began with a value that a transaction also \
-                     writes, such as key {} with {}: give `--initial-value`, or write only new values",
-                    first.key, first.value
-                ));
-            }
-        }
-    } else if !is_invalid && let Some((key, value)) = unwritten(&from_null).into_iter().min() {
-        // The checker would take that value for the initial one.
-        return verdict.refuted(Reason::new(format!(
-            "a transaction read {value} from key {key}, which begins with {} and never got that value",
-            expected.initial_value
-        )));
-    } else if !is_invalid
-        && let Some((key, value)) =
-            writes(history).find(|(key, value)| initial.get(key) == Some(value))
-    {
-        return rewritten(key, value);
-    }
-    if verdict.reasons().is_empty() || initial.is_empty() {
-        verdict
-    } else {
-        verdict.warn("in the reasons, nil stands for the initial value of a key")
-    }
+    Verdict::unknown(format!(
+        "the history is invalid unless a register began with a value that a transaction also writes, \
+         such as key {} with {}, which operation {} read: give `--initial-value`, or write only new values",
+        first.key,
+        first.value,
+        history.0[first.start.unwrap_or(first.end)].index
+    ))
+}
+
+fn read_of_null(index: usize, key: &Edn, initial: &Edn) -> Verdict {
+    Verdict::unknown(format!(
+        "operation {index} read null from key {key}, although that register begins with {initial}: if \
+         null means that value, log the value instead"
+    ))
 }
 
 struct Read<'a> {
@@ -151,10 +175,12 @@ impl Read<'_> {
 ///
 /// Where reads may be stale, any value could be the initial one, and no read would be left to check. So a
 /// value is a candidate only if a client read it before the key's first write ended, or before any write
-/// of that value began.
+/// of that value began. The first value that only failed or intermediate writes explain is one, too.
 fn ambiguous_reads<'a>(history: &'a History, models: &[ConsistencyModel]) -> Vec<Read<'a>> {
     let known = unwritten_or_null(history);
     let allows_stale_reads = !forbids_stale_reads(models);
+    let committed = committed_writes(history);
+    let mut first_dirty = FxHashMap::default();
     let mut starts = FxHashMap::default();
     let mut written = FxHashSet::default();
     let mut overwritten_at = FxHashMap::default();
@@ -180,7 +206,9 @@ fn ambiguous_reads<'a>(history: &'a History, models: &[ConsistencyModel]) -> Vec
             {
                 let began = start.unwrap_or(position);
                 let is_early = overwritten_at.get(key).is_none_or(|&end| began < end);
-                if is_early || !written.contains(&(key, value)) {
+                let is_first_dirty = !committed.contains(&(key, value))
+                    && *first_dirty.entry(key).or_insert(value) == value;
+                if is_early || is_first_dirty || !written.contains(&(key, value)) {
                     candidates.insert((key, value));
                 }
                 if is_early || allows_stale_reads || start.is_none() {
@@ -199,9 +227,11 @@ fn ambiguous_reads<'a>(history: &'a History, models: &[ConsistencyModel]) -> Vec
     reads
 }
 
-fn rewritten(key: &Edn, value: &Edn) -> Verdict {
-    Verdict::unknown(format!(
-        "a transaction writes the initial value {value} to key {key}, so a read of it does not show \
-         which write it saw: check the history with `--workload multi-register`"
-    ))
+/// Returns the last write to each key of each transaction that may have committed.
+fn committed_writes(history: &History) -> FxHashSet<(&Edn, &Edn)> {
+    let pairs = history.pairs().into_iter();
+    let possible = pairs.filter(|(_, end)| end.is_none_or(|end| end.kind != OpType::Fail));
+    possible
+        .flat_map(|(start, _)| accesses(start, WRITE).collect::<FxHashMap<_, _>>())
+        .collect()
 }

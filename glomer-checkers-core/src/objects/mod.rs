@@ -43,6 +43,7 @@ use std::fmt;
 
 use self::initial_values::with_initial_values;
 use self::keyed::each_key;
+use crate::checker::txn::RegisterSearch;
 use crate::checker::{self, ConsistencyModel, Delivery, ListOp, RegisterOp};
 use crate::edn::Edn;
 use crate::history::History;
@@ -106,18 +107,16 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
 
 fn rw_register(record: &History, expected: &Expected, models: &[ConsistencyModel]) -> Verdict {
     type Registers = Txn<RegisterOp<Edn, Edn>>;
-    with_initial_values(
-        record,
-        expected,
-        models,
-        |record| match checker::txn::clean_registers(record, models) {
-            Some(Ok(verdict)) => verdict,
-            Some(Err(refutation)) => typed::<Registers, _>(record, |history| {
-                checker::txn::analyze_registers(history, models, Some(refutation))
-            }),
-            None => typed::<Registers, _>(record, |history| checker::rw_register(history, models)),
-        },
-    )
+    with_initial_values(record, expected, models, |record, initial| {
+        let search = checker::txn::search_registers(record, initial, models);
+        if let Some(verdict) = search.as_ref().and_then(RegisterSearch::verdict) {
+            return verdict;
+        }
+        typed::<Registers, _>(record, |history| {
+            let search = search.expect("the search reads each transaction that `Txn` reads");
+            search.describe(history)
+        })
+    })
 }
 
 const OBJECTS: [Object; 16] = [
@@ -143,7 +142,7 @@ const OBJECTS: [Object; 16] = [
             typed(
                 record,
                 |history: &TypedHistory<Txn<ListOp<Edn, Edn>>, _>| {
-                    checker::list_append(history, &expected.consistency_models)
+                    checker::txn::describe_lists(history, &expected.consistency_models)
                 },
             )
         },

@@ -46,10 +46,11 @@ pub fn queues(history: &TypedHistory<EnqueueOrDequeue, Edn>, delivery: Delivery)
     let drains = history
         .iter()
         .filter(|operation| operation.op == EnqueueOrDequeue::Drain);
-    let mut drained = drains.filter_map(|drain| drain.output());
-    if let Some(wrong) = drained.find(|drained| !drained.is_nil() && drained.as_seq().is_none()) {
+    let mut drained = drains.filter_map(|drain| Some((drain.invoked.index, drain.output()?)));
+    if let Some((index, wrong)) = drained.find(|(_, all)| !all.is_nil() && all.as_seq().is_none()) {
         return Verdict::unknown(format!(
-            "a drain returned {wrong}, which is not a collection"
+            "a drain returned {wrong}, which is not a collection: operation {index} must return a \
+             list of the elements"
         ));
     }
     queue(history, delivery, |operation| Some(what(operation)))

@@ -28,10 +28,16 @@ pub(super) fn whole<'h, Op>(
     let mut reads = history
         .iter()
         .filter(|operation| added(&operation.op).is_none());
-    let wrong = reads.find_map(|operation| operation.output().filter(|read| all(read).is_none()));
-    if let Some(wrong) = wrong {
+    let wrong = reads.find_map(|read| {
+        Some((
+            read.invoked.index,
+            read.output().filter(|read| all(read).is_none())?,
+        ))
+    });
+    if let Some((index, wrong)) = wrong {
         return Verdict::unknown(format!(
-            "a read returned {wrong}, which is not a collection"
+            "a read returned {wrong}, which is not a collection: operation {index} must return a \
+             list of the elements"
         ));
     }
     set_full(history, |operation| {

@@ -2,8 +2,8 @@
 
 use crate::checker::{ListOp, RegisterOp};
 use crate::edn::Edn;
-use crate::history::is_transaction;
 use crate::history::notation::{Notation, NotedOp, NotedOutput};
+use crate::history::{is_transaction, step};
 
 /// A transaction. Jepsen writes it as a vector of `[:r key nil]`, `[:append key element]` and `[:w
 /// key value]`. The results of reads replace `nil`.
@@ -33,18 +33,11 @@ fn note(f: &str, key: &Edn, value: impl Into<Edn>) -> Edn {
 }
 
 /// Returns the function, key and value of a micro-operation.
-fn parts(mop: &Edn) -> Result<(Option<&str>, &Edn, &Edn), String> {
-    match mop.as_seq() {
-        Some([f, key, value]) => {
-            let f = f.name().map(|f| match f.trim_start_matches(':') {
-                "read" => "r",
-                "write" => "w",
-                other => other,
-            });
-            Ok((f, key, value))
-        }
-        _ => Err(format!("{mop} is not [function key value]")),
-    }
+fn parts(mop: &Edn) -> Result<(&str, &Edn, &Edn), String> {
+    step(mop).ok_or_else(|| match mop.as_seq() {
+        Some([_, _, _]) => unknown(mop),
+        _ => format!("{mop} is not [function key value]"),
+    })
 }
 
 fn unknown(mop: &Edn) -> String {
@@ -63,10 +56,10 @@ impl NotedMop for ListOp<Edn, Edn> {
         let (f, key, value) = parts(mop)?;
         let key = key.clone();
         match (f, value, value.as_seq()) {
-            (Some("append"), element, _) => Ok(ListOp::Append(key, element.clone())),
-            (Some("r"), Edn::Nil, _) => Ok(ListOp::Read(key, None)),
-            (Some("r"), _, Some(list)) => Ok(ListOp::Read(key, Some(list.to_vec()))),
-            (Some("r"), _, None) => Err(format!("{mop} does not read a list")),
+            ("append", element, _) => Ok(ListOp::Append(key, element.clone())),
+            ("r", Edn::Nil, _) => Ok(ListOp::Read(key, None)),
+            ("r", _, Some(list)) => Ok(ListOp::Read(key, Some(list.to_vec()))),
+            ("r", _, None) => Err(format!("{mop} does not read a list")),
             _ => Err(unknown(mop)),
         }
     }
@@ -84,9 +77,9 @@ impl NotedMop for RegisterOp<Edn, Edn> {
         let (f, key, value) = parts(mop)?;
         let key = key.clone();
         match (f, value) {
-            (Some("w"), value) => Ok(RegisterOp::Write(key, value.clone())),
-            (Some("r"), Edn::Nil) => Ok(RegisterOp::Read(key, None)),
-            (Some("r"), value) => Ok(RegisterOp::Read(key, Some(value.clone()))),
+            ("w", value) => Ok(RegisterOp::Write(key, value.clone())),
+            ("r", Edn::Nil) => Ok(RegisterOp::Read(key, None)),
+            ("r", value) => Ok(RegisterOp::Read(key, Some(value.clone()))),
             _ => Err(unknown(mop)),
         }
     }

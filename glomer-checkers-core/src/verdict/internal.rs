@@ -67,6 +67,13 @@ pub trait ReasonExt {
     /// Removes that line.
     fn forget_maelstrom(&mut self);
 
+    /// Marks the lines as one argument, which a terminal must show to its end.
+    #[must_use]
+    fn whole(self) -> Reason;
+
+    /// Returns whether the lines are one argument.
+    fn is_whole(&self) -> bool;
+
     /// Returns the source location that created the reason, unless it has an explicit kind.
     fn place(&self) -> Option<&'static Location<'static>>;
 
@@ -159,6 +166,15 @@ impl ReasonExt for Reason {
 
     fn forget_maelstrom(&mut self) {
         self.is_accepted_by_maelstrom = false;
+    }
+
+    fn whole(mut self) -> Reason {
+        self.is_whole = true;
+        self
+    }
+
+    fn is_whole(&self) -> bool {
+        self.is_whole
     }
 
     fn place(&self) -> Option<&'static Location<'static>> {

@@ -2,18 +2,20 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::HistoryError;
-use glomer_checkers_core::internal::Excerpt;
+use glomer_checkers_core::internal::shortened;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::{Clock, time_text};
-use super::entry::{self, Op, OpType, Process};
-use super::order::{CLIENT, in_order, ties};
+use super::entry::{self, Op, OpType, Process, is_transaction};
+use super::order::{CLIENT, end_timeouts, in_order, ties};
 use super::origins::{Location, Origins};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 
 /// The entries read so far.
 #[derive(Debug)]
-pub(super) struct Collector {
+pub(super) struct Collector<'a> {
+    /// The file, whose lines errors quote.
+    text: &'a str,
     ops: Vec<Op>,
     origins: Origins,
     clock: Clock,
@@ -21,6 +23,8 @@ pub(super) struct Collector {
     has_processes: Option<bool>,
     /// Whether any entry has an `:index`. The indices then are the order.
     has_indices: bool,
+    /// The last `:index` in the file.
+    last_index: usize,
     /// Whether each entry has a `:time`.
     has_times: bool,
     /// The first entry whose time is before that of the entry before it.
@@ -32,9 +36,11 @@ pub(super) struct Collector {
 /// A history, the locations of its entries in the file, and warnings.
 pub(super) type Collected = (Vec<Op>, Origins, Vec<String>);
 
-impl Collector {
-    pub(super) fn new() -> Collector {
+impl<'a> Collector<'a> {
+    pub(super) fn new(text: &'a str) -> Self {
         Collector {
+            text,
+            last_index: 0,
             ops: Vec::new(),
             origins: Origins::default(),
             clock: Clock::new(),
@@ -52,16 +58,22 @@ impl Collector {
         let time = map.get("time").filter(|time| time.as_int().is_none());
         self.origins.push(location, time.map(time_text).as_deref());
         let position = self.ops.len();
-        let wrong = |message| HistoryError::Op { position, message };
         let next = self.ops.last().map_or(0, |op| op.index + 1);
-        let (mut op, found) = entry::read(map, next, &mut self.clock).map_err(wrong)?;
-        if op.index < next {
-            let index = op.index;
-            return Err(wrong(format!("index {index} after index {}", next - 1)));
+        let (mut op, found) = entry::read(map, next, &mut self.clock).map_err(|message| {
+            let message = format!("{message} ({location})");
+            HistoryError::Op { position, message }
+        })?;
+        let last = std::mem::replace(&mut self.last_index, op.index);
+        if op.index < last {
+            let problem = format!("index {} after index {last}", op.index);
+            return Err(self.error(position, &problem, "Sort the entries by :index"));
         }
+        // Entries that share an index keep their order.
+        op.index = op.index.max(next);
         if *self.has_processes.get_or_insert(found.process) != found.process {
-            let message = format!("{} has no :process", Excerpt(&op.to_edn()));
-            return Err(wrong(message));
+            let lacking = if found.process { 0 } else { position };
+            let remedy = "Give each entry a :process, or none";
+            return Err(self.error(lacking, "the entry has no :process", remedy));
         }
         if let Some(name) = found.client {
             // Numbers of processes may follow, so these come from the other end.
@@ -82,6 +94,19 @@ impl Collector {
         }
         self.ops.push(op);
         Ok(())
+    }
+
+    /// Returns an error that cites an entry as the file has it.
+    fn error(&self, position: usize, problem: &str, remedy: &str) -> HistoryError {
+        let location = self.origins.location(position);
+        let line = match location {
+            Location::Line(number) => self.text.lines().nth(number as usize - 1),
+            Location::Entry(_) => None,
+        };
+        let quote = line.map(|line| format!(": {}", shortened(line.trim(), 160)));
+        let quote = quote.unwrap_or_default();
+        let message = format!("{problem}, in {location}{quote}. {remedy}");
+        HistoryError::Op { position, message }
     }
 
     pub(super) fn last_mut(&mut self) -> Option<&mut Op> {
@@ -105,12 +130,19 @@ impl Collector {
             return Ok((self.ops, self.origins, Vec::new()));
         }
         if self.has_processes == Some(false) {
-            find_processes(&mut self.ops)?;
+            find_processes(&mut self.ops).map_err(|position| {
+                let problem = "the entry does not say which operation in flight it completes";
+                self.error(
+                    position,
+                    problem,
+                    "To say that, add a :process to each operation",
+                )
+            })?;
         }
         let back = self
             .first_back
             .filter(|_| self.has_times && !self.has_indices);
-        let wrong = check_processes(&self.ops);
+        let wrong = self.check_processes();
         if back.is_none() && wrong.is_ok() {
             return Ok((self.ops, self.origins, Vec::new()));
         }
@@ -125,13 +157,38 @@ impl Collector {
         if back.is_some() {
             sort_by_time(&mut entries);
         }
-        let (operations, others) = paired(entries, back.is_some())
+        let (mut operations, others) = paired(entries, back.is_some())
             .map_err(|(origin, message)| self.origins.location(origin).error(message))?;
         let warning = back.map(|origin| ordered_by_time(self.origins.location(origin)));
+        end_timeouts(&mut operations);
         let ties = ties(&operations);
         let mut ops = in_order(operations, &ties, others);
         self.origins.renumber(&mut ops);
         Ok((ops, self.origins, warning.into_iter().collect()))
+    }
+
+    /// Checks that each process has one operation at a time.
+    fn check_processes(&self) -> Result<(), HistoryError> {
+        let mut in_flight = FxHashSet::default();
+        for (position, op) in self.ops.iter().enumerate() {
+            let Process::Client(number) = op.process else {
+                continue;
+            };
+            let (problem, remedy) = match op.kind {
+                OpType::Invoke if in_flight.insert(number) => continue,
+                OpType::Invoke => (
+                    "still has an operation in flight",
+                    "End that one first, with :info if it timed out, or use another :process",
+                ),
+                _ if in_flight.remove(&number) => continue,
+                _ => (
+                    "completes an operation that it did not invoke",
+                    "Log an :invoke before each end",
+                ),
+            };
+            return Err(self.error(position, &format!("process {number} {problem}"), remedy));
+        }
+        Ok(())
     }
 
     /// Gives clients with names the smallest free numbers.
@@ -156,38 +213,32 @@ impl Collector {
     }
 }
 
-/// Returns the identifier that an entry has beside the fields of Jepsen.
+/// Returns the identifier that an entry has beside the fields of Jepsen. A transaction needs none,
+/// because its result repeats its request.
 fn id(op: &Op) -> Edn {
-    let mut extra = op.extra.iter();
-    let id = extra.find_map(|(name, id)| (name == "id").then_some(id));
-    id.cloned().unwrap_or_default()
+    match op.beside("id") {
+        Some(id) => id.clone(),
+        None if is_transaction(&op.value) => Edn::vector([op.process.into(), request(op)]),
+        None => Edn::Nil,
+    }
 }
 
-/// Checks that each process has one operation at a time.
-fn check_processes(ops: &[Op]) -> Result<(), HistoryError> {
-    let mut in_flight = FxHashSet::default();
-    for (position, op) in ops.iter().enumerate() {
-        let Process::Client(number) = op.process else {
-            continue;
-        };
-        let (fits, state) = match op.kind {
-            OpType::Invoke => (in_flight.insert(number), "still has an operation in flight"),
-            _ => (
-                in_flight.remove(&number),
-                "completes an operation that it did not invoke",
-            ),
-        };
-        if !fits {
-            let shown = op.to_edn();
-            let message = format!("process {number} {state}: {}", Excerpt(&shown));
-            return Err(HistoryError::Op { position, message });
-        }
-    }
-    Ok(())
+/// Returns the value of an entry, without the results of a transaction's reads.
+fn request(op: &Op) -> Edn {
+    let Some(mops) = op.value.as_seq().filter(|_| is_transaction(&op.value)) else {
+        return op.value.clone();
+    };
+    Edn::vector(mops.iter().map(|mop| match mop.as_seq() {
+        Some([f, key, ..]) if f.name() == Some("r") => Edn::vector([f.clone(), key.clone()]),
+        _ => mop.clone(),
+    }))
 }
 
 /// Assigns processes to entries that have none. Each operation in flight gets a separate process.
-fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
+///
+/// # Errors
+/// Returns the position of a completion that fits no invocation.
+fn find_processes(ops: &mut [Op]) -> Result<(), usize> {
     let mut in_flight: FxHashSet<u64> = FxHashSet::default();
     let mut open: Vec<(u64, usize)> = Vec::new();
     for position in 0..ops.len() {
@@ -205,19 +256,19 @@ fn find_processes(ops: &mut [Op]) -> Result<(), HistoryError> {
             let other = &before[*invoked];
             other.f == op.f && other.value == op.value
         };
+        let is_request = |(_, invoked): &(u64, usize)| {
+            let other = &before[*invoked];
+            other.f == op.f && request(other) == request(op)
+        };
         let slot = match open.as_slice() {
             [_] => Some(0),
+            // Equal reads may have different results, so these do not show which read ended.
+            open if open.iter().filter(|slot| is_request(slot)).count() == 1 => {
+                open.iter().position(is_request)
+            }
             open => open.iter().position(same),
         };
-        let slot = slot.ok_or_else(|| {
-            let shown = op.to_edn();
-            let message = format!(
-                "several operations are in flight, and {} does not say which one it completes: \
-                 add a :process to each operation",
-                Excerpt(&shown)
-            );
-            HistoryError::Op { position, message }
-        })?;
+        let slot = slot.ok_or(position)?;
         let (number, _) = open.remove(slot);
         in_flight.remove(&number);
         op.process = Process::Client(number);

@@ -13,7 +13,8 @@ use super::origins::Location;
 /// # Errors
 /// As [`History::from_edn`], and if the input cannot be read.
 pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Result<History> {
-    let mut entries = Collector::new();
+    // The lines are not kept, so errors cannot quote them.
+    let mut entries = Collector::new("");
     for (line, number) in input.lines().zip(1..) {
         let line = line?;
         if line.trim().is_empty() {

@@ -80,11 +80,7 @@ pub(super) fn in_order(mut operations: Vec<Whole>, ties: &Ties, others: Vec<(i64
         let client = operations[number].process();
         let free = free.entry(client).or_insert_with(|| vec![client]);
         if is_end {
-            // A request without a known outcome may take effect later, so its process ends.
-            let completion = operations[number].completion.as_ref();
-            if completion.is_some_and(|end| end.kind != OpType::Info) {
-                free.push(processes[number]);
-            }
+            free.push(processes[number]);
             free.sort_by_key(|process| std::cmp::Reverse(*process));
             continue;
         }
@@ -123,6 +119,30 @@ pub(super) fn in_order(mut operations: Vec<Whole>, ties: &Ties, others: Vec<(i64
     }
     ops.extend(others.map(|(_, other)| other));
     ops
+}
+
+/// Ends each operation of unknown outcome at once if its client continues without waiting for it.
+///
+/// Such an operation may take effect at any time, so its end means nothing to a checker. Without an
+/// end, it would occupy the process, and the client's session would break in two.
+pub(super) fn end_timeouts(operations: &mut [Whole]) {
+    let mut own: Vec<&mut Whole> = operations.iter_mut().collect();
+    own.sort_by_key(|operation| (operation.process(), operation.start));
+    for next in 1..own.len() {
+        let (client, start) = (own[next].process(), own[next].start);
+        let operation = &mut *own[next - 1];
+        let end = operation.completion.as_ref();
+        if operation.process() == client
+            && start <= operation.end
+            && end.is_none_or(|end| end.kind == OpType::Info)
+        {
+            operation.end = operation.start;
+            operation.completion.get_or_insert_with(|| Op {
+                kind: OpType::Info,
+                ..operation.invocation.clone()
+            });
+        }
+    }
 }
 
 /// The times at which a client ends one operation and starts its next, with those clients.

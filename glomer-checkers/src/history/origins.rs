@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::internal::{Form, Part, Phrase};
 
@@ -146,6 +147,35 @@ impl<'a> Terms<'a> {
         let lines = text.split('\n');
         let lines = lines.map(|line| self.write(&free_text::phrase(line, entries)));
         lines.collect::<Vec<String>>().join("\n")
+    }
+
+    /// Gives each entry in a checker's results the time that the file has for it.
+    pub(super) fn rewrite_times(&self, results: &mut Edn) {
+        let index = results.get("index").and_then(Edn::as_int);
+        let position = index.and_then(|index| self.position(index.try_into().ok()?));
+        match results {
+            Edn::Map(fields) => {
+                for (name, value) in fields {
+                    match (
+                        name.name(),
+                        position.filter(|_| self.origins.unit.is_some()),
+                    ) {
+                        (Some("time"), Some(position)) => {
+                            let time = self.origins.time(self.ops, position);
+                            *value = Edn::from_json(&time).unwrap_or_else(|_| time.into());
+                        }
+                        // This is the user's data.
+                        (Some("value"), _) => {}
+                        _ => self.rewrite_times(value),
+                    }
+                }
+            }
+            Edn::List(items) | Edn::Vector(items) | Edn::Set(items) => {
+                items.iter_mut().for_each(|item| self.rewrite_times(item));
+            }
+            Edn::Tagged(_, value) => self.rewrite_times(value),
+            _ => {}
+        }
     }
 
     fn write(&self, phrase: &Phrase) -> String {

@@ -214,7 +214,7 @@ fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
 
 /// Reads the operations in a log of Jepsen.
 fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
-    let mut entries = Collector::new();
+    let mut entries = Collector::new(text);
     for (line, number) in text.lines().zip(1..) {
         if let Some(op) = jepsen_log::operation(line) {
             entries.push(Location::Line(number), op)?;
@@ -231,8 +231,8 @@ fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
 }
 
 /// The entries of a file so far, in the notation that the first one has.
-enum Entries {
-    Jepsen(Collector),
+enum Entries<'a> {
+    Jepsen(Collector<'a>),
     Etcd(Vec<Edn>),
     Custom(Survey),
 }
@@ -255,7 +255,7 @@ fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, History
         }
         let entries = entries.get_or_insert_with(|| match named.is_empty() {
             true if etcd::is_operation(&entry) => Entries::Etcd(Vec::new()),
-            true if is_jepsens(&entry) => Entries::Jepsen(Collector::new()),
+            true if is_jepsens(&entry) => Entries::Jepsen(Collector::new(source.original())),
             _ => Entries::Custom(Survey::default()),
         });
         match entries {

@@ -173,15 +173,26 @@ impl Recording {
 
     /// Rewrites a checker's reason to cite the file's line numbers, client names and timestamps.
     pub fn cite_reason(&self, reason: &Reason) -> Reason {
-        let terms = self.terms(false);
-        (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
+        self.rewrite_reason(reason, false)
     }
 
     /// Rewrites a reason like [`cite_reason`](Self::cite_reason), but keeps the numbers of its operations.
     #[doc(hidden)]
     pub fn annotate_reason(&self, reason: &Reason) -> Reason {
-        let terms = self.terms(true);
-        (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase))
+        self.rewrite_reason(reason, true)
+    }
+
+    fn rewrite_reason(&self, reason: &Reason, keeps_numbers: bool) -> Reason {
+        let terms = self.terms(keeps_numbers);
+        let mut reason = (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase));
+        reason.forget_maelstrom();
+        reason
+    }
+
+    /// Gives the entries in a checker's results the file's times, which its reasons cite.
+    #[doc(hidden)]
+    pub fn cite_times(&self, results: &mut Edn) {
+        self.terms(false).rewrite_times(results);
     }
 
     /// Rewrites a checker's message, such as a warning, like [`cite_reason`](Self::cite_reason). Finds

@@ -146,7 +146,7 @@ fn a_refutation_may_need_both_cases_of_a_guess() {
 fn a_read_of_a_written_null_is_not_stale() {
     let rounds: [&[&str]; 3] = [&["[:w :x 1]"], &["[:w :x nil]"], &["[:r :x nil]"]];
     let verdict = check("rw-register", "strict-serializable", &rounds);
-    assert_eq!(verdict.validity(), Validity::Unknown);
+    assert_eq!(verdict.validity(), Validity::True);
 }
 
 #[test]

@@ -68,8 +68,9 @@ const FLICKER: &str =
 fn a_repeated_value_hides_no_other_anomaly() {
     for (txns, validity) in [
         ("0 0 1 info w 1; 0 2 3 ok w 1; 1 4 5 ok r 1", Validity::True),
+        ("0 0 1 ok w 1; 0 2 3 ok w 1; 1 4 5 ok r 1", Validity::True),
         (
-            "0 0 1 ok w 1; 0 2 3 ok w 1; 1 4 5 ok r 1",
+            "0 0 1 ok w 1; 0 2 3 ok w 1; 0 4 5 ok w 2; 1 6 7 ok r 1",
             Validity::Unknown,
         ),
     ] {
@@ -106,8 +107,8 @@ fn a_written_initial_value_hides_no_other_anomaly() {
     given.initial_value = 5.into();
     unknown.unknown_initial_values = true;
     let txns = "0 0 1 ok r 5; 0 2 3 ok w 5; 0 4 5 ok w y=0";
-    for expected in [given, unknown] {
-        assert_eq!(check(txns, &expected).validity(), Validity::Unknown);
+    for (expected, alone) in [(given, Validity::True), (unknown, Validity::Unknown)] {
+        assert_eq!(check(txns, &expected).validity(), alone);
         let verdict = check(&format!("{txns}; {FLICKER}"), &expected);
         assert_eq!(verdict.validity(), Validity::False);
         let why = verdict.reasons()[0].to_string();
@@ -155,4 +156,49 @@ fn a_tie_in_time_keeps_the_order_of_a_client_and_no_other() {
     }
     let tied = log("0 0 1 ok w 1; 0 1 2 ok r 1; 1 0 1 ok r 1; 1 1 2 ok r 1; 0 5 6 ok r 1");
     assert!(tied.warnings.concat().contains("Log finer times"));
+}
+
+#[test]
+fn a_value_that_no_transaction_committed_may_be_the_initial_one() {
+    let mut expected = Expected::default();
+    expected.unknown_initial_values = true;
+    expected.consistency_models = vec!["snapshot-isolation".parse().unwrap()];
+    let stale = "0 0 1 fail w 0; 0 2 3 ok w 5; 1 4 5 ok r 0; 1 6 7 ok r 5";
+    assert_eq!(check(stale, &expected).validity(), Validity::Unknown);
+    // A register has only one initial value.
+    let second = format!("{stale}; 0 8 9 fail w 7; 1 10 11 ok r 7");
+    assert_eq!(check(&second, &expected).validity(), Validity::False);
+    expected.consistency_models = Expected::default().consistency_models;
+    assert_eq!(check(stale, &expected).validity(), Validity::False);
+}
+
+#[test]
+fn an_anomaly_keeps_its_name_among_many_reads_of_null() {
+    let early = (0..200).map(|time| format!("0 {} {} ok r null", 2 * time, 2 * time + 1));
+    let writes = (200..400).map(|time| format!("1 {} {} ok w {time}", 2 * time, 2 * time + 1));
+    let txns = early.chain(writes).collect::<Vec<_>>().join("; ");
+    assert_eq!(
+        check(&txns, &Expected::default()).validity(),
+        Validity::True
+    );
+    let verdict = check(
+        &format!("{txns}; 0 900 901 ok r null"),
+        &Expected::default(),
+    );
+    let kinds = verdict.get("anomaly-types").unwrap().to_string();
+    assert_eq!(kinds, "(:G-single-item-realtime)");
+}
+
+#[test]
+fn a_timeout_without_an_end_keeps_the_session() {
+    let mut expected = Expected::default();
+    expected.consistency_models = vec!["strong-session-serializable".parse().unwrap()];
+    for txns in [
+        "0 0 1 ok w 1; 0 2 null info w y=1; 0 3 4 ok r null",
+        "0 0 1 ok w 1; 0 2 null info w y=1; 0 2 4 ok r null",
+        // The transaction that timed out also belongs to the session.
+        "0 0 1 ok w 1; 0 2 null info w 2; 0 3 4 ok r y=null; 1 5 6 ok r 2; 1 7 8 ok r 1",
+    ] {
+        assert_eq!(check(txns, &expected).validity(), Validity::False, "{txns}");
+    }
 }

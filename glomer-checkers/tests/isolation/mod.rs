@@ -7,10 +7,13 @@ mod oracle;
 mod repeats;
 mod store;
 
-use glomer_checkers::verdict::Validity;
+use glomer_checkers::history::Reader;
+use glomer_checkers::history::typed::Outcome;
+use glomer_checkers::objects::{Expected, Object};
+use glomer_checkers::verdict::{Validity, Verdict};
 use glomer_runtime::Rng;
 
-use self::store::{Store, Txn, check};
+use self::store::{Op, Store, Txn, check};
 
 const EXACT: [&str; 14] = [
     "strong-serializable",
@@ -34,10 +37,19 @@ fn history_count() -> u64 {
 }
 
 fn compare(has_lists: bool, model: &str) {
+    compare_with(has_lists, model, store::small, check);
+}
+
+fn compare_with(
+    has_lists: bool,
+    model: &str,
+    draw: fn(&Rng) -> Vec<Txn>,
+    check: fn(&[Txn], bool, &str) -> Verdict,
+) {
     let count = history_count();
     let (mut proved, mut refuted) = (0, 0);
     for seed in 0..count {
-        let txns = store::small(&Rng::seeded(seed));
+        let txns = draw(&Rng::seeded(seed));
         let holds = oracle::holds(&txns, has_lists, model);
         let verdict = check(&txns, has_lists, model);
         let agrees = match verdict.validity() {
@@ -78,6 +90,45 @@ fn registers_agree_with_the_oracle() {
 #[test]
 fn lists_agree_with_the_oracle() {
     EXACT.iter().for_each(|model| compare(true, model));
+}
+
+/// Draws the transactions of clients that continue after a timeout, and repeat what failed.
+fn of_real_clients(rng: &Rng) -> Vec<Txn> {
+    let mut txns = store::small(rng);
+    for txn in &mut txns {
+        txn.process = txn.client;
+        (txn.start, txn.end) = (txn.start + 2, txn.end.map(|end| end + 2));
+    }
+    if rng.chance(0.5) {
+        let mut attempt = txns[rng.below(txns.len() as u64) as usize].clone();
+        (attempt.process, attempt.start, attempt.end) = (9, 0, Some(1));
+        attempt.outcome = Outcome::Fail;
+        attempt.ops.retain(|_| rng.chance(0.8));
+        txns.push(attempt);
+    }
+    txns
+}
+
+fn check_log(txns: &[Txn], has_lists: bool, model: &str) -> Verdict {
+    let recording = Reader::strict().read(&store::log(txns, has_lists, None));
+    let mut expected = Expected::default();
+    expected.consistency_models = vec![model.parse().unwrap()];
+    let object = Object::named(if has_lists {
+        "list-append"
+    } else {
+        "rw-register"
+    });
+    object
+        .unwrap()
+        .check(&recording.unwrap().history, &expected)
+}
+
+#[test]
+fn logs_of_real_clients_agree_with_the_oracle() {
+    for model in EXACT {
+        compare_with(false, model, of_real_clients, check_log);
+        compare_with(true, model, of_real_clients, check_log);
+    }
 }
 
 #[test]
@@ -157,6 +208,54 @@ fn a_search_at_its_limit_says_what_it_did_not_prove() {
         "{warning}"
     );
     assert!(warning.contains("step limit"), "{warning}");
+}
+
+/// Returns a serial run of clients whose clocks disagree by much more than the run lasts.
+fn with_skewed_clocks(rng: &Rng) -> Vec<Txn> {
+    let mut txns = store::long(rng, Store::StrictSerializable, 4_000, 8, 200);
+    txns.retain(|txn| txn.outcome != Outcome::Fail);
+    for txn in &mut txns {
+        let offset = 1_000_000 * txn.client;
+        (txn.start, txn.end) = (txn.start + offset, txn.end.map(|end| end + offset));
+        txn.process = txn.client;
+    }
+    txns
+}
+
+#[test]
+fn sessions_guide_the_search_where_clocks_disagree() {
+    let txns = with_skewed_clocks(&Rng::seeded(1));
+    for model in ["serializable", "snapshot-isolation"] {
+        assert_proved(&txns, model, 1);
+    }
+}
+
+#[test]
+fn a_hard_part_hides_no_violation_on_other_keys() {
+    let rng = Rng::seeded(1);
+    let hard = store::long(&rng, Store::StrictSerializable, 10_000, 10, 300);
+    let mut txns = without_times(&rng, hard);
+    // Keys 1000 and 1001 each have two writers. Each reader saw one of them, and both writers of the other key.
+    let writers =
+        (0..4).map(|id| vec![Op::Write(1000 + id / 2, id as u64), Op::Write(2000 + id, 9)]);
+    let readers = (0..4).map(|id| {
+        let others = [0, 1].map(|other| Op::Read(2002 - id / 2 * 2 + other, vec![9]));
+        [&[Op::Read(1000 + id / 2, vec![id as u64])], &others[..]].concat()
+    });
+    for (process, ops) in (100_000..).zip(writers.chain(readers)) {
+        let (start, end, outcome) = (2 * process, Some(2 * process + 1), Outcome::Ok(()));
+        txns.push(Txn {
+            process,
+            client: process,
+            start,
+            end,
+            outcome,
+            ops,
+        });
+    }
+    let verdict = check(&txns, false, "serializable");
+    let kinds = verdict.get("anomaly-types").unwrap().to_string();
+    assert_eq!(kinds, "(:serializable-violation)");
 }
 
 #[test]

@@ -5,7 +5,6 @@ use glomer_checkers::history::typed::Outcome;
 use glomer_checkers::objects::{Expected, Object};
 use glomer_checkers::verdict::Validity;
 use glomer_runtime::Rng;
-use serde_json::json;
 
 use super::store::{self, Op, Txn, check};
 use super::{EXACT, history_count, oracle};
@@ -61,31 +60,13 @@ fn repeated_values_agree_with_the_oracle() {
     }
 }
 
-/// Returns the log line of a transaction, from a store whose registers begin with `initial`.
-fn line(txn: &Txn, initial: u64) -> String {
-    let mops = txn.ops.iter().map(|op| match op {
-        Op::Write(key, value) => json!(["w", key, value]),
-        Op::Read(key, list) => json!(["r", key, list.last().unwrap_or(&initial)]),
-    });
-    let outcome = match txn.outcome {
-        Outcome::Ok(()) => "ok",
-        Outcome::Fail => "fail",
-        Outcome::Info => "info",
-    };
-    let line = json!({
-        "process": txn.process, "start": txn.start, "end": txn.end.unwrap_or(txn.start + 1),
-        "outcome": outcome, "f": "txn", "value": Vec::from_iter(mops),
-    });
-    format!("{line}\n")
-}
-
 #[test]
 fn a_written_initial_value_is_not_blamed_if_the_oracle_accepts_it() {
     let object = Object::named("rw-register").unwrap();
     for seed in 0..history_count() {
         let rng = Rng::seeded(seed);
         let (txns, initial) = (store::small(&rng), 1 + rng.below(4));
-        let log: String = txns.iter().map(|txn| line(txn, initial)).collect();
+        let log = store::log(&txns, false, Some(initial));
         let history = Reader::strict().read(&log).unwrap().history;
         for (model, is_known) in [
             (EXACT[seed as usize % EXACT.len()], true),

@@ -6,6 +6,7 @@ use glomer_checkers::checker::{ListOp, RegisterOp, list_append, rw_register};
 use glomer_checkers::history::typed::{Operation, Outcome, TypedHistory};
 use glomer_checkers::verdict::Verdict;
 use glomer_runtime::Rng;
+use serde_json::json;
 
 #[derive(Clone, Debug)]
 pub(super) enum Op {
@@ -17,6 +18,8 @@ pub(super) enum Op {
 #[derive(Clone, Debug)]
 pub(super) struct Txn {
     pub(super) process: u64,
+    /// Unlike the process, the client stays the same after a timeout.
+    pub(super) client: u64,
     pub(super) start: u64,
     pub(super) end: Option<u64>,
     pub(super) outcome: Outcome<()>,
@@ -100,6 +103,7 @@ fn timed(rng: &Rng, count: u64, clients: u64) -> Vec<(u64, Txn)> {
         let end = start + 3 + 2 * rng.below(50);
         let mut txn = Txn {
             process: *process,
+            client: *process % clients,
             start,
             end: Some(end),
             outcome: Outcome::Ok(()),
@@ -122,6 +126,28 @@ fn timed(rng: &Rng, count: u64, clients: u64) -> Vec<(u64, Txn)> {
     let mut txns: Vec<(u64, Txn)> = txns.collect();
     txns.sort_by_key(|(moment, _)| *moment);
     txns
+}
+
+/// Returns the transactions in the strict form, from a store whose registers begin with `initial`.
+pub(super) fn log(txns: &[Txn], has_lists: bool, initial: Option<u64>) -> String {
+    let lines = txns.iter().map(|txn| {
+        let mops = txn.ops.iter().map(|op| match op {
+            Op::Write(key, value) => json!([if has_lists { "append" } else { "w" }, key, value]),
+            Op::Read(key, list) if has_lists => json!(["r", key, list]),
+            Op::Read(key, list) => json!(["r", key, list.last().copied().or(initial)]),
+        });
+        let outcome = match txn.outcome {
+            Outcome::Ok(()) => "ok",
+            Outcome::Fail => "fail",
+            Outcome::Info => "info",
+        };
+        let line = json!({
+            "process": txn.process, "start": txn.start, "end": txn.end,
+            "outcome": outcome, "f": "txn", "value": Vec::from_iter(mops),
+        });
+        format!("{line}\n")
+    });
+    lines.collect()
 }
 
 pub(super) const SMALL_KEYS: usize = 3;

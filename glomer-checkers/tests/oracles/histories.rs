@@ -180,7 +180,10 @@ fn timings(rng: &Rng, count: u64, clients: u64, trouble: f64) -> Vec<Call<()>> {
         if let Some(start) = starts[client].take() {
             let process = processes[client];
             let (outcome, latest) = if rng.chance(trouble) {
-                processes[client] += clients;
+                // Jepsen's clients start a new process, and others continue.
+                if rng.chance(0.5) {
+                    processes[client] += clients;
+                }
                 (End::Timeout, now + 60)
             } else if rng.chance(trouble) {
                 (End::Fail, now)

@@ -1,7 +1,7 @@
 //! `kafka`, for sends and polls: each key has a log that explains all offsets. A process sends in the log's order,
 //! and polls one stretch of it. Some poll returns each acknowledged message.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers::verdict::Validity;
 use glomer_runtime::Rng;
@@ -134,9 +134,13 @@ fn explains(log: &Log<'_>, calls: &[Call<Op>], key: usize) -> bool {
         }
     }
     // By process: the last index, and whether an empty poll and a failed poll followed. After both, the position is
-    // unknown, because Maelstrom's clients move on even if a poll fails.
+    // unknown, because Maelstrom's clients move on even if a poll fails. A poll that timed out may have moved forward.
     let mut positions: BTreeMap<u64, (Option<usize>, bool, bool)> = BTreeMap::new();
+    let mut timed_out = BTreeSet::new();
     for poll in calls.iter().filter(|call| matches!(call.op, Op::Poll(_))) {
+        if poll.may_apply() && !poll.is_ok() {
+            timed_out.insert(poll.process);
+        }
         let (last, had_empty, had_failure) = positions.entry(poll.process).or_default();
         *had_empty |= poll.is_ok() && polled(poll, key).is_empty();
         *had_failure |= !poll.is_ok();
@@ -144,7 +148,9 @@ fn explains(log: &Log<'_>, calls: &[Call<Op>], key: usize) -> bool {
             let Some(index) = log.iter().position(|(other, _)| other == record) else {
                 return false;
             };
-            if last.is_some_and(|last| index != last + 1) && !(*had_empty && *had_failure) {
+            let may_skip = timed_out.remove(&poll.process);
+            let follows = |last| index == last + 1 || may_skip && index > last;
+            if last.is_some_and(|last| !follows(last)) && !(*had_empty && *had_failure) {
                 return false;
             }
             (*last, *had_empty, *had_failure) = (Some(index), false, false);

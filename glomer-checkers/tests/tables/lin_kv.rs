@@ -405,7 +405,7 @@ fn a_malformed_operation_gives_an_unknown_verdict() {
     for lines in [
         "0 invoke read",
         "0 invoke read [1 nil]\n0 ok read 7",
-        "0 invoke cas [1 7]",
+        "0 invoke cas [1 7]\n1 invoke cas [1 [7 8]]",
         "0 invoke swap [1 7]",
     ] {
         assert_has(&lin_kv(lines), "{:valid? :unknown}");

@@ -336,7 +336,8 @@ fn without_usable_reads_the_verdict_is_unknown() {
     let results = check("g-set", "0 invoke read\n0 ok read 7");
     assert_has(
         &results,
-        "{:valid? :unknown, :error \"a read returned 7, which is not a collection\"}",
+        "{:valid? :unknown, :error \"a read returned 7, which is not a collection: operation 0 \
+         must return a list of the elements\"}",
     );
 }
 

@@ -914,7 +914,7 @@ fn an_empty_history_of_transactions_is_not_valid() {
 fn a_malformed_transaction_gives_an_unknown_verdict() {
     for (workload, value) in [
         ("txn-list-append", "nil"),
-        ("txn-list-append", "[[:r 1]]"),
+        ("txn-list-append", "[[:append 1]]"),
         ("txn-list-append", "[[:w 1 1]]"),
         ("txn-list-append", "[[:r 1 7]]"),
         ("txn-rw-register", "[[:append 1 1]]"),

@@ -310,7 +310,7 @@ impl Explanation {
             // The last line says how many reasons are left out.
             let more_follow = number + 1 < others.len() || self.left_out > 0;
             let room = LINES - lines.len() - usize::from(more_follow);
-            if new.len() <= room {
+            if new.len() <= room || number == 0 && others[0].is_whole() {
                 lines.extend(new.into_iter().map(str::to_owned));
             } else if number == 0 {
                 lines.extend(new.iter().take(LINES - 1).map(|line| (*line).to_owned()));
@@ -331,7 +331,7 @@ impl Explanation {
             lines.push(format!("Also: {headline}."));
         }
         let left = hidden.len() - named.len() + self.left_out;
-        let is_too_long = |first: &Reason| first.lines().len() + 1 > LINES;
+        let is_too_long = |first: &Reason| !first.is_whole() && first.lines().len() + 1 > LINES;
         let is_truncated = others.first().is_some_and(is_too_long)
             || named.iter().any(|reason| !reason.lines().is_empty());
         match (left, is_truncated) {

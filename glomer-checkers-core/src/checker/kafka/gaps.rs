@@ -155,6 +155,8 @@ struct Position {
     value: Id,
     had_empty_poll: bool,
     had_failed_poll: bool,
+    /// Whether a poll timed out since. It may have moved the position forward.
+    had_timeout: bool,
 }
 
 /// Compares the first message of each key in a transaction with the last message of the previous
@@ -163,7 +165,8 @@ struct Position {
 /// - If the process was assigned other keys or offsets in between, the two are not compared.
 /// - A poll without messages of a key leaves the position in that key as it is.
 /// - Failed polls are compared with earlier ones, but not with later ones.
-/// - Failed sends are ignored.
+/// - After a poll that timed out, the process may skip messages, but not go back.
+/// - Failed sends are ignored. A send that timed out may take effect after later ones.
 pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gaps {
     let mut processes: Vec<Vec<usize>> = Vec::new();
     let mut numbers = FxHashMap::default();
@@ -174,22 +177,23 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
         });
         processes[number].push(index);
     }
+    let is_later = |key: Id, [before, next]: [Id; 2]| {
+        logs.get(&key)
+            .is_some_and(|log| log.distance(before, next) > 0)
+    };
     let mut gaps = Gaps::default();
     for indices in &processes {
         let mut last: FxHashMap<Id, Position> = FxHashMap::default();
         for &index in indices {
             let event = &events[index];
-            let counts = match side {
-                Side::Polls => event.end == OpType::Ok,
-                Side::Sends => matches!(event.end, OpType::Ok | OpType::Info),
-            };
+            let counts = event.end == OpType::Ok;
             if let EventKind::Assign(assigned) = &event.what
                 && matches!(event.end, OpType::Ok | OpType::Info)
             {
                 let moves = side == Side::Polls && assigned.starts.is_some();
                 last.retain(|key, _| !moves && assigned.keys.contains(key));
             }
-            if side == Side::Sends && !counts {
+            if side == Side::Sends && !matches!(event.end, OpType::Ok | OpType::Info) {
                 continue;
             }
             if !counts && event.f == LogFunction::Poll {
@@ -204,6 +208,8 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                     None => before.had_empty_poll |= counts,
                     // Maelstrom's clients move on even if the commit of a poll fails.
                     Some(_) if before.had_empty_poll && before.had_failed_poll => {}
+                    Some(first)
+                        if before.had_timeout && is_later(*key, [before.value, first.value]) => {}
                     Some(first) => gaps.compare(
                         logs.get(key).copied(),
                         *key,
@@ -213,6 +219,10 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                     ),
                 }
             }
+            if side == Side::Polls && event.end == OpType::Info && event.f != LogFunction::Send {
+                last.values_mut()
+                    .for_each(|position| position.had_timeout = true);
+            }
             for (key, messages) in side.messages(event).iter().filter(|_| counts) {
                 if let Some(message) = messages.last() {
                     let position = Position {
@@ -220,6 +230,7 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                         value: message.value,
                         had_empty_poll: false,
                         had_failed_poll: false,
+                        had_timeout: false,
                     };
                     last.insert(*key, position);
                 }

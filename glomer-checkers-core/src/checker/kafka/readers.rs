@@ -124,8 +124,8 @@ impl FinalReads {
             }
             if unanswered > 0 {
                 let who = node.map_or_else(
-                    || format!("the node of process {process}"),
-                    ToOwned::to_owned,
+                    || format!("of process {process}"),
+                    |node| format!("at {node}"),
                 );
                 let ended = if readers.iter().any(|reader| reader.has_failed_poll) {
                     "failed"
@@ -133,7 +133,7 @@ impl FinalReads {
                     "ended too early"
                 };
                 found.warnings.push(format!(
-                    "the last polls at {who} {ended}, so its clients lack {}: nobody knows whether \
+                    "the last polls {who} {ended}, so its clients lack {}: nobody knows whether \
                      it would deliver them",
                     counted(unanswered, "acknowledged message")
                 ));

@@ -1,29 +1,126 @@
-//! Converts a history to the input of `adya`, and the anomalies that `adya` reports to Elle's format
+//! Runs `adya`: converts a history to its input, and the anomalies that it reports to Elle's format
 //! and to [`Evidence`].
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use adya::history::{Interner, ReadValue, Scalar};
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
-use super::why::{Dependency, Evidence};
+use super::why::{Dependency, Evidence, Sentence};
+use super::witness::Searched;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::words::entry;
+
+/// The time limit of the search for the most informative cycle among transactions that all depend
+/// on each other. The verdict does not depend on it.
+const CYCLE_SEARCH: Duration = Duration::from_secs(10);
+/// The limit on the edges from the [`StaleReads`] of one key.
+const MAX_EDGES: usize = 10_000;
+/// The prefix of each key that `adya` gets. Its reports name keys only within sentences, where the prefix
+/// tells them from values. No value's notation begins like this.
+const KEY: &str = "key ";
+
+/// Returns the anomalies that an isolation level forbids. A witness rules out all of them.
+pub(super) fn check(
+    txns: &TxnHistory<'_>,
+    workload: adya::Workload,
+    model: &str,
+    searched: &Searched,
+) -> adya::Report {
+    let stale_reads = match searched {
+        Searched::Proved => {
+            return adya::Report {
+                valid: adya::Valid::True,
+                anomaly_types: Vec::new(),
+                anomalies: BTreeMap::new(),
+                not: Vec::new(),
+                also_not: Vec::new(),
+            };
+        }
+        Searched::Refuted(refutation) => StaleReads::limited(txns, refutation.evidence.ends()),
+        Searched::Open(_) => StaleReads::default(),
+    };
+    let options = adya::Opts {
+        models: vec![model.to_owned()],
+        timeout: CYCLE_SEARCH,
+        wfr_keys: matches!(workload, adya::Workload::RwRegister),
+        ..adya::Opts::default()
+    };
+    adya::check(&to_history(txns, workload, stale_reads), workload, &options)
+}
+
+/// The reads of a key's last known state: null, or the longest list.
+///
+/// `adya` links each such read to each later write, which is quadratic. Once the search has refuted the
+/// model, `adya` only names the anomalies. It then gets the reads that the refutation cites, and the first others.
+#[derive(Default)]
+struct StaleReads<'a> {
+    keys: FxHashMap<&'a Edn, KeyCounts>,
+    cited: FxHashSet<usize>,
+}
+
+#[derive(Default)]
+struct KeyCounts {
+    writes: usize,
+    /// The number of writes that the last known state has.
+    known: usize,
+    edges: usize,
+}
+
+impl<'a> StaleReads<'a> {
+    fn limited(txns: &TxnHistory<'a>, cited: Vec<usize>) -> Self {
+        let mut keys: FxHashMap<&Edn, KeyCounts> = FxHashMap::default();
+        for mop in txns
+            .transactions()
+            .iter()
+            .flat_map(|txn| &txn.last_entry().mops)
+        {
+            let counts = keys.entry(&mop.key).or_default();
+            if mop.is_write {
+                counts.writes += 1;
+            } else if txns.write == "append" {
+                counts.known = counts.known.max(txns.seen(mop).len());
+            }
+        }
+        let cited = cited.into_iter().collect();
+        Self { keys, cited }
+    }
+
+    /// Returns whether `adya` gets this operation.
+    fn admit(&mut self, txns: &TxnHistory<'a>, entry: &Entry, mop: &'a Mop) -> bool {
+        let is_result = entry.kind == OpType::Ok && !mop.is_write;
+        match self.keys.get_mut(&mop.key) {
+            Some(counts) if is_result && txns.seen(mop).len() == counts.known => {
+                let has_room = counts.edges < MAX_EDGES;
+                counts.edges += counts.writes.saturating_sub(counts.known);
+                has_room || self.cited.contains(&entry.at.index)
+            }
+            _ => true,
+        }
+    }
+}
 
 /// Converts a history for `adya`, with numbers in place of keys and values.
 ///
 /// If results claim that several transactions left the same value in a register, a read does not
 /// show which of them it saw, and `adya` would stop. So each of these writes gets a number of its
 /// own. If a client read such a value, the checker reports it before.
-pub(super) fn to_history(txns: &TxnHistory<'_>, workload: adya::Workload) -> adya::History {
+fn to_history<'a>(
+    txns: &TxnHistory<'a>,
+    workload: adya::Workload,
+    mut stale_reads: StaleReads<'a>,
+) -> adya::History {
     let ambiguous = match workload {
         adya::Workload::ListAppend => FxHashSet::default(),
         adya::Workload::RwRegister => txns.written_twice(),
     };
     let mut interner = Interner::default();
     let entries = txns.entries.iter();
-    let ops = entries.map(|entry| adya::history::Op {
+    let ops = entries.map(|&entry| adya::history::Op {
         index: entry.at.index as u64,
         kind: match entry.kind {
             OpType::Invoke => adya::history::OpType::Invoke,
@@ -35,9 +132,11 @@ pub(super) fn to_history(txns: &TxnHistory<'_>, workload: adya::Workload) -> ady
         value: entry
             .mops
             .iter()
+            .filter(|mop| stale_reads.admit(txns, entry, mop))
             .map(|mop| micro_operation(mop, workload, entry, &ambiguous, &mut interner))
             .collect(),
-        time: Some(entry.at.time.as_nanos() as i64),
+        // `adya` would print durations in seconds, but a log may have any unit.
+        time: None,
     });
     let ops: Vec<adya::history::Op> = ops.collect();
     adya::History::from_ops(ops, interner)
@@ -50,6 +149,7 @@ fn micro_operation(
     ambiguous: &FxHashSet<(&Edn, &Edn)>,
     interner: &mut Interner,
 ) -> adya::history::Mop {
+    let key = interner.intern(Scalar::Str(format!("{KEY}{}", mop.key)));
     let mut id = |value: &Edn| {
         interner.intern(match value {
             Edn::Int(number) => Scalar::Int(*number),
@@ -57,7 +157,8 @@ fn micro_operation(
             other => Scalar::Str(other.to_string()),
         })
     };
-    let key = id(&mop.key);
+    // `adya` breaks ties between lists by these numbers, so the prefix must not change their order.
+    id(&mop.key);
     if mop.is_write {
         return match workload {
             adya::Workload::ListAppend => adya::history::Mop::Append {
@@ -87,14 +188,17 @@ fn micro_operation(
 /// Converts a case of `adya`.
 pub(super) fn to_evidence(anomaly: &adya::Anomaly) -> Evidence {
     let index = |value: &serde_json::Value| value.as_u64().unwrap_or_default() as usize;
-    let text = |value: &serde_json::Value| unquoted(value.as_str().unwrap_or_default());
     let detail = &anomaly.detail;
     if let Some(steps) = detail["steps"].as_array() {
-        let steps = steps.iter().map(|step| Dependency {
-            from: index(&step["from"]),
-            to: index(&step["to"]),
-            relation: text(&step["rel"]),
-            why: text(&step["why"]),
+        let steps = steps.iter().map(|step| {
+            let mut why = to_sentence(step["why"].as_str().unwrap_or_default());
+            Dependency {
+                from: index(&step["from"]),
+                to: index(&step["to"]),
+                relation: step["rel"].as_str().unwrap_or_default().to_owned(),
+                key: why.keys.pop(),
+                why: why.text,
+            }
         });
         return Evidence::Cycle(steps.collect());
     }
@@ -107,7 +211,10 @@ pub(super) fn to_evidence(anomaly: &adya::Anomaly) -> Evidence {
         );
     }
     let ends = anomaly.ops.iter().map(|index| *index as usize);
-    Evidence::Text(unquoted(&anomaly.explanation), ends.collect())
+    Evidence::Text(Sentence {
+        ends: ends.collect(),
+        ..to_sentence(&anomaly.explanation)
+    })
 }
 
 /// Returns an anomaly in the form of Elle.
@@ -126,7 +233,9 @@ pub(super) fn to_elle(anomaly: &adya::Anomaly) -> Edn {
                 ("type", Edn::kw(step["rel"].as_str().unwrap_or_default())),
                 (
                     "why",
-                    unquoted(step["why"].as_str().unwrap_or_default()).into(),
+                    to_sentence(step["why"].as_str().unwrap_or_default())
+                        .text
+                        .into(),
                 ),
             ])
         });
@@ -137,7 +246,7 @@ pub(super) fn to_elle(anomaly: &adya::Anomaly) -> Edn {
         ]);
     }
     let Some(detail) = anomaly.detail.as_object() else {
-        return Edn::map([("explanation", unquoted(&anomaly.explanation).into())]);
+        return Edn::map([("explanation", to_sentence(&anomaly.explanation).text.into())]);
     };
     let shown = |key: &str, value: &serde_json::Value| match (key, value) {
         ("op" | "writer", value) => op(&value["index"]),
@@ -169,10 +278,11 @@ const DETAILS: [&str; 9] = [
     "key", "value", "values", "txns", "op", "mop", "writer", "element", "expected",
 ];
 
-/// Removes the quotes that `adya` puts, in its explanations, around values that are not
+/// Converts an explanation of `adya`, which puts quotes around keys, and around values that are not
 /// integers.
-fn unquoted(text: &str) -> String {
+fn to_sentence(text: &str) -> Sentence {
     let mut plain = String::with_capacity(text.len());
+    let mut keys = Vec::new();
     let mut rest = text;
     while let Some((before, quoted)) = rest.split_once('"') {
         let mut is_escaped = false;
@@ -183,21 +293,26 @@ fn unquoted(text: &str) -> String {
         });
         let Some(end) = end else { break };
         let value = serde_json::from_str::<String>(&rest[before.len()..before.len() + end + 2]);
+        let value = value.as_deref().unwrap_or(&quoted[..end]);
+        let key = value.strip_prefix(KEY);
+        keys.extend(key.and_then(|key| Edn::parse(key).ok()));
         plain += before;
-        match value {
-            Ok(value) => plain += &value,
-            Err(_) => plain += &quoted[..end],
-        }
+        plain += key.unwrap_or(value);
         rest = &quoted[end + 1..];
     }
-    plain + rest
+    Sentence {
+        text: plain + rest,
+        ends: Vec::new(),
+        keys,
+    }
 }
 
 /// Converts a value of `adya` back: an integer, or another value in its notation.
 fn to_value(value: &serde_json::Value) -> Edn {
     match value {
         serde_json::Value::String(text) => {
-            Edn::parse(text).unwrap_or_else(|_| text.as_str().into())
+            let text = text.strip_prefix(KEY).unwrap_or(text);
+            Edn::parse(text).unwrap_or_else(|_| text.into())
         }
         serde_json::Value::Array(items) => Edn::vector(items.iter().map(to_value)),
         other => other.clone().into(),

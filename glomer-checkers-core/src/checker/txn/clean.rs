@@ -27,9 +27,9 @@ use crate::edn::Edn;
 use crate::history::OpType;
 
 /// The node of a transaction that has no end.
-pub(super) const NONE: u32 = u32::MAX;
+const NONE: u32 = u32::MAX;
 /// The node of a transaction that failed.
-pub(super) const FAILED: u32 = u32::MAX - 1;
+const FAILED: u32 = u32::MAX - 1;
 
 /// The order of transactions that models need, besides their dependencies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -334,11 +334,7 @@ impl List {
 
 /// Adds that each transaction of `before` comes before all others of `after`. Returns whether there are
 /// any, or `None` if some precede each other.
-pub(super) fn add_between(
-    edges: &mut Edges,
-    mut before: Vec<u32>,
-    mut after: Vec<u32>,
-) -> Option<bool> {
+fn add_between(edges: &mut Edges, mut before: Vec<u32>, mut after: Vec<u32>) -> Option<bool> {
     for side in [&mut before, &mut after] {
         side.sort_unstable();
         side.dedup();
@@ -386,7 +382,7 @@ impl List {
 }
 
 /// Adds the order of each process.
-pub(super) fn add_processes(nodes: &[(u32, Option<u32>, u64)], edges: &mut Edges) {
+fn add_processes(nodes: &[(u32, Option<u32>, u64)], edges: &mut Edges) {
     let mut last: FxHashMap<u64, u32> = FxHashMap::default();
     for (node, (_, _, process)) in nodes.iter().enumerate() {
         edges.add(last.insert(*process, node as u32), node as u32);
@@ -394,7 +390,7 @@ pub(super) fn add_processes(nodes: &[(u32, Option<u32>, u64)], edges: &mut Edges
 }
 
 /// Adds real time. The nodes are in the order of their starts.
-pub(super) fn add_times(nodes: &[(u32, Option<u32>, u64)], edges: &mut Edges) {
+fn add_times(nodes: &[(u32, Option<u32>, u64)], edges: &mut Edges) {
     let ends = nodes.iter().zip(0..);
     let ends = ends.filter_map(|((_, end, _), node)| Some(((*end)?, node)));
     let mut ends: Vec<(u32, u32)> = ends.collect();

@@ -153,6 +153,7 @@ impl Step<'_> {
             to,
             relation: relation.to_owned(),
             why,
+            key: Some(self.key.clone()),
         }
     }
 }

@@ -1,14 +1,13 @@
 //! Collects the anomalies that `adya` and the sibling modules find, and turns them into a verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
-use super::adya_conversion::{to_elle, to_evidence, to_history};
+use super::adya_conversion::{self, to_elle, to_evidence};
 use super::sessions::{self, Guarantee};
-use super::transactions::{Entry, Mop};
+use super::transactions::Entry;
 use super::txn_history::TxnHistory;
-use super::why::{self, Case, Dependency, Evidence};
-use super::witness::Refutation;
+use super::why::{self, Case, Dependency, Evidence, Sentence};
+use super::witness::{Refutation, Searched};
 use super::{crossed, internal, recency};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
@@ -16,10 +15,6 @@ use crate::history::Excerpt;
 use crate::verdict::internal::VerdictExt;
 use crate::verdict::{Lack, Reason, Validity, Verdict};
 use crate::words::{entry, entry_index};
-
-/// The time limit of the search for the most informative cycle among transactions that all depend
-/// on each other. The verdict does not depend on it.
-const CYCLE_SEARCH: Duration = Duration::from_secs(10);
 
 /// The anomaly of a history in which no transaction depends on another.
 pub(super) const EMPTY: &str = "empty-transaction-graph";
@@ -85,6 +80,7 @@ impl Findings {
         txns: &TxnHistory<'_>,
         workload: adya::Workload,
         models: &[ConsistencyModel],
+        searched: &Searched,
     ) -> Self {
         let is_implied = |model: &&ConsistencyModel| {
             let mut others = models.iter().filter(|other| other != model);
@@ -96,24 +92,25 @@ impl Findings {
         for name in names {
             match Guarantee::named(name) {
                 Some(guarantee) => findings.add_sessions(txns, name, guarantee),
-                None => findings.add(Self::isolation(txns, workload, isolation_of(name))),
+                None => findings.add(Self::isolation(
+                    txns,
+                    workload,
+                    isolation_of(name),
+                    searched,
+                )),
             }
         }
         findings
     }
 
     /// Checks an isolation level.
-    fn isolation(txns: &TxnHistory<'_>, workload: adya::Workload, model: &'static str) -> Self {
-        let report = adya::check(
-            &to_history(txns, workload),
-            workload,
-            &adya::Opts {
-                models: vec![model.to_owned()],
-                timeout: CYCLE_SEARCH,
-                wfr_keys: matches!(workload, adya::Workload::RwRegister),
-                ..adya::Opts::default()
-            },
-        );
+    fn isolation(
+        txns: &TxnHistory<'_>,
+        workload: adya::Workload,
+        model: &'static str,
+        searched: &Searched,
+    ) -> Self {
+        let report = adya_conversion::check(txns, workload, model, searched);
         let shown = report
             .anomalies
             .iter()
@@ -193,7 +190,7 @@ impl Findings {
             ("duplicate-elements", txns.duplicates()),
         ] {
             if let Some((first, _)) = cases.first() {
-                let first = Evidence::Text(first.text.clone(), first.ends.clone());
+                let first = Evidence::Text(first.clone());
                 let cases = cases.iter().map(|(_, case)| case.clone());
                 found.rule_out(name, kind, cases, first);
             }
@@ -210,7 +207,7 @@ impl Findings {
                 let what = match (steps.is_empty(), ends.first()) {
                     (true, Some(end)) => {
                         let text = format!("T{end} does not see its own writes");
-                        Evidence::Text(text, ends)
+                        Evidence::Text(Sentence::new(text, ends, None))
                     }
                     _ => Evidence::Cycle(steps),
                 };
@@ -225,7 +222,7 @@ impl Findings {
             found.cases.push(Case {
                 kind: kind.to_owned(),
                 count: 1,
-                what: Evidence::Text(text.to_owned(), Vec::new()),
+                what: Evidence::Text(Sentence::new(text.to_owned(), Vec::new(), None)),
             });
         }
         self.add(found);
@@ -253,11 +250,8 @@ impl Findings {
     }
 
     /// Adds reads of values that no transaction wrote.
-    pub(super) fn add_unwritten_reads(
-        &mut self,
-        txns: &TxnHistory<'_>,
-        unwritten: &[(&Entry, &Mop, &Edn)],
-    ) {
+    pub(super) fn add_unwritten_reads(&mut self, txns: &TxnHistory<'_>) {
+        let unwritten = txns.unwritten_reads();
         let Some((ok, mop, value)) = unwritten.first() else {
             return;
         };
@@ -281,7 +275,11 @@ impl Findings {
                 (value_key, (*value).clone()),
             ])
         });
-        self.forbid("unwritten-read", cases, Evidence::Text(text, vec![end]));
+        self.forbid(
+            "unwritten-read",
+            cases,
+            Evidence::Text(Sentence::new(text, vec![end], Some(&mop.key))),
+        );
     }
 
     /// Adds reads that return old values of registers.
@@ -289,7 +287,7 @@ impl Findings {
         let stale = recency::stale_reads(txns);
         if let Some(first) = stale.first() {
             let (model, kind) = ("strong-snapshot-isolation", "stale-read");
-            let first = Evidence::Text(first.text.clone(), first.ends.clone());
+            let first = Evidence::Text(first.sentence.clone());
             let cases = stale.iter().map(|read| read.case.clone());
             self.rule_out(model, kind, cases, first);
             self.accepted_by_elle.push(kind.to_owned());
@@ -312,7 +310,7 @@ impl Findings {
         for kind in ["internal", "future-read"] {
             let cases = impossible.iter().filter(|read| read.kind == kind);
             if let Some(first) = cases.clone().next() {
-                let first = Evidence::Text(first.text.clone(), vec![first.end]);
+                let first = Evidence::Text(first.sentence.clone());
                 self.forbid(kind, cases.map(|read| read.case.clone()), first);
                 self.accepted_by_elle.push(kind.to_owned());
             }
@@ -352,48 +350,29 @@ impl Findings {
         let cases = unrequested.iter().map(|(ok, mop)| {
             Edn::map([("op", entry(ok.at.index)), ("mop", mop.to_edn(txns.write))])
         });
-        self.forbid(kind, cases, Evidence::Text(text, vec![end]));
+        self.forbid(
+            kind,
+            cases,
+            Evidence::Text(Sentence::new(text, vec![end], Some(&mop.key))),
+        );
         if is_accepted {
             self.accepted_by_elle.push(kind.to_owned());
         }
     }
 
-    /// Adds the result of the search for an execution that explains the history.
-    pub(super) fn add_witness(&mut self, searched: Result<Vec<String>, Refutation>) {
+    /// Adds the result of the search for an execution that explains the history. An unknown verdict needs
+    /// no warning about what remains unproved.
+    pub(super) fn add_witness(&mut self, searched: Searched, is_unknown: bool) {
         match searched {
-            Ok(unproved) => self.unproved = unproved,
-            Err(Refutation { model, evidence }) => {
+            Searched::Open(unproved) if !is_unknown => self.unproved = unproved,
+            Searched::Open(_) | Searched::Proved => {}
+            Searched::Refuted(Refutation { model, evidence }) => {
                 let kind = format!("{model}-violation");
                 let shown = shown_proof(&kind, &evidence);
                 self.rule_out(model, &kind, std::iter::once(shown), evidence);
                 self.accepted_by_elle.push(kind);
             }
         }
-    }
-
-    /// Adds the anomalies of registers that show only if their default values count as the initial state, which
-    /// Elle knows only as null. Returns whether there are any. A witness rules them out.
-    pub(super) fn add_reads_of_defaults(
-        &mut self,
-        txns: &TxnHistory<'_>,
-        models: &[ConsistencyModel],
-    ) -> bool {
-        if self.unproved.is_empty() || self.register_validity() != Validity::True {
-            return false;
-        }
-        let Some(copy) = txns.with_null_for_defaults() else {
-            return false;
-        };
-        let txns = TxnHistory::new(&copy, txns.write);
-        let mut found = Self::new(&txns, adya::Workload::RwRegister, models);
-        found.anomalies.remove("cycle-search-timeout");
-        let is_invalid = found.valid == Validity::False;
-        if is_invalid {
-            self.accepted_by_elle
-                .extend(found.anomalies.keys().cloned());
-            self.add(found);
-        }
-        is_invalid
     }
 
     /// Adds an anomaly that no model allows.
@@ -435,9 +414,7 @@ impl Findings {
         // A history with an anomaly does show something.
         let found = found.filter(|case| case.kind != EMPTY || self.lacks_dependencies());
         let shown = future_read.iter().chain(found.filter(is_reliable));
-        // Maelstrom accepts the history only if Elle finds none of its anomalies.
-        let mut kinds = self.anomalies.keys();
-        let is_accepted = kinds.all(|kind| self.accepted_by_elle.contains(kind));
+        let is_accepted = self.is_accepted_by_elle();
         let reasons = shown.map(|case| {
             let reason = describe(case);
             if is_accepted {
@@ -447,6 +424,12 @@ impl Findings {
             }
         });
         reasons.fold(verdict, Verdict::because)
+    }
+
+    /// Returns whether Elle, and so Maelstrom, finds none of the anomalies.
+    pub(super) fn is_accepted_by_elle(&self) -> bool {
+        let mut kinds = self.anomalies.keys();
+        kinds.all(|kind| self.accepted_by_elle.contains(kind))
     }
 
     /// Returns whether the only anomaly is that no transaction depends on another.
@@ -519,11 +502,11 @@ fn shown_proof(kind: &str, evidence: &Evidence) -> Edn {
             let mut shown = shown_cycle(kind, &ends, steps);
             shown.insert(
                 "write-orders",
-                Edn::list(orders.iter().map(|order| order.text.as_str())),
+                Edn::list(orders.iter().map(|order| order.argument.text.as_str())),
             );
             shown
         }
-        Evidence::Text(text, _) => Edn::map([("explanation", Edn::from(text.as_str()))]),
+        Evidence::Text(sentence) => Edn::map([("explanation", Edn::from(sentence.text.as_str()))]),
         Evidence::Cycle(_) | Evidence::Reads(..) => Edn::Nil,
     }
 }
@@ -541,7 +524,7 @@ fn future_read(txns: &TxnHistory<'_>, known: &[Case]) -> Option<Case> {
     Some(Case {
         kind: kind.to_owned(),
         count: reads.len(),
-        what: Evidence::Text(first.text.clone(), vec![first.end]),
+        what: Evidence::Text(first.sentence.clone()),
     })
 }
 
@@ -578,8 +561,9 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
     let end = |key| case.get(key).and_then(entry_index);
     let shown = |key| Excerpt(case.get(key).unwrap_or(&Edn::Nil)).to_string();
     let Some(reader) = end("op") else {
-        return Evidence::Text(shown("op"), Vec::new());
+        return Evidence::Text(Sentence::new(shown("op"), Vec::new(), None));
     };
+    let key = case.get("mop").and_then(|mop| mop.as_seq()?.get(1));
     match end("writer") {
         Some(writer) => {
             // `writer` is the start of the transaction.
@@ -594,7 +578,7 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
                  show that",
                 shown("mop")
             );
-            Evidence::Text(text, vec![reader, writer])
+            Evidence::Text(Sentence::new(text, vec![reader, writer], key))
         }
         None => {
             let text = format!(
@@ -602,7 +586,7 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
                 shown("mop"),
                 shown("expected")
             );
-            Evidence::Text(text, vec![reader])
+            Evidence::Text(Sentence::new(text, vec![reader], key))
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::words::entry;
 
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
+use super::why::Sentence;
 
 /// Returns the first read of each transaction that contradicts its earlier operations, in the form
 /// of Elle.
@@ -45,9 +46,7 @@ pub(super) fn after_null(txns: &TxnHistory<'_>) -> Vec<Edn> {
 pub(super) struct Impossible {
     /// The anomaly: `internal` or `future-read`.
     pub(super) kind: &'static str,
-    pub(super) text: String,
-    /// The end of the transaction.
-    pub(super) end: usize,
+    pub(super) sentence: Sentence,
     /// The case in the form of Elle.
     pub(super) case: Edn,
 }
@@ -57,7 +56,7 @@ pub(super) struct Impossible {
 ///
 /// - It shows a value that the transaction wrote later.
 /// - It lacks an element that the transaction had appended.
-/// - After the transaction wrote a register, it shows null, a value that nobody wrote (such as the initial one),
+/// - After the transaction wrote a register, it shows null, a value that nobody wrote,
 ///   or a write that the transaction had itself overwritten.
 pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
     let written = LazyCell::new(|| txns.all_writes());
@@ -96,14 +95,14 @@ pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
                 (None, None) => return None,
             };
             let end = ok.at.index;
+            let text = format!(
+                "T{end} read {} {relation} it wrote {} to that key",
+                Excerpt(&read.to_edn(txns.write)),
+                Excerpt(value)
+            );
             Some(Impossible {
                 kind,
-                text: format!(
-                    "T{end} read {} {relation} it wrote {} to that key",
-                    Excerpt(&read.to_edn(txns.write)),
-                    Excerpt(value)
-                ),
-                end,
+                sentence: Sentence::new(text, vec![end], Some(&read.key)),
                 case: case(ok, read, txns.write, value.clone()),
             })
         });

@@ -1,6 +1,10 @@
 //! Checks the isolation of transactions over lists and registers.
 //!
-//! The crate `adya` infers the dependencies between transactions and finds anomalies, by the same
+//! [`witness`] first searches for an execution that explains the history. If it finds one, the
+//! history is valid. Lists that [`clean`] accepts need no search: any topological order of their
+//! dependencies is such an execution.
+//!
+//! Otherwise, the crate `adya` infers the dependencies and names the anomalies, by the same
 //! rules as Elle, which Maelstrom uses. This module converts the history for `adya`, and its
 //! findings to the format of Elle. It finds two anomalies itself, because `adya` defines them
 //! differently: `:internal`, and the `:G1b` of a result that does not repeat the request.
@@ -17,10 +21,6 @@
 //!   of a transaction on each key.
 //! - `:stale-read`, only under models with real-time order: an old value of a register.
 //!
-//! A history without any of these anomalies may still be wrong, so [`witness`] then searches for an
-//! execution that explains it. Lists that [`clean`] accepts need no search: any topological order of
-//! their dependencies is such an execution.
-//!
 //! If no write succeeded, the history is inconclusive.
 //!
 //! One thing differs from Elle's results: the steps of a cycle contain their type and reason
@@ -28,13 +28,14 @@
 
 mod adya_conversion;
 mod clean;
-mod clean_registers;
 mod crossed;
 mod findings;
 mod graph;
+mod initial;
 mod internal;
 mod meaning;
 mod recency;
+mod registers;
 mod sessions;
 mod transactions;
 mod txn_history;
@@ -43,19 +44,20 @@ mod witness;
 
 use crate::edn::Edn;
 use crate::history::typed::{Outcome, TypedHistory};
-use crate::history::{Excerpt, History, OpType, Process};
+use crate::history::{History, OpType, Process, step};
 use crate::words::counted;
 
 use super::{ConsistencyModel, Validity, Verdict};
 use clean::{Lists, MopRef, Order};
-use clean_registers::Registers;
-use findings::{EMPTY, Findings, any_forbids, isolation_of, local_evidence};
+use findings::{Findings, any_forbids, isolation_of};
 use sessions::Guarantee;
-use transactions::{Mop, Transaction, transactions, without_ambiguous_reads};
+use transactions::{Mop, transactions, without_repeated_appends};
 use txn_history::TxnHistory;
-use witness::{CompactHistory, Refutation};
+use witness::CompactHistory;
 
+pub(crate) use initial::Initial;
 pub use meaning::meaning;
+pub(crate) use registers::RegisterSearch;
 pub use transactions::{ListOp, RegisterOp};
 
 /// Checks that transactions over append-only lists satisfy all of these models, like Elle's
@@ -114,13 +116,11 @@ where
     Key: Clone + Into<Edn>,
     Element: Clone + Into<Edn>,
 {
-    let verdict = if are_clean(history, models) {
+    if are_clean(history, models) {
         Verdict::new(true)
     } else {
         describe_lists(history, models)
-    };
-    let is_read = |op: &ListOp<Key, Element>| matches!(op, ListOp::Read(..));
-    with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
+    }
 }
 
 /// Makes a valid verdict inconclusive if clients tried to read, and never could.
@@ -166,31 +166,39 @@ where
     Element: Clone + Into<Edn>,
 {
     let transactions = transactions::<Txn, ListOp<Key, Element>>(history);
-    let txns = TxnHistory::new(&transactions, "append");
-    let (models, undecided) = &known_models(&transactions, models);
-    let mut findings = Findings::new(&txns, adya::Workload::ListAppend, models);
-    findings.add_unwritten_reads(&txns, &txns.unwritten_reads());
+    let whole = TxnHistory::new(&transactions, "append");
+    let reduced = without_repeated_appends(&transactions);
+    let reduced = reduced.as_ref().map(|rest| TxnHistory::new(rest, "append"));
+    let txns = reduced.as_ref().unwrap_or(&whole);
+    let compact = CompactHistory::from_lists(txns.transactions());
+    let (models, undecided) = &known_models(&compact, models);
+    let searched = witness::prove(&compact, models);
+    drop(compact);
+    let mut findings = Findings::new(txns, adya::Workload::ListAppend, models, &searched);
+    findings.add_unwritten_reads(&whole);
     let is_accepted = findings.valid != Validity::False;
     if is_accepted {
-        findings.add_impossible_reads(&txns, models);
+        findings.add_impossible_reads(txns, models);
     }
-    findings.add_unrequested_results(&txns, is_accepted);
+    findings.add_unrequested_results(&whole, is_accepted);
     // Elle stops with an exception here, so the verdict is unknown.
-    let unknown = txns.confused_lists().map(Verdict::unknown);
+    let confusion = whole.repeated_append().or_else(|| txns.confused_lists());
+    let unknown = confusion.map(Verdict::unknown);
     let unknown = unknown.or_else(|| txns.without_writes().map(Verdict::inconclusive));
-    if unknown.is_none() && findings.valid != Validity::False {
-        let compact = compact::<Txn, ListOp<Key, Element>>(history, true);
-        findings.add_witness(witness::prove(&compact, models));
+    if findings.valid != Validity::False {
+        findings.add_witness(searched, unknown.is_some());
     }
     let verdict = match unknown {
         Some(unknown) if findings.valid != Validity::False => unknown,
         _ if findings.anomalies.is_empty() => Verdict::new(findings.valid),
         _ => findings.verdict(findings.valid),
     };
-    let who = |process| history.node_phrase(process);
-    let verdict = findings.because(verdict, &txns, &|case| why::reason(case, &txns, &who));
-    let warnings = findings.warnings().chain(txns.warning());
-    without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
+    let who = |process| history.node_or_client(process);
+    let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
+    let warnings = findings.warnings().chain(whole.warning());
+    let verdict = without_starts(warnings.fold(verdict, Verdict::warn), *undecided);
+    let is_read = |op: &ListOp<Key, Element>| matches!(op, ListOp::Read(..));
+    with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
 }
 
 /// Checks that transactions over registers satisfy all of these models, like Elle's `rw-register`.
@@ -241,98 +249,18 @@ where
     Key: Clone + Into<Edn>,
     Value: Clone + Into<Edn>,
 {
-    let verdict = if are_clean_registers(history, models) {
-        let searched = unless_refuted(
-            &compact::<Txn, RegisterOp<Key, Value>>(history, false),
-            models,
-        );
-        searched.unwrap_or_else(|refutation| analyze_registers(history, models, Some(refutation)))
-    } else {
-        describe_registers(history, models)
-    };
-    let is_read = |op: &RegisterOp<Key, Value>| matches!(op, RegisterOp::Read(..));
-    with_reads(verdict, history, |txn| txn.as_ref().iter().any(is_read))
-}
-
-/// Looks for the anomalies of a history of registers.
-pub fn describe_registers<Txn, Key, Value>(
-    history: &TypedHistory<Txn, Txn>,
-    models: &[ConsistencyModel],
-) -> Verdict
-where
-    Txn: AsRef<[RegisterOp<Key, Value>]>,
-    Key: Clone + Into<Edn>,
-    Value: Clone + Into<Edn>,
-{
-    analyze_registers(history, models, None)
-}
-
-/// Like [`describe_registers`], but does not search again if a fast path found a `refutation`.
-pub(crate) fn analyze_registers<Txn, Key, Value>(
-    history: &TypedHistory<Txn, Txn>,
-    models: &[ConsistencyModel],
-    refutation: Option<Refutation>,
-) -> Verdict
-where
-    Txn: AsRef<[RegisterOp<Key, Value>]>,
-    Key: Clone + Into<Edn>,
-    Value: Clone + Into<Edn>,
-{
-    let transactions = transactions::<Txn, RegisterOp<Key, Value>>(history);
-    let whole = TxnHistory::new(&transactions, "w");
-    let confusion = whole.confused_registers();
-    let reduced = without_ambiguous_reads(&transactions);
-    let reduced = reduced.as_ref().map(|rest| TxnHistory::new(rest, "w"));
-    let txns = reduced.as_ref().unwrap_or(&whole);
-    let (models, undecided) = &known_models(&transactions, models);
-    let mut findings = Findings::new(txns, adya::Workload::RwRegister, models);
-    findings.anomalies.remove("cycle-search-timeout");
-    let mut after_null = internal::after_null(txns);
-    let is_new = any_forbids(models, "internal") && !findings.anomalies.contains_key("internal");
-    after_null.retain(|_| is_new);
-    if let Some(first) = after_null.first() {
-        let first = local_evidence(txns, first);
-        findings.rule_out("read-atomic", "internal", after_null.into_iter(), first);
-        findings.accepted_by_elle.push("internal".to_owned());
-    }
-    let is_accepted = findings.register_validity() != Validity::False;
-    if is_accepted {
-        if forbids_stale_reads(models) {
-            findings.add_stale_reads(txns);
-        }
-        findings.add_unwritten_reads(txns, &txns.made_up_reads());
-        findings.add_impossible_reads(txns, models);
-        findings.add_crossed_reads(txns, models);
-    }
-    findings.add_unrequested_results(txns, is_accepted);
-    if findings.register_validity() != Validity::False {
-        let searched = match refutation {
-            Some(refutation) => Err(refutation),
-            None => witness::prove(
-                &compact::<Txn, RegisterOp<Key, Value>>(history, false),
-                models,
-            ),
-        };
-        // Where Elle stops with an exception, the verdict is unknown at best.
-        if confusion.is_none() || searched.is_err() {
-            findings.add_witness(searched);
-        }
-    }
-    let notation = findings
-        .add_reads_of_defaults(txns, models)
-        .then(|| "in the reasons, nil stands for the initial value of a key".to_owned());
-    let verdict = match (confusion, txns.without_writes()) {
-        (Some(confusion), _) if findings.valid != Validity::False => Verdict::unknown(confusion),
-        (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
-            Verdict::inconclusive(reason)
-        }
-        _ => findings.verdict(findings.register_validity()),
-    };
-    let who = |process| history.node_phrase(process);
-    let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
-    let warnings = findings.warnings().chain(unwritten_warning(txns));
-    let warnings = warnings.chain(notation).chain(txns.warning());
-    without_starts(warnings.fold(verdict, Verdict::warn), *undecided)
+    let mut compact = CompactHistory::new(false);
+    let mops = |txn: &Txn| txn.as_ref().iter().map(Mop::from).collect();
+    each_transaction(
+        history,
+        mops,
+        &mut |process, start, end, request, result| {
+            compact.add(process, start, end, request, result);
+            Some(())
+        },
+    );
+    let search = RegisterSearch::new(compact, Initial::Unstated, models);
+    search.verdict().unwrap_or_else(|| search.describe(history))
 }
 
 /// Returns whether a history of lists certainly has no anomaly that these models forbid.
@@ -356,33 +284,6 @@ where
         &mut |process, start, end, request, result| lists.add(process, start, end, request, result),
     );
     added.is_some() && lists.are_clean(order)
-}
-
-/// Returns whether a history of registers certainly has none of Elle's anomalies that these models forbid.
-pub fn are_clean_registers<Txn, Key, Value>(
-    history: &TypedHistory<Txn, Txn>,
-    models: &[ConsistencyModel],
-) -> bool
-where
-    Txn: AsRef<[RegisterOp<Key, Value>]>,
-    Key: Clone + Into<Edn>,
-    Value: Clone + Into<Edn>,
-{
-    // The models of sessions find more in registers than dependencies show.
-    let is_session = |model: &ConsistencyModel| Guarantee::named(model.name()).is_some();
-    let Some(order) = needed_order(models).filter(|_| !models.iter().any(is_session)) else {
-        return false;
-    };
-    let mut registers = Registers::default();
-    let mops = |txn: &Txn| txn.as_ref().iter().map(Mop::from).collect();
-    let added = each_transaction(
-        history,
-        mops,
-        &mut |process, start, end, request, result| {
-            registers.add(process, start, end, request, result)
-        },
-    );
-    added.is_some() && registers.are_clean(order)
 }
 
 /// A function that takes a transaction: its process, start, end and outcome, request and result.
@@ -431,53 +332,19 @@ pub(crate) fn are_clean_lists(record: &History, models: &[ConsistencyModel]) -> 
     added.is_some() && lists.are_clean(order)
 }
 
-/// Searches a recorded history of registers if it certainly has none of Elle's anomalies that these
-/// models forbid. Does not copy the transactions.
-pub(crate) fn clean_registers(
+/// Searches for a witness of a recorded history of registers. Does not copy the transactions. Returns
+/// `None` if an operation is not such a transaction.
+pub(crate) fn search_registers(
     record: &History,
+    initial: Initial<'_>,
     models: &[ConsistencyModel],
-) -> Option<Result<Verdict, Refutation>> {
-    let is_session = |model: &ConsistencyModel| Guarantee::named(model.name()).is_some();
-    let order = needed_order(models).filter(|_| !models.iter().any(is_session))?;
-    let mut registers = Registers::default();
-    each_recorded(record, "w", &mut |process, start, end, request, result| {
-        registers.add(process, start, end, request, result)
-    })?;
-    registers.are_clean(order).then_some(())?;
+) -> Option<RegisterSearch> {
     let mut compact = CompactHistory::new(false);
     each_recorded(record, "w", &mut |process, start, end, request, result| {
         compact.add(process, start, end, request, result);
         Some(())
     })?;
-    Some(unless_refuted(&compact, models))
-}
-
-/// Returns the verdict on registers in which Elle finds no anomaly, unless the search refutes a model.
-fn unless_refuted(
-    history: &CompactHistory,
-    models: &[ConsistencyModel],
-) -> Result<Verdict, Refutation> {
-    let unproved = witness::prove(history, models)?;
-    let verdict = Findings::default().verdict(Validity::True);
-    Ok(unproved.into_iter().fold(verdict, Verdict::warn))
-}
-
-fn compact<Txn, Op>(history: &TypedHistory<Txn, Txn>, has_lists: bool) -> CompactHistory
-where
-    Txn: AsRef<[Op]>,
-    Mop: for<'a> From<&'a Op>,
-{
-    let mut compact = CompactHistory::new(has_lists);
-    let mops = |txn: &Txn| txn.as_ref().iter().map(Mop::from).collect();
-    each_transaction(
-        history,
-        mops,
-        &mut |process, start, end, request, result| {
-            compact.add(process, start, end, request, result);
-            Some(())
-        },
-    );
-    compact
+    Some(RegisterSearch::new(compact, initial, models))
 }
 
 /// Calls `add` for each transaction of a recorded history, until it returns `None`.
@@ -499,10 +366,7 @@ fn each_recorded(record: &History, write: &str, add: &mut AddTransaction<'_>) ->
 /// Returns the operations of a recorded transaction, or `None` if one has another form.
 fn mops<'a>(value: &'a Edn, write: &str) -> Option<Vec<MopRef<'a>>> {
     let mops = value.as_seq()?.iter().map(|mop| {
-        let [f, key, value] = mop.as_seq()? else {
-            return None;
-        };
-        let f = f.name()?;
+        let (f, key, value) = step(mop)?;
         let is_write = f == write;
         (is_write || f == "r").then_some(MopRef {
             is_write,
@@ -542,10 +406,10 @@ fn needed_order(models: &[ConsistencyModel]) -> Option<Order> {
 /// Returns the models that can be checked. Without the starts of transactions, real time is unknown:
 /// then the first model that depends on it is returned, too.
 fn known_models(
-    transactions: &[Transaction],
+    history: &CompactHistory,
     models: &[ConsistencyModel],
 ) -> (Vec<ConsistencyModel>, Option<ConsistencyModel>) {
-    if transactions.iter().all(Transaction::has_start) {
+    if !history.lacks_starts {
         return (models.to_vec(), None);
     }
     let known = |model: &ConsistencyModel| model.without_real_time().unwrap_or(*model);
@@ -562,25 +426,4 @@ fn without_starts(verdict: Verdict, undecided: Option<ConsistencyModel>) -> Verd
         )),
         _ => verdict,
     }
-}
-
-/// Returns a warning if reads of registers returned values that no transaction wrote.
-fn unwritten_warning(txns: &TxnHistory<'_>) -> Option<String> {
-    let unwritten = txns.unwritten_reads();
-    let (first, mop, value) = *unwritten.first()?;
-    let at = first.at.index;
-    if unwritten.iter().all(|(_, _, other)| *other == value) && !txns.follows_a_write(first, mop) {
-        return Some(format!(
-            "reads returned {} for registers that were never written ({}, the first in operation \
-             {at}): return null instead (Maelstrom accepts this)",
-            Excerpt(value),
-            counted(unwritten.len(), "read")
-        ));
-    }
-    Some(format!(
-        "reads returned values that were never written ({}, the first is {} in operation {at}): \
-         return null for a register without a write (Maelstrom accepts this)",
-        counted(unwritten.len(), "read"),
-        Excerpt(&mop.to_edn(txns.write))
-    ))
 }

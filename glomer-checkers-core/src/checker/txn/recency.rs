@@ -12,12 +12,11 @@ use crate::words::entry;
 
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
+use super::why::Sentence;
 
 /// A read that misses a write.
 pub(super) struct StaleRead {
-    pub(super) text: String,
-    /// The ends of the writer and the reader.
-    pub(super) ends: Vec<usize>,
+    pub(super) sentence: Sentence,
     /// The case in the form of Elle.
     pub(super) case: Edn,
 }
@@ -64,20 +63,20 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
             let count = writes.partition_point(|(end, _)| *end < request.at.index);
             let (_, missed) = writes[..count].last()?;
             let end = ends.get(&(&read.key, &read.value));
-            // A value that nobody wrote comes before all others.
+            // The initial state comes before all writes.
             let is_stale = end.is_none_or(|end| *end < missed.start);
             if !is_stale || ok.mops[..index].iter().any(is_own) {
                 return None;
             }
             let (writer, reader) = (missed.end, ok.at.index);
-            let read = read.to_edn(txns.write);
+            let (key, read) = (&read.key, read.to_edn(txns.write));
+            let text = format!(
+                "T{writer} wrote {} and ended before T{reader} began, but T{reader} read {}",
+                Excerpt(missed.value),
+                Excerpt(&read)
+            );
             Some(StaleRead {
-                text: format!(
-                    "T{writer} wrote {} and ended before T{reader} began, but T{reader} read {}",
-                    Excerpt(missed.value),
-                    Excerpt(&read)
-                ),
-                ends: vec![writer, reader],
+                sentence: Sentence::new(text, vec![writer, reader], Some(key)),
                 case: Edn::map([
                     ("op", entry(reader)),
                     ("mop", read),

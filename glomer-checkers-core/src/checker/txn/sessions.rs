@@ -8,6 +8,9 @@
 //! - Sequential consistency and linearizability require one order of all operations.
 //! - The others require an order for each process, of all writes and its own reads.
 //!
+//! A transaction that timed out follows those that its process completed before. It may take effect at
+//! any later time, so it precedes none.
+//!
 //! The models differ in which operations must keep the order of their process. A read of a list
 //! shows which appends came before it and which did not. So all constraints are known, and an order
 //! exists unless they form a cycle. A read of a register shows less: a cycle still proves a
@@ -25,7 +28,6 @@
 //! is allowed. The search then builds each reader's graph, restricted to the accesses on cycles and the
 //! reads that saw them. It gives up after visiting [`MAX_EDGES`] edges.
 
-use std::cell::LazyCell;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -126,7 +128,7 @@ struct Access {
     process: u32,
     key: u32,
     writes: bool,
-    /// Whether this is a read of a register's initial state: null, or a value that nobody wrote.
+    /// Whether this is a read of a register's initial state.
     is_initial: bool,
     /// The writes that a read saw, as a range of [`Accesses::seen`].
     seen: Range<u32>,
@@ -280,15 +282,12 @@ impl<'a> Accesses<'a> {
             source.transactions.push(transaction);
         }
         let mut seen = Vec::new();
-        let attempted = LazyCell::new(|| txns.all_writes());
         for (access, mop) in all.iter_mut().zip(&source.mops) {
             let start = seen.len() as u32;
             if !access.writes {
                 let read = values(mop).iter();
                 seen.extend(read.filter_map(|value| writers.get(&(&mop.key, value))));
-                let is_unwritten =
-                    || seen.len() as u32 == start && !attempted.contains(&(&mop.key, &mop.value));
-                access.is_initial = are_registers && (mop.value.is_nil() || is_unwritten());
+                access.is_initial = are_registers && mop.value.is_nil();
             }
             access.seen = start..seen.len() as u32;
         }
@@ -304,6 +303,10 @@ impl<'a> Accesses<'a> {
     fn seen_by(&self, index: u32) -> &[u32] {
         let Range { start, end } = self.all[index as usize].seen;
         &self.seen[start as usize..end as usize]
+    }
+
+    fn has_timed_out(&self, access: &Access) -> bool {
+        !is_ok(self.source.transactions[access.transaction as usize])
     }
 
     fn mop(&self, index: u32) -> &'a Mop {
@@ -390,8 +393,17 @@ impl<'a> Accesses<'a> {
         let (mut last, mut last_read, mut last_write) = (None, None, None);
         // Nodes that follow all writes of the process, and all writes that it saw.
         let (mut written, mut causes) = (None, None);
+        // The current transaction if it timed out, and the writes before it.
+        let mut timeout = None;
         for index in indices {
-            let writes = self.all[index as usize].writes;
+            let access = &self.all[index as usize];
+            if let Some((_, before)) = timeout.take_if(|(txn, _)| *txn != access.transaction) {
+                [last, last_write, written] = before;
+            }
+            if self.has_timed_out(access) {
+                timeout.get_or_insert((access.transaction, [last, last_write, written]));
+            }
+            let writes = access.writes;
             let keeps = |earlier| is_own && guarantee.keeps_own(earlier, writes);
             if guarantee.keeps_all() || keeps(true) && keeps(false) {
                 edges.add(last, index);
@@ -438,9 +450,12 @@ impl<'a> Accesses<'a> {
         let mut known: FxHashMap<u32, u32> = FxHashMap::default();
         for index in indices {
             let access = &self.all[index as usize];
-            let Some(before) = known.insert(access.key, index) else {
-                continue;
+            let before = if self.has_timed_out(access) {
+                known.get(&access.key).copied()
+            } else {
+                known.insert(access.key, index)
             };
+            let Some(before) = before else { continue };
             let wrote = self.all[before as usize].writes;
             let had = if wrote {
                 Some(before)
@@ -586,6 +601,7 @@ impl<'a> Accesses<'a> {
                 to: end(to),
                 relation: relation.to_owned(),
                 why,
+                key: Some(self.mop(from).key.clone()),
             }
         });
         let steps = steps.collect();
@@ -600,9 +616,8 @@ impl<'a> Accesses<'a> {
         let (earlier, later) = (&self.all[from as usize], &self.all[to as usize]);
         let (one, other) = (self.mop(from), self.mop(to));
         let (key, value) = (Excerpt(&one.key), Excerpt(&one.value));
-        let process = |access: &Access| self.source.processes[access.process as usize];
-        if earlier.process == later.process && from < to {
-            let process = process(earlier);
+        if earlier.process == later.process && from < to && !self.has_timed_out(earlier) {
+            let process = self.source.processes[earlier.process as usize];
             return ("process", format!("process {process} did T{a} before T{b}"));
         }
         let same_key = earlier.key == later.key;
@@ -623,8 +638,7 @@ impl<'a> Accesses<'a> {
                 ("ww", text)
             }
             (true, true) => {
-                let process = process(later);
-                let text = format!("process {process} had seen {value} of T{a} before it did T{b}");
+                let text = format!("the client of T{b} had already seen {value} of T{a}");
                 ("process", text)
             }
             _ => ("realtime", format!("T{a} ended before T{b} began")),

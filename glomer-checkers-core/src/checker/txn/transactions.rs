@@ -10,7 +10,8 @@ use crate::history::typed::{Moment, Outcome, TypedHistory};
 /// An operation of a transaction on one of several lists.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ListOp<Key, Element> {
-    /// Appends to the list under this key. Append each element at most once to a key.
+    /// Appends to the list under this key. Append each element at most once to a key. A failed
+    /// append does not count, so a client may retry it.
     Append(Key, Element),
     /// Reads the list under this key. Contains `None` in a request, and in a result without a
     /// list.
@@ -113,6 +114,14 @@ impl Transaction {
         self.completion.as_ref().unwrap_or(&self.invocation)
     }
 
+    pub(super) fn entries_mut(&mut self) -> impl Iterator<Item = &mut Entry> {
+        std::iter::once(&mut self.invocation).chain(&mut self.completion)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.last_entry().kind == OpType::Fail
+    }
+
     /// Returns whether the history says when the transaction began. If it has only the end, this
     /// stands for both.
     pub(super) fn has_start(&self) -> bool {
@@ -127,13 +136,22 @@ where
     Txn: AsRef<[M]>,
     Mop: From<&'h M>,
 {
-    let mops = |txn: &'h Txn| txn.as_ref().iter().map(Mop::from).collect();
+    let mops = |txn: &'h Txn, kind| {
+        let mut mops: Vec<Mop> = txn.as_ref().iter().map(Mop::from).collect();
+        // A log of whole operations has the results of reads in the request, too. They count only
+        // if the transaction succeeded.
+        if kind != OpType::Ok {
+            let reads = mops.iter_mut().filter(|mop| !mop.is_write);
+            reads.for_each(|read| read.value = Edn::Nil);
+        }
+        mops
+    };
     let operations = history.iter().map(|operation| {
         let entry = |at, kind, txn| Entry {
             at,
             kind,
             process: operation.process,
-            mops: mops(txn),
+            mops: mops(txn, kind),
         };
         let (kind, returned) = match &operation.outcome {
             Outcome::Ok(returned) => (OpType::Ok, returned),
@@ -177,6 +195,38 @@ pub(super) fn without_ambiguous_reads(transactions: &[Transaction]) -> Option<Ve
                 invocation.mops.remove(index);
                 result.mops.remove(index);
             }
+        }
+    }
+    Some(copy)
+}
+
+/// Returns a copy in which no element is appended twice to a list, or `None` if none repeats.
+///
+/// A failed append had no effect, so its retry replaces it. If both appends may have taken effect, the
+/// copy lacks all operations on that key. Neither change adds an anomaly.
+pub(super) fn without_repeated_appends(transactions: &[Transaction]) -> Option<Vec<Transaction>> {
+    let mut appended = FxHashSet::default();
+    let mut appends = transactions.iter().flat_map(|txn| txn.invocation.writes());
+    if appends.all(|append| appended.insert(append)) {
+        return None;
+    }
+    appended.clear();
+    let possible = transactions.iter().filter(|txn| !txn.has_failed());
+    let possible = possible.flat_map(|txn| txn.invocation.writes());
+    let repeated = possible.filter(|&append| !appended.insert(append));
+    let ambiguous: FxHashSet<&Edn> = repeated.map(|(key, _)| key).collect();
+    let mut copy = transactions.to_vec();
+    for (original, txn) in transactions.iter().zip(&mut copy) {
+        if original.has_failed() {
+            let mops = original.invocation.mops.iter();
+            let mops = mops.filter(|mop| !mop.is_write || appended.insert((&mop.key, &mop.value)));
+            let mops: Vec<Mop> = mops.cloned().collect();
+            for entry in txn.entries_mut() {
+                entry.mops.clone_from(&mops);
+            }
+        }
+        for entry in txn.entries_mut() {
+            entry.mops.retain(|mop| !ambiguous.contains(&mop.key));
         }
     }
     Some(copy)

@@ -5,7 +5,7 @@
 //! write that made another one intermediate. It stops with an assertion if a list contains an
 //! element that no completion wrote. For the other cases, this module creates a warning.
 
-use std::{iter, ptr};
+use std::{iter, mem, ptr};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -14,15 +14,10 @@ use crate::history::{Excerpt, OpType};
 use crate::words::{counted, entry};
 
 use super::transactions::{Entry, Mop, Transaction};
+use super::why::Sentence;
 
 /// A key and the value written to it.
 type WrittenValue<'a> = (&'a Edn, &'a Edn);
-
-/// An error in words, and the ends of the transactions that it names.
-pub(super) struct Sentence {
-    pub(super) text: String,
-    pub(super) ends: Vec<usize>,
-}
 
 /// The requests and the results of all transactions.
 pub(super) struct TxnHistory<'a> {
@@ -144,6 +139,7 @@ impl<'a> TxnHistory<'a> {
                     Excerpt(&mop.key)
                 ),
                 ends: vec![reader, writer],
+                keys: vec![mop.key.clone()],
             };
             let case = Edn::map([
                 ("op", entry(reader)),
@@ -168,6 +164,7 @@ impl<'a> TxnHistory<'a> {
                     Excerpt(twice)
                 ),
                 ends: vec![reader],
+                keys: vec![mop.key.clone()],
             };
             let case = Edn::map([("op", entry(reader)), ("mop", mop.to_edn(self.write))]);
             Some((sentence, case))
@@ -195,12 +192,30 @@ impl<'a> TxnHistory<'a> {
         }
     }
 
+    /// Returns the reason why a list is ambiguous, if two appends of one element may have taken effect.
+    pub(super) fn repeated_append(&self) -> Option<String> {
+        let mut appended = FxHashMap::default();
+        let mut possible = self.transactions.iter().filter(|txn| !txn.has_failed());
+        possible.find_map(|txn| {
+            let second = txn.invocation.at.index;
+            txn.invocation.writes().find_map(|(key, element)| {
+                let first = appended.insert((key, element), second)?;
+                Some(format!(
+                    "clients appended {} to key {} twice, in operation {first} and in operation \
+                     {second}, so a read does not show which append it saw: append a new element \
+                     unless the first attempt certainly failed",
+                    Excerpt(element),
+                    Excerpt(key)
+                ))
+            })
+        })
+    }
+
     /// Returns the reason why Elle cannot analyze lists: an element without a completion that
-    /// appended it (the assertion in `dirty-update-cases`), or an element that clients asked to
-    /// append twice (`verify-unique-appends`).
+    /// appended it (the assertion in `dirty-update-cases`).
     pub(super) fn confused_lists(&self) -> Option<String> {
         let mut appends: FxHashMap<&Edn, Vec<&Edn>> = FxHashMap::default();
-        let mut requested: FxHashSet<WrittenValue<'a>> = FxHashSet::default();
+        let mut requested: FxHashMap<WrittenValue<'a>, usize> = FxHashMap::default();
         let mut longest: FxHashMap<&Edn, &[Edn]> = FxHashMap::default();
         for &at in &self.entries {
             for Mop {
@@ -211,12 +226,8 @@ impl<'a> TxnHistory<'a> {
             {
                 if *is_write {
                     appends.entry(key).or_default().push(value);
-                    if at.kind == OpType::Invoke && !requested.insert((key, value)) {
-                        return Some(format!(
-                            "clients appended {} to key {} twice",
-                            Excerpt(value),
-                            Excerpt(key)
-                        ));
+                    if at.kind == OpType::Invoke {
+                        requested.insert((key, value), at.at.index);
                     }
                 } else if let Some(list) = value.as_seq()
                     && !list.is_empty()
@@ -231,7 +242,9 @@ impl<'a> TxnHistory<'a> {
         let completed = self.completed_writes();
         let unfinished = self.unfinished();
         let hidden = |write: &WrittenValue<'a>| {
-            requested.contains(write) && !completed.contains(write) && !unfinished.contains(write)
+            requested.contains_key(write)
+                && !completed.contains(write)
+                && !unfinished.contains(write)
         };
         let once = appends
             .iter()
@@ -242,9 +255,11 @@ impl<'a> TxnHistory<'a> {
             .flat_map(|(key, list)| list.iter().map(move |element| (*key, element)));
         let (key, element) = read.chain(once).filter(hidden).min()?;
         Some(format!(
-            "the result of the transaction that appends {} to key {} does not contain the append",
+            "the result of the transaction that appends {} to key {} does not contain the append \
+             (operation {}): a result must repeat the request",
             Excerpt(element),
-            Excerpt(key)
+            Excerpt(key),
+            requested[&(key, element)]
         ))
     }
 
@@ -259,18 +274,26 @@ impl<'a> TxnHistory<'a> {
             .collect()
     }
 
-    /// Returns the reason why Elle cannot analyze registers: keys of several types
-    /// (`assert-type-sanity`), or a value that was read and that several transactions wrote to the
-    /// same key (`wr-graph`).
+    /// Returns the reason why registers cannot be analyzed: a result with a key of another type than
+    /// the requests have, or a value that was read and that several transactions wrote to the same key.
     pub(super) fn confused_registers(&self) -> Option<String> {
-        let mut first = None;
-        for Mop { key, .. } in self.entries.iter().flat_map(|entry| &entry.mops) {
-            let known = *first.get_or_insert(key);
-            if std::mem::discriminant(known) != std::mem::discriminant(key) {
+        let requested = || {
+            self.transactions
+                .iter()
+                .flat_map(|txn| &txn.invocation.mops)
+        };
+        let types: FxHashSet<_> = requested().map(|mop| mem::discriminant(&mop.key)).collect();
+        for (request, ok) in self.results() {
+            let mut keys = ok.mops.iter().map(|mop| &mop.key);
+            if let Some(key) = keys.find(|key| !types.contains(&mem::discriminant(*key)))
+                && let Some(known) = requested().next()
+            {
                 return Some(format!(
-                    "keys are of several types, such as {} and {}",
-                    Excerpt(known),
-                    Excerpt(key)
+                    "keys are of several types, such as {} and {}: the result of operation {} must \
+                     repeat the keys of its request",
+                    Excerpt(&known.key),
+                    Excerpt(key),
+                    request.at.index
                 ));
             }
         }
@@ -284,11 +307,17 @@ impl<'a> TxnHistory<'a> {
                 }
             }
         }
-        let (key, value) = written_twice.intersection(&read).min()?;
+        let &(key, value) = written_twice.intersection(&read).min()?;
+        let writers = self.results();
+        let writers = writers.filter(|(_, ok)| ok.writes().any(|write| write == (key, value)));
+        let writers = writers.map(|(request, _)| format!("operation {}", request.at.index));
         Some(format!(
-            "the results of several transactions contain a write of {} to key {}",
+            "the results of several transactions contain a write of {} to key {}, such as {}, so a \
+             read does not show which write it saw: write each value once, or check strict \
+             serializability with `--workload multi-register`",
             Excerpt(value),
-            Excerpt(key)
+            Excerpt(key),
+            writers.take(2).collect::<Vec<String>>().join(" and ")
         ))
     }
 
@@ -412,41 +441,5 @@ impl<'a> TxnHistory<'a> {
         let start = request.map_or(reader.at, |(request, _)| request.at);
         let earlier = self.oks().filter(|ok| ok.at < start);
         own.any(is_write) || earlier.flat_map(|ok| &ok.mops).any(is_write)
-    }
-
-    /// Returns a copy of the transactions in which reads of registers return null instead of values that
-    /// nobody wrote, or `None` if there is no such read.
-    pub(super) fn with_null_for_defaults(&self) -> Option<Vec<Transaction>> {
-        let unwritten = self.unwritten_reads().into_iter();
-        let defaults: FxHashSet<WrittenValue<'a>> =
-            unwritten.map(|(_, mop, value)| (&mop.key, value)).collect();
-        if defaults.is_empty() {
-            return None;
-        }
-        let mut copy = self.transactions.to_vec();
-        let results = copy.iter_mut().filter_map(|txn| txn.completion.as_mut());
-        for mop in results.flat_map(|result| &mut result.mops) {
-            if defaults.contains(&(&mop.key, &mop.value)) {
-                mop.value = Edn::Nil;
-            }
-        }
-        Some(copy)
-    }
-
-    /// Returns the reads of registers that no initial value explains: nobody wrote the value, and
-    /// the register had null or another such value before.
-    pub(super) fn made_up_reads(&self) -> Vec<(&'a Entry, &'a Mop, &'a Edn)> {
-        let mut unwritten = self.unwritten_reads();
-        let mut initial: FxHashMap<&Edn, &Edn> = FxHashMap::default();
-        for (_, mop, value) in &unwritten {
-            initial.entry(&mop.key).or_insert(value);
-        }
-        for mop in self.oks().flat_map(Entry::reads) {
-            if mop.value.is_nil() {
-                initial.insert(&mop.key, &mop.value);
-            }
-        }
-        unwritten.retain(|(_, mop, value)| initial[&mop.key] != *value);
-        unwritten
     }
 }

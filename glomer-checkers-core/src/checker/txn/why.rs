@@ -5,12 +5,12 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
 use crate::verdict::Reason;
-use crate::verdict::phrase::{Phrase, aside, phrase};
-use crate::words::capital;
+use crate::verdict::phrase::{Part, Phrase, aside, phrase};
+use crate::words::{capital, counted, shortened};
 
 use super::meaning::meaning;
-use super::transactions::{Entry, Mop, Transaction};
-use super::txn_history::{Sentence, TxnHistory};
+use super::transactions::{Entry, Transaction};
+use super::txn_history::TxnHistory;
 use crate::verdict::internal::{ReasonExt, Subject};
 
 /// The anomalies, the most important first. Cycles come last, the most informative ones first.
@@ -34,8 +34,14 @@ const ORDER: [&str; 18] = [
     "G2",
     "cycle",
 ];
-/// The maximum number of transactions whose operations the description lists.
-const SHOWN: usize = 3;
+/// The maximum number of transactions that one sentence introduces.
+const TRANSACTIONS: usize = 6;
+/// The maximum number of characters in a sentence.
+const CHARACTERS: usize = 400;
+/// The maximum number of a transaction's operations in the description.
+const STEPS: usize = 6;
+/// The maximum number of forced orders of writes in the description.
+const FORCED_ORDERS: usize = 4;
 /// The maximum number of elements of a list in the description.
 const ELEMENTS: usize = 6;
 
@@ -50,22 +56,66 @@ pub(super) struct Case {
 }
 
 pub(super) enum Evidence {
-    /// A description, and the ends of the transactions that it names.
-    Text(String, Vec<usize>),
+    Text(Sentence),
     /// A cycle of dependencies.
     Cycle(Vec<Dependency>),
     /// Forced orders of writes, and the cycle that follows from them.
-    Proof(Vec<Sentence>, Vec<Dependency>),
+    Proof(Vec<ForcedOrder>, Vec<Dependency>),
     /// Two reads of a key that contradict each other.
     Reads(Edn, Vec<Edn>),
 }
 
+impl Evidence {
+    /// Returns the ends of the transactions that the evidence names.
+    pub(super) fn ends(&self) -> Vec<usize> {
+        match self {
+            Self::Text(sentence) => sentence.ends.clone(),
+            Self::Cycle(steps) => steps.iter().map(|step| step.from).collect(),
+            Self::Proof(orders, steps) => {
+                let cited = orders.iter().flat_map(|order| &order.argument.ends);
+                cited
+                    .copied()
+                    .chain(steps.iter().map(|step| step.from))
+                    .collect()
+            }
+            Self::Reads(..) => Vec::new(),
+        }
+    }
+}
+
+/// An error in words.
+#[derive(Clone)]
+pub(super) struct Sentence {
+    pub(super) text: String,
+    /// The ends of the transactions that the text names.
+    pub(super) ends: Vec<usize>,
+    /// The keys whose reads and writes the text is about.
+    pub(super) keys: Vec<Edn>,
+}
+
+impl Sentence {
+    pub(super) fn new(text: String, ends: Vec<usize>, key: Option<&Edn>) -> Self {
+        let keys = key.into_iter().cloned().collect();
+        Self { text, ends, keys }
+    }
+}
+
+/// The order in which two transactions must have written a key.
+pub(super) struct ForcedOrder {
+    pub(super) claim: Sentence,
+    /// The claim with its reason.
+    pub(super) argument: Sentence,
+}
+
 /// A transaction that must precede another one. Both are given by the indices of their ends.
+#[derive(Clone)]
 pub(super) struct Dependency {
     pub(super) from: usize,
     pub(super) to: usize,
     pub(super) relation: String,
     pub(super) why: String,
+    /// The key whose reads and writes show the order.
+    pub(super) key: Option<Edn>,
 }
 
 /// Returns the position of an anomaly in the order of importance.
@@ -74,19 +124,22 @@ pub(super) fn rank(kind: &str) -> (usize, usize) {
     (index.unwrap_or(ORDER.len()), kind.len())
 }
 
-/// Describes a case. `who` returns the node of a process.
+/// Describes a case. `who` returns the node of a process, or else its client.
 pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Phrase) -> Reason {
     let headline = match meaning(&case.kind) {
         Some(meaning) => format!("{}: {meaning}", case.kind),
         None => case.kind.clone(),
     };
     let names = Names::new(txns, who);
-    let reason = Reason::new(headline).with_headline_as_kind();
+    let reason = Reason::new(headline).with_headline_as_kind().whole();
     let reason = match &case.what {
-        Evidence::Text(text, ends) => {
-            let reason = names.introduce(reason, ends, SHOWN);
-            let reason = reason.because(format!("{}.", capital(&names.rename(text, ends))), []);
-            reason.about(names.subjects(ends))
+        Evidence::Text(Sentence { text, ends, keys }) => {
+            let first = ends.iter().take(TRANSACTIONS);
+            let reason = first.fold(reason, |reason, &end| {
+                names.introduce(reason, end, ends, &Vec::from_iter(keys))
+            });
+            let text = shortened(&capital(&names.rename(text, ends)), CHARACTERS);
+            reason.because(text + ".", []).about(names.subjects(ends))
         }
         Evidence::Cycle(steps) => names.cycle(reason, &[], steps),
         Evidence::Proof(orders, steps) => names.cycle(reason, orders, steps),
@@ -152,14 +205,39 @@ impl<'a> Names<'a> {
     }
 
     /// Describes a cycle, after the orders of writes that it depends on.
-    fn cycle(&self, reason: Reason, orders: &[Sentence], steps: &[Dependency]) -> Reason {
+    fn cycle(&self, mut reason: Reason, orders: &[ForcedOrder], steps: &[Dependency]) -> Reason {
+        // The cycle builds on the last orders, and those on the earlier ones.
+        let (earlier, last) = orders.split_at(orders.len().saturating_sub(FORCED_ORDERS));
+        let orders: Vec<&Sentence> = last
+            .iter()
+            .map(|order| {
+                let is_short = order.argument.ends.len() <= TRANSACTIONS;
+                if is_short {
+                    &order.argument
+                } else {
+                    &order.claim
+                }
+            })
+            .collect();
+        let steps = self.without_chains(steps);
         let cited = orders.iter().flat_map(|order| order.ends.iter().copied());
         let mut ends: Vec<usize> = cited.chain(steps.iter().map(|step| step.from)).collect();
         let mut named = FxHashSet::default();
         ends.retain(|end| named.insert(*end));
-        // A terminal shows only the first lines, and those should reach the contradiction.
-        let is_long = !orders.is_empty() && orders.len() + steps.len() > SHOWN;
-        let mut reason = self.introduce(reason, &ends, if is_long { 0 } else { SHOWN });
+        for &end in &ends {
+            let orders = orders.iter().filter(|order| order.ends.contains(&end));
+            let steps = steps
+                .iter()
+                .filter(|step| step.from == end || step.to == end);
+            let keys = orders.flat_map(|order| &order.keys);
+            let keys: Vec<&Edn> = keys.chain(steps.flat_map(|step| &step.key)).collect();
+            reason = self.introduce(reason, end, &ends, &keys);
+        }
+        if !earlier.is_empty() {
+            let count = counted(earlier.len(), "more forced order");
+            let line = format!("The results have {count} of writes, under `write-orders`.");
+            reason = reason.because(line, []);
+        }
         for order in orders {
             let line = format!("{}.", self.rename(&order.text, &ends));
             reason = reason.because(line, []).about(self.subjects(&order.ends));
@@ -167,9 +245,13 @@ impl<'a> Names<'a> {
         for (index, step) in steps.iter().enumerate() {
             let but = if index + 1 == steps.len() { "But " } else { "" };
             let (from, to) = (self.name(step.from, &ends), self.name(step.to, &ends));
-            let why = match step.relation.as_str() {
-                "realtime" => self.ended_before(step, &ends),
-                _ => self.rename(&step.why, &ends).into(),
+            let why = match self.session(step) {
+                Some(process) => {
+                    let client = Part::Process(process);
+                    phrase!("{} ran {} before {}", client, from.as_str(), to.as_str())
+                }
+                None if step.relation == "realtime" => self.ended_before(step, &ends),
+                None => self.rename(&step.why, &ends).into(),
             };
             let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
             reason = reason
@@ -179,54 +261,72 @@ impl<'a> Names<'a> {
         reason
     }
 
-    /// Introduces the transactions, and lists their operations if they are few.
-    fn introduce(&self, reason: Reason, ends: &[usize], max_listed: usize) -> Reason {
-        let described = |end: usize| {
-            let transaction = self.by_end.get(&end)?;
-            let done = transaction.last_entry();
-            let (from, index) = (transaction.invocation.at, transaction.invocation.at.index);
-            let failed = match done.kind {
-                OpType::Fail => ", failed",
-                OpType::Info | OpType::Invoke => ", indeterminate",
-                OpType::Ok => "",
-            };
-            let until = match &transaction.completion {
-                Some(end) => phrase!("to {}", end.at),
-                None => "on".to_owned().into(),
-            };
-            let text = phrase!(
-                "{} is the transaction of {} from {} {} ({}{})",
-                self.name(end, ends),
-                (self.who)(done.process),
-                from,
-                until,
-                aside(index),
-                failed
-            );
-            Some((text, self.mops(done)))
-        };
-        let described: Vec<(Phrase, String)> = ends.iter().copied().filter_map(described).collect();
-        if described.len() <= max_listed {
-            let lines = described.into_iter();
-            let lines = lines.map(|(text, mops)| phrase!("{}: {}.", text, mops));
-            return lines.fold(reason, Reason::says);
-        }
-        let texts = described.into_iter().map(|(text, _)| text).collect();
-        reason.says(phrase!("{}.", Phrase::join(texts, ", ", " and ")))
+    /// Returns the process whose own order is the reason for a dependency.
+    fn session(&self, step: &Dependency) -> Option<u64> {
+        let process = |end| Some(self.by_end.get(end)?.invocation.process);
+        let is_in_order = step.relation == "process" && step.from < step.to;
+        process(&step.from).filter(|&first| is_in_order && process(&step.to) == Some(first))
     }
 
-    fn mops(&self, entry: &Entry) -> String {
-        let shown = entry.mops.iter().map(
-            |Mop {
-                 is_write,
-                 key,
-                 value,
-             }| {
-                let f = if *is_write { self.txns.write } else { "r" };
-                format!("{f} {} {}", Excerpt(key), end_of(value))
-            },
-        );
-        shown.collect::<Vec<String>>().join(", ")
+    /// Joins consecutive steps of real time, and those of one session. Both orders are transitive.
+    fn without_chains(&self, steps: &[Dependency]) -> Vec<Dependency> {
+        let chains = steps.chunk_by(|step, next| {
+            step.relation == "realtime" && next.relation == "realtime"
+                || self.session(step).is_some() && self.session(next).is_some()
+        });
+        let joined = chains.map(|chain| Dependency {
+            to: chain[chain.len() - 1].to,
+            ..chain[0].clone()
+        });
+        joined.collect()
+    }
+
+    /// Adds a line that introduces a transaction. `keys` are those that the reason needs from it.
+    fn introduce(&self, reason: Reason, end: usize, ends: &[usize], keys: &[&Edn]) -> Reason {
+        let Some(transaction) = self.by_end.get(&end) else {
+            return reason;
+        };
+        let (from, done) = (transaction.invocation.at, transaction.last_entry());
+        let failed = match done.kind {
+            OpType::Fail => ", failed",
+            OpType::Info | OpType::Invoke => ", indeterminate",
+            OpType::Ok => "",
+        };
+        let until = match &transaction.completion {
+            Some(end) => phrase!("to {}", end.at),
+            None => "on".into(),
+        };
+        reason.says(phrase!(
+            "{} is the transaction of {} from {} {} ({}{}): {}.",
+            self.name(end, ends),
+            (self.who)(done.process),
+            from,
+            until,
+            aside(from.index),
+            failed,
+            self.mops(done, keys)
+        ))
+    }
+
+    /// Lists the operations of a transaction. Of a long one, lists only those on these keys.
+    fn mops(&self, entry: &Entry, keys: &[&Edn]) -> String {
+        let mut shown: Vec<usize> = (0..entry.mops.len()).collect();
+        if shown.len() > STEPS && !keys.is_empty() {
+            shown.retain(|&index| keys.contains(&&entry.mops[index].key));
+        }
+        if shown.len() > STEPS {
+            shown.drain(STEPS / 2..shown.len() - STEPS / 2);
+        }
+        let mut texts = Vec::new();
+        for (index, mop) in entry.mops.iter().enumerate() {
+            if shown.contains(&index) {
+                let f = if mop.is_write { self.txns.write } else { "r" };
+                texts.push(format!("{f} {} {}", Excerpt(&mop.key), end_of(&mop.value)));
+            } else if index == 0 || shown.contains(&(index - 1)) {
+                texts.push("…".to_owned());
+            }
+        }
+        texts.join(", ")
     }
 
     fn ended_before(&self, step: &Dependency, ends: &[usize]) -> Phrase {

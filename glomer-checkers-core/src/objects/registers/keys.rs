@@ -10,7 +10,7 @@ enum KeyLocation {
     Value,
     /// Nowhere: the value stands alone.
     Nowhere,
-    /// Unknown: a read without a result, or a cas whose value may be a pair of values.
+    /// Unknown: a read without a result.
     Unclear,
 }
 
@@ -23,7 +23,7 @@ fn key_location(op: &Op) -> KeyLocation {
         },
     };
     match op.f.as_str() {
-        "cas" if !matches!(argument.as_seq(), Some([_, _])) => KeyLocation::Unclear,
+        "cas" if !matches!(argument.as_seq(), Some([_, _])) => KeyLocation::Nowhere,
         _ => KeyLocation::Value,
     }
 }

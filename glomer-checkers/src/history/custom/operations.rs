@@ -24,7 +24,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
-use crate::history::order::{CLIENT, Whole, in_order, lack_of_order, ties};
+use crate::history::order::{CLIENT, Whole, end_timeouts, in_order, lack_of_order, ties};
 use crate::history::origins::{Location, Origins};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 
@@ -377,6 +377,10 @@ impl<'a> Operations<'a> {
         }
         guesses.retain(Guess::is_open);
         let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
+        let description = self.describe(arguments, &nil_words);
+        if mapping.has(Field::Process) {
+            end_timeouts(&mut self.whole);
+        }
         let ties = ties(&self.whole);
         caveats.extend(lack_of_order(&self.whole, &ties).filter(|_| mapping.form != Form::Ends));
         warnings.extend_from_slice(&caveats);
@@ -392,7 +396,6 @@ impl<'a> Operations<'a> {
             );
         }
         warnings.extend(mapping.unused_words());
-        let description = self.describe(arguments, &nil_words);
         nil_words.extend(self.outcomes.nil_words());
 
         let mut ops = match mapping.form {

@@ -16,7 +16,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     CLIENT, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, Op, OpType, Process, REFUSED,
 };
-use crate::history::order::{Whole, in_order, lack_of_order, ties};
+use crate::history::order::{Whole, end_timeouts, in_order, lack_of_order, ties};
 use crate::history::origins::{Location, Origins};
 
 const KEYS: &str = "process f key value expected result outcome start end final?";
@@ -55,6 +55,7 @@ impl Strict {
             }
             operations.push(operation);
         }
+        end_timeouts(&mut operations);
         let ties = ties(&operations);
         let log = Log {
             has_clients: true,

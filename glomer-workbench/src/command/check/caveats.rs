@@ -4,15 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::internal::objects::has_reads;
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 
 /// Returns the verdict on a log's operation counts, in any notation. Unlike a run, a log does not
 /// guarantee that each function succeeds: its only `cas` may rightly fail.
-pub(super) fn stats_of_log(stats: &Verdict, history: &History) -> Verdict {
+///
+/// If the log is of a known object, any operation that reveals the state can stand in for a read.
+pub(super) fn stats_of_log(stats: &Verdict, history: &History, is_known_object: bool) -> Verdict {
     let succeeded = || history.client_ops().filter(|op| op.kind == OpType::Ok);
     let is_read = |f: &str| ["read", "get", "dequeue", "drain", "poll"].contains(&f);
-    let is_inconclusive = succeeded().next().is_none()
-        || history.client_ops().any(|op| is_read(&op.f)) && !succeeded().any(|op| is_read(&op.f));
+    let lacks_reads = history.client_ops().any(|op| is_read(&op.f))
+        && !succeeded().any(|op| is_read(&op.f))
+        && !(is_known_object && has_reads(history, |end| !is_read(&end.f)));
+    let is_inconclusive = succeeded().next().is_none() || lacks_reads;
     let mut verdict = Verdict::new(if is_inconclusive {
         Validity::Unknown
     } else {

@@ -207,11 +207,12 @@ impl<'a> Checker<'a> {
         };
         let is_custom_workload =
             matches!(self.subject, Subject::Both(workload, _) if workload.is_own());
-        if self.object().is_some() && !is_custom_workload && !self.requirements.is_run {
+        let is_known_object = self.object().is_some() && !is_custom_workload;
+        if is_known_object && !self.requirements.is_run {
             checked.workload = requiring_reads(history, checked.workload);
         }
         if !self.requirements.is_run {
-            checked.stats = stats_of_log(&checked.stats, history);
+            checked.stats = stats_of_log(&checked.stats, history, is_known_object);
         }
         checked
     }
@@ -278,40 +279,37 @@ impl<'a> Checker<'a> {
                 self.check(other).workload.validity()
             }
         })?;
-        // The checker of transactions only warns of a value that nobody wrote.
-        let is_suspect = validity == Validity::False || !checked.workload.warnings().is_empty();
-        let object = self.object().filter(|_| is_suspect && !given.is_run);
+        let object = self
+            .object()
+            .filter(|_| validity == Validity::False && !given.is_run);
         let keys = object.map_or(0, |object| object.keys_with_unwritten_reads(history));
         if keys == 0 {
             return Ok(None);
         }
-        if validity == Validity::False && recording.is_cut() {
+        if recording.is_cut() {
             return Err(TRUNCATED_WRITE.to_owned());
         }
+        // The checker of transactions finds initial values by itself.
         if given.expected.unknown_initial_values
-            || given.expected.is_initial_value_given && validity != Validity::True
+            || given.expected.is_initial_value_given
+            || object.is_some_and(|object| object.name() != LinKv::NAME)
         {
             return Ok(None);
         }
         let mut other = self.clone();
         other.requirements.expected.unknown_initial_values = true;
         let not_empty = |history: &History| other.check(history).workload.validity();
-        match (validity, not_empty(history)) {
-            (Validity::False, Validity::True) if !self.is_custom_log || keys == 1 => Ok(Some(
-                format!("{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"),
-            )),
-            (Validity::False, Validity::True) => Err(format!(
+        match not_empty(history) {
+            Validity::True if !self.is_custom_log || keys == 1 => Ok(Some(format!(
+                "{UNWRITTEN}. If the store was not empty at the start, add {NOT_EMPTY}"
+            ))),
+            Validity::True => Err(format!(
                 "{GUESS}\n  reads of {keys} keys returned values that no operation wrote to them. Add \
                  {NOT_EMPTY} if the store was not empty at the start, or `--initial-value null` if it was.{advice}"
             )),
-            (Validity::True, Validity::False) => Err(format!(
-                "{GUESS}\n  {UNWRITTEN}. Add {NOT_EMPTY}, because the store was not empty at the start.{advice}"
-            )),
             // Only both guesses together may explain the history.
-            (Validity::False, Validity::False) => {
-                recording.confirm(validity, not_empty).map(|()| None)
-            }
-            _ => Ok(None),
+            Validity::False => recording.confirm(validity, not_empty).map(|()| None),
+            Validity::Unknown => Ok(None),
         }
     }
 }

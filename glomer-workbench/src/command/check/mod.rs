@@ -23,7 +23,7 @@ use glomer_checkers_core::internal::VerdictExt;
 use glomer_checkers_core::objects::{self, Object};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
-use glomer_test::internal::checks::verdicts::Verdicts;
+use glomer_test::internal::checks::verdicts::{Verdicts, WHY};
 use glomer_test::internal::explanation::Explanation;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::stored::summary::RunSummary;
@@ -38,6 +38,7 @@ use crate::drivers::terminal;
 
 pub use self::options::Args;
 pub(super) use self::options::with_names;
+pub(super) use self::page::is_of_check;
 
 /// Checks the history and prints the results.
 ///
@@ -223,21 +224,33 @@ fn print_answer(
             text.to_owned()
         }
     };
-    let why = Explanation::of_history(checked.by_importance());
+    let explanation = Explanation::of_history(checked.by_importance());
     let why = if cites_file {
-        why.map_reasons(|reason| recording.cite_reason(reason))
-            .brief()
+        let cited = explanation
+            .clone()
+            .map_reasons(|reason| recording.cite_reason(reason));
+        cited.brief()
     } else {
-        why.brief()
+        explanation.brief()
+    };
+    let results = || {
+        let mut results = checked.to_edn(&recording.history);
+        if cites_file {
+            recording.cite_times(&mut results);
+            let annotated = explanation.map_reasons(|reason| recording.annotate_reason(reason));
+            if let Some(why) = annotated.to_edn() {
+                results.insert(WHY, why);
+            }
+        }
+        results
     };
     let is_for_person = io::stdout().is_terminal() && !args.json;
     let is_explained =
         ending == Ending::Valid || !why.is_empty() || checked.workload.error().is_some();
     if args.json {
-        let results = checked.to_edn(&recording.history);
-        terminal::print(&serde_json::to_string_pretty(&results)?)?;
+        terminal::print(&serde_json::to_string_pretty(&results())?)?;
     } else if !is_for_person || !is_explained {
-        let mut results = checked.to_edn(&recording.history);
+        let mut results = results();
         if let Some(note) = shown::shorten(&mut results) {
             print_error(&note);
         }
@@ -271,13 +284,16 @@ fn no_workload(args: &Args, recording: &Recording) -> String {
         ", or the operations with `--word NAME=WORD`. `--word fault=WORD` leaves an operation out"
     };
     let history = &recording.history;
-    let mut functions = history.client_ops().map(|op| op.f.as_str());
-    let unknown = functions.find(|f| !objects::is_known_function(f));
-    let first = history.client_ops().next().map(|op| op.f.as_str());
+    let mut ops = history.client_ops();
+    let unknown = ops.find(|op| !objects::is_known_function(&op.f));
+    let example = unknown.or(history.client_ops().next()).map(|op| {
+        let location = recording.cite(&format!("(operation {})", op.index));
+        format!("`{}` {location}", op.f)
+    });
     format!(
-        "no workload fits the operations of the history, such as `{}`: name the workload with \
+        "no workload fits the operations of the history, such as {}: name the workload with \
          `--workload`{words}{}",
-        unknown.or(first).unwrap_or_default(),
+        example.unwrap_or_default(),
         recording.questions()
     )
 }

@@ -28,7 +28,12 @@ const CHECKED: &str = "checked file";
 /// Returns whether `glomer check` wrote this folder.
 pub(super) fn is_report(dir: &Path) -> bool {
     let summary = RunSummary::open(dir).ok().flatten();
-    summary.is_some_and(|summary| summary.options.iter().any(|(name, _)| name == CHECKED))
+    summary.as_ref().is_some_and(is_of_check)
+}
+
+/// Returns whether `glomer check` wrote this summary.
+pub(in crate::command) fn is_of_check(summary: &RunSummary) -> bool {
+    summary.options.iter().any(|(name, _)| name == CHECKED)
 }
 
 /// Makes sure that a report overwrites nothing but an earlier report.

@@ -15,6 +15,7 @@ use glomer_test::internal::stored::summary::{RunSummary, parse_file};
 use hdrhistogram::Histogram;
 
 use super::upgrade::reworded;
+use crate::command::check::is_of_check;
 
 pub(super) fn read(dir: &Path) -> io::Result<Edn> {
     let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));
@@ -67,6 +68,10 @@ pub(super) fn verdict(recorded: &Edn, summary: &RunSummary) -> Verdict {
         }
         reason.name_nodes(items(stored, "nodes").filter_map(Edn::name));
         reason.mark(summary.marked.get(index).into_iter().flatten().copied());
+        // The results do not say which reasons are one argument.
+        if is_of_check(summary) {
+            reason = reason.whole();
+        }
         verdict = verdict.because(reason);
     }
     verdict

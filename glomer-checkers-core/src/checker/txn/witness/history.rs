@@ -6,68 +6,85 @@
 use rustc_hash::FxHashMap;
 
 use crate::checker::txn::clean::{MopRef, repeats};
+use crate::checker::txn::transactions::Transaction;
 use crate::edn::Edn;
 use crate::history::OpType;
 
 #[derive(Clone, Copy)]
-pub(super) struct Access {
-    pub(super) is_write: bool,
-    pub(super) key: usize,
+pub(crate) struct Access {
+    pub(crate) is_write: bool,
+    pub(crate) key: usize,
     /// An index into [`CompactHistory::values`]. No two keys share one.
-    pub(super) value: usize,
+    pub(crate) value: usize,
 }
 
-pub(super) struct Txn {
-    pub(super) process: u64,
+pub(crate) struct Txn {
+    pub(crate) process: u64,
     /// The index of the invocation in the history.
-    pub(super) start: usize,
+    pub(crate) start: usize,
     /// The index of the completion, or `start` if there is none.
-    pub(super) end: usize,
-    pub(super) outcome: OpType,
+    pub(crate) end: usize,
+    pub(crate) outcome: OpType,
     /// Has reads only if the transaction succeeded.
-    pub(super) accesses: Vec<Access>,
+    pub(crate) accesses: Vec<Access>,
 }
 
 impl Txn {
-    pub(super) fn is_ok(&self) -> bool {
+    pub(crate) fn is_ok(&self) -> bool {
         self.outcome == OpType::Ok
     }
 
-    pub(super) fn writes(&self) -> impl Iterator<Item = &Access> {
+    pub(crate) fn writes(&self) -> impl Iterator<Item = &Access> {
         self.accesses.iter().filter(|access| access.is_write)
     }
 }
 
-pub(super) struct Key {
-    pub(super) name: Edn,
+pub(crate) struct Key {
+    pub(crate) name: Edn,
     /// The value that stands for null and for the empty list.
-    pub(super) null: usize,
+    pub(crate) null: usize,
     /// The longest list that a client read.
-    pub(super) longest: Vec<usize>,
+    pub(crate) longest: Vec<usize>,
 }
 
 #[derive(Default)]
-pub(in crate::checker::txn) struct CompactHistory {
-    pub(super) has_lists: bool,
+pub(crate) struct CompactHistory {
+    pub(crate) has_lists: bool,
     /// In the order of their invocations.
-    pub(super) txns: Vec<Txn>,
-    pub(super) keys: Vec<Key>,
-    pub(super) values: Vec<Edn>,
+    pub(crate) txns: Vec<Txn>,
+    pub(crate) keys: Vec<Key>,
+    pub(crate) values: Vec<Edn>,
     /// Why this copy cannot stand for the history.
-    pub(super) obstacle: Option<&'static str>,
+    pub(crate) obstacle: Option<&'static str>,
+    /// The requests of transactions whose results differ from them.
+    pub(crate) unanswered: Vec<Access>,
+    /// Whether the history has only the end of some transaction.
+    pub(crate) lacks_starts: bool,
     key_ids: FxHashMap<Edn, usize>,
     value_ids: FxHashMap<(usize, Edn), usize>,
 }
 
 impl CompactHistory {
-    pub(in crate::checker::txn) fn new(has_lists: bool) -> Self {
+    pub(crate) fn new(has_lists: bool) -> Self {
         Self {
             has_lists,
             ..Self::default()
         }
     }
 
-    pub(in crate::checker::txn) fn add(
+    pub(crate) fn from_lists(transactions: &[Transaction]) -> Self {
+        let mut history = Self::new(true);
+        for txn in transactions {
+            let (start, end) = (&txn.invocation, txn.completion.as_ref());
+            let [request, result] = [start, txn.last_entry()]
+                .map(|entry| Vec::from_iter(entry.mops.iter().map(MopRef::from)));
+            let end = end.map(|end| (end.at.index, end.kind));
+            history.add(start.process, start.at.index, end, &request, &result);
+        }
+        history
+    }
+
+    pub(crate) fn add(
         &mut self,
         process: u64,
         start: usize,
@@ -75,10 +92,15 @@ impl CompactHistory {
         request: &[MopRef<'_>],
         result: &[MopRef<'_>],
     ) {
+        self.lacks_starts |= end.is_some_and(|(end, _)| end == start);
         let (end, outcome) = end.unwrap_or((start, OpType::Info));
         let accesses = if outcome == OpType::Ok {
             if !repeats(request, result) {
                 self.obstacle = Some("results differ from their requests");
+                for mop in request {
+                    let access = self.access(mop);
+                    self.unanswered.push(access);
+                }
             }
             result.iter().map(|mop| self.access(mop)).collect()
         } else {
@@ -92,6 +114,66 @@ impl CompactHistory {
             outcome,
             accesses,
         });
+    }
+
+    pub(crate) fn find_value(&self, key: usize, value: &Edn) -> Option<usize> {
+        self.value_ids.get(&(key, value.clone())).copied()
+    }
+
+    /// Splits the history into parts that share no key, the smallest first.
+    pub(crate) fn parts(&self) -> Vec<Self> {
+        let groups = self.key_groups();
+        let mut parts: FxHashMap<usize, Self> = FxHashMap::default();
+        for (key, &group) in self.keys.iter().zip(&groups) {
+            let part = parts
+                .entry(group)
+                .or_insert_with(|| Self::new(self.has_lists));
+            let id = part.key_id(&key.name);
+            let longest = key
+                .longest
+                .iter()
+                .map(|&value| part.value_id(id, &self.values[value]));
+            part.keys[id].longest = longest.collect();
+        }
+        for txn in &self.txns {
+            let first = txn.accesses.first();
+            let Some(part) = first.and_then(|first| parts.get_mut(&groups[first.key])) else {
+                continue;
+            };
+            let accesses = txn.accesses.iter().map(|access| {
+                let key = part.key_id(&self.keys[access.key].name);
+                let value = part.value_id(key, &self.values[access.value]);
+                Access {
+                    key,
+                    value,
+                    ..*access
+                }
+            });
+            let accesses = accesses.collect();
+            part.txns.push(Txn { accesses, ..*txn });
+        }
+        let mut parts: Vec<Self> = parts.into_values().collect();
+        parts.sort_by_key(|part| part.txns.len());
+        parts
+    }
+
+    /// Returns for each key the representative of all keys that transactions link to it (union-find).
+    fn key_groups(&self) -> Vec<usize> {
+        fn root(parents: &mut [usize], mut key: usize) -> usize {
+            while parents[key] != key {
+                parents[key] = parents[parents[key]];
+                key = parents[key];
+            }
+            key
+        }
+        let mut parents: Vec<usize> = (0..self.keys.len()).collect();
+        for pair in self.txns.iter().flat_map(|txn| txn.accesses.windows(2)) {
+            let [one, other] = [pair[0], pair[1]].map(|access| root(&mut parents, access.key));
+            parents[one] = other;
+        }
+        (0..self.keys.len())
+            .map(|key| root(&mut parents, key))
+            .collect()
     }
 
     fn access(&mut self, mop: &MopRef<'_>) -> Access {

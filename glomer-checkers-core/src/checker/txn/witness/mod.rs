@@ -20,7 +20,8 @@ pub(super) use self::history::CompactHistory;
 use self::known_edges::known_edges;
 use self::proof::Proof;
 use self::rules::{EXACT, Isolation, NECESSARY};
-use self::search::{Outcome, cites_real_time, search};
+use self::schedule::Cause;
+use self::search::{Outcome, cites, search};
 use self::versions::{Mismatch, Versions};
 use super::clean::Order;
 use super::isolation_of;
@@ -30,41 +31,56 @@ use crate::checker::ConsistencyModel;
 use crate::words::not_proved;
 
 /// The proof that a history violates a model.
-pub(crate) struct Refutation {
+pub(super) struct Refutation {
     pub(super) model: &'static str,
     pub(super) evidence: Evidence,
+}
+
+/// The result of the search for all models.
+pub(super) enum Searched {
+    /// Each model has a witness, and transactions depend on each other.
+    Proved,
+    Refuted(Refutation),
+    /// Has a warning for each model that remains unproved.
+    Open(Vec<String>),
 }
 
 enum Decision {
     Proved,
     Refuted(Refutation),
-    /// Neither, for this reason.
+    OutOfSteps,
+    /// Neither proved nor refuted, for this reason.
     Open(String),
 }
 
-/// Searches for a witness of each model. Returns a warning for each model that remains unproved.
-pub(super) fn prove(
-    history: &CompactHistory,
-    models: &[ConsistencyModel],
-) -> Result<Vec<String>, Refutation> {
+/// A model's name and definition.
+type Rule = (&'static str, Isolation, Order);
+
+/// Searches for a witness of each model.
+pub(super) fn prove(history: &CompactHistory, models: &[ConsistencyModel]) -> Searched {
     // For lists, `sessions` is exact.
     let is_open =
         |model: &&ConsistencyModel| !history.has_lists || Guarantee::named(model.name()).is_none();
-    let prover = Prover {
-        history,
-        versions: Versions::new(history),
-    };
+    let prover = Prover::new(history);
     let mut warnings = Vec::new();
     for model in models.iter().filter(is_open) {
-        match prover.decide(isolation_of(model.name())) {
-            Decision::Proved => {}
-            Decision::Refuted(refutation) => return Err(refutation),
-            Decision::Open(why) => {
-                warnings.push(not_proved(&format!("the history is {model}"), &why))
+        let why = match prover.decide(isolation_of(model.name())) {
+            Decision::Proved => continue,
+            Decision::Refuted(refutation) => return Searched::Refuted(refutation),
+            Decision::OutOfSteps => {
+                "the search reached its step limit. Try a shorter history, or fewer clients"
+                    .to_owned()
             }
-        }
+            Decision::Open(why) => why,
+        };
+        warnings.push(not_proved(&format!("the history is {model}"), &why));
     }
-    Ok(warnings)
+    match &prover.versions {
+        Ok(versions) if warnings.is_empty() && versions.has_dependencies(history) => {
+            Searched::Proved
+        }
+        _ => Searched::Open(warnings),
+    }
 }
 
 fn implies(stronger: &str, weaker: &str) -> bool {
@@ -81,7 +97,12 @@ struct Prover<'a> {
     versions: Result<Versions, Mismatch>,
 }
 
-impl Prover<'_> {
+impl<'a> Prover<'a> {
+    fn new(history: &'a CompactHistory) -> Self {
+        let versions = Versions::new(history);
+        Self { history, versions }
+    }
+
     fn decide(&self, model: &str) -> Decision {
         if let Some(exact) = EXACT.into_iter().find(|(name, ..)| *name == model) {
             return self.decide_by_rule(exact);
@@ -100,26 +121,51 @@ impl Prover<'_> {
         }
     }
 
-    fn decide_by_rule(
-        &self,
-        (model, isolation, order): (&'static str, Isolation, Order),
-    ) -> Decision {
+    /// Decides the whole history. If that is too hard, decides each part with keys of its own.
+    fn decide_by_rule(&self, rule: Rule) -> Decision {
+        let whole = self.decide_whole(rule);
+        if !matches!(whole, Decision::OutOfSteps) {
+            return whole;
+        }
+        let parts = self.history.parts();
+        if parts.len() == 1 {
+            return whole;
+        }
+        // The executions of the parts can follow each other, unless sessions or real time link them.
+        let (.., order) = rule;
+        let mut is_proved = order == Order::Any;
+        for part in &parts {
+            match Prover::new(part).decide_whole(rule) {
+                refuted @ Decision::Refuted(_) => return refuted,
+                decision => is_proved &= matches!(decision, Decision::Proved),
+            }
+        }
+        if is_proved { Decision::Proved } else { whole }
+    }
+
+    /// If clocks disagree, times mislead the search. Most stores keep the order of each session even
+    /// where the model does not demand it, so that order is the second guide.
+    fn decide_whole(&self, rule @ (.., order): Rule) -> Decision {
+        match self.search(rule, order) {
+            Decision::OutOfSteps if order == Order::Any => self.search(rule, Order::Process),
+            decision => decision,
+        }
+    }
+
+    /// Searches among the executions that keep the order `kept`, which includes that of the rule.
+    fn search(&self, (model, isolation, order): Rule, kept: Order) -> Decision {
         let history = self.history;
         let refuted = |evidence| Decision::Refuted(Refutation { model, evidence });
         let versions = match &self.versions {
             Ok(versions) => versions,
             Err(Mismatch::Ambiguous(why)) => return Decision::Open(why.clone()),
-            Err(Mismatch::Impossible(text, ends)) => {
-                return refuted(Evidence::Text(text.clone(), ends.clone()));
-            }
+            Err(Mismatch::Impossible(why)) => return refuted(Evidence::Text(why.clone())),
         };
-        if let Some(Mismatch::Impossible(text, ends)) = &versions.interleaved
+        if let Some(Mismatch::Impossible(why)) = &versions.interleaved
             && isolation > Isolation::ReadCommitted
         {
-            return refuted(Evidence::Text(text.clone(), ends.clone()));
+            return refuted(Evidence::Text(why.clone()));
         }
-        let initial = versions.all[..history.keys.len()].iter();
-        let initial: Vec<usize> = initial.map(|version| version.value).collect();
         // For these models, the replay trusts `visibility`, which saw no skipped read. A serial
         // execution satisfies them all.
         let trusts_visibility =
@@ -134,16 +180,21 @@ impl Prover<'_> {
         // Without it, one of 10,000 reached the step limit after 21,000 reversals.
         let mut lag = (order == Order::RealTime || isolation.reads_snapshots()).then_some(0);
         loop {
-            let outcome = match known_edges(history, versions, isolation, order, lag) {
+            let outcome = match known_edges(history, versions, isolation, kept, lag) {
                 Ok(schedule) => search(history, versions, isolation, schedule),
                 Err(cycle) => Outcome::Refuted(cycle, Vec::new()),
             };
             let assumed = lag.filter(|_| order != Order::RealTime);
             match (outcome, assumed) {
                 (Outcome::Refuted(cycle, choices), Some(assumed))
-                    if cites_real_time(&cycle, &choices) =>
+                    if cites(Cause::RealTime, &cycle, &choices) =>
                 {
                     lag = Some((4 * assumed).max(16));
+                }
+                (Outcome::Refuted(cycle, choices), _)
+                    if kept != order && cites(Cause::Session, &cycle, &choices) =>
+                {
+                    return Decision::OutOfSteps;
                 }
                 (Outcome::Refuted(cycle, choices), _) => {
                     return refuted(
@@ -161,7 +212,7 @@ impl Prover<'_> {
                     );
                 }
                 (Outcome::Found(events), _)
-                    if replay::explains(&events, history, &initial, replayed, order) =>
+                    if replay::explains(&events, history, replayed, order) =>
                 {
                     return Decision::Proved;
                 }
@@ -170,10 +221,7 @@ impl Prover<'_> {
                     let why = why.unwrap_or("the execution that it found failed its replay");
                     return Decision::Open(why.to_owned());
                 }
-                (Outcome::OutOfSteps, _) => return Decision::Open(
-                    "the search reached its step limit. Try a shorter history, or fewer clients"
-                        .to_owned(),
-                ),
+                (Outcome::OutOfSteps, _) => return Decision::OutOfSteps,
             }
         }
     }

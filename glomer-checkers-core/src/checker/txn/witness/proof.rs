@@ -4,8 +4,8 @@ use super::history::CompactHistory;
 use super::schedule::{Cause, Edge};
 use super::search::{Basis, Choice, premises};
 use super::versions::Versions;
-use crate::checker::txn::txn_history::Sentence;
-use crate::checker::txn::why::{Dependency, Evidence};
+use crate::checker::txn::why::{Dependency, Evidence, ForcedOrder, Sentence};
+use crate::edn::Edn;
 use crate::history::Excerpt;
 
 pub(super) struct Proof<'a> {
@@ -29,10 +29,13 @@ impl Proof<'_> {
         Evidence::Proof(orders.collect(), self.dependencies(&cycle))
     }
 
-    fn forced_order(&self, choice: &Choice) -> Option<Sentence> {
+    fn forced_order(&self, choice: &Choice) -> Option<ForcedOrder> {
         let writer = |version: usize| Some(self.end(self.versions.all[version].writer?));
         let (first, second) = (writer(choice.first)?, writer(choice.second)?);
-        let mut ends = vec![first, second];
+        let key = self.key(choice.first);
+        let text = format!("T{first} must have written key {key} before T{second}");
+        let claim = Sentence::new(text, vec![first, second], Some(key.0));
+        let mut argument = claim.clone();
         let why = match &choice.basis {
             Basis::Known | Basis::Guess => return None,
             Basis::Reversed(_) => {
@@ -40,7 +43,10 @@ impl Proof<'_> {
             }
             Basis::Forced { path, reader } => {
                 let steps = self.dependencies(path);
-                ends.extend(steps.iter().map(|step| step.to));
+                argument.ends.extend(steps.iter().map(|step| step.to));
+                argument
+                    .keys
+                    .extend(steps.iter().filter_map(|step| step.key.clone()));
                 let mut reasons: Vec<String> = steps.into_iter().map(|step| step.why).collect();
                 reasons.extend(reader.map(|reader| {
                     format!(
@@ -52,11 +58,8 @@ impl Proof<'_> {
                 reasons.join("; ")
             }
         };
-        let text = format!(
-            "T{first} must have written key {} before T{second}: {why}",
-            self.key(choice.first)
-        );
-        Some(Sentence { text, ends })
+        argument.text = format!("{}: {why}", claim.text);
+        Some(ForcedOrder { claim, argument })
     }
 
     fn dependencies(&self, edges: &[Edge]) -> Vec<Dependency> {
@@ -76,9 +79,18 @@ impl Proof<'_> {
                 to,
                 relation: relation.to_owned(),
                 why,
+                key: self.key_of(run[0].cause),
             }
         });
         steps.collect()
+    }
+
+    fn key_of(&self, cause: Cause) -> Option<Edn> {
+        let version = match cause {
+            Cause::Read(version) | Cause::Listed(version) => version,
+            _ => self.choices[cause.choice()?].first,
+        };
+        Some(self.key(version).0.clone())
     }
 
     /// Returns Elle's name for a dependency, and its reason.

@@ -11,15 +11,14 @@ use super::schedule::{Event, Phase};
 use crate::checker::txn::clean::Order;
 use crate::history::OpType;
 
-/// Returns whether the events explain the history. `initial` has the first value of each key.
+/// Returns whether the events explain the history.
 pub(super) fn explains(
     events: &[Event],
     history: &CompactHistory,
-    initial: &[usize],
     isolation: Isolation,
     order: Order,
 ) -> bool {
-    let mut logs: Vec<Vec<usize>> = initial.iter().map(|&value| vec![value]).collect();
+    let mut logs: Vec<Vec<usize>> = history.keys.iter().map(|key| vec![key.null]).collect();
     let mut was_committed = vec![false; history.values.len()];
     let mut written_at = vec![None; history.keys.len()];
     let mut started_at = vec![None; history.txns.len()];
@@ -53,7 +52,7 @@ pub(super) fn explains(
                     }
                     Some(own) => own.last() == Some(&value),
                     None if isolation.reads_snapshots() => logs[key].last() == Some(&value),
-                    None => was_committed[value] || value == initial[key],
+                    None => was_committed[value] || value == history.keys[key].null,
                 };
                 if !is_explained {
                     return false;

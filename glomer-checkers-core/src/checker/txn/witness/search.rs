@@ -362,11 +362,11 @@ pub(super) fn premises(
     found
 }
 
-/// Returns whether a refutation depends on real time.
-pub(super) fn cites_real_time(cycle: &[Edge], choices: &[Choice]) -> bool {
+/// Returns whether a refutation depends on an edge with this cause.
+pub(super) fn cites(cause: Cause, cycle: &[Edge], choices: &[Choice]) -> bool {
     let cited = premises(cycle, choices, Basis::edges);
     let edges = cited
         .iter()
         .flat_map(|&choice| choices[choice].basis.edges());
-    edges.chain(cycle).any(|edge| edge.cause == Cause::RealTime)
+    edges.chain(cycle).any(|edge| edge.cause == cause)
 }

@@ -9,6 +9,7 @@
 use rustc_hash::FxHashMap;
 
 use super::history::{Access, CompactHistory};
+use crate::checker::txn::why::Sentence;
 use crate::history::{Excerpt, OpType};
 
 const UNRANKED: usize = usize::MAX;
@@ -42,8 +43,8 @@ pub(super) struct Versions {
 pub(super) enum Mismatch {
     /// The history does not show which write a read saw.
     Ambiguous(String),
-    /// Committed transactions cannot cause a read. Has the ends of the transactions in the text.
-    Impossible(String, Vec<usize>),
+    /// Committed transactions cannot cause a read.
+    Impossible(Sentence),
 }
 
 /// What the history says about a value.
@@ -90,6 +91,19 @@ impl Versions {
     /// Returns whether the history itself shows this order of two versions of a key.
     pub(super) fn is_known_order(&self, first: usize, second: usize) -> bool {
         self.all[first].rank < self.all[second].rank
+    }
+
+    /// Returns whether a read saw or missed the write of a transaction that succeeded.
+    pub(super) fn has_dependencies(&self, history: &CompactHistory) -> bool {
+        self.all.iter().any(|version| {
+            let mut misses = self.all[version.key].readers.iter();
+            version.writer.is_some_and(|writer| {
+                history.txns[writer].is_ok()
+                    && (self.skipped.is_some()
+                        || !version.readers.is_empty()
+                        || misses.any(|&reader| reader != writer))
+            })
+        })
     }
 
     fn add_writes(
@@ -189,7 +203,12 @@ impl Versions {
                         .into_iter()
                         .chain(writer)
                         .map(|txn| history.txns[txn].end);
-                    Err(Mismatch::Impossible(text, ends.collect()))
+                    let key = Some(&history.keys[key].name);
+                    Err(Mismatch::Impossible(Sentence::new(
+                        text,
+                        ends.collect(),
+                        key,
+                    )))
                 };
                 let version = match (written.get(&key), origin.version) {
                     (Some(&own), _) if own != value => {
@@ -218,13 +237,7 @@ impl Versions {
                         return impossible("which its writer replaced before committing");
                     }
                     (None, None) if origin.is_aborted => return impossible("whose writer failed"),
-                    // A register may begin with any one value.
-                    (None, None)
-                        if self.all[key].readers.is_empty() || self.all[key].value == value =>
-                    {
-                        self.all[key].value = value;
-                        key
-                    }
+                    (None, None) if value == history.keys[key].null => key,
                     (None, None) => return impossible("which no transaction wrote"),
                 };
                 self.all[version].readers.push(id);
@@ -297,5 +310,5 @@ fn torn_list(
         Excerpt(&key.name),
         Excerpt(&history.values[element])
     );
-    Mismatch::Impossible(text, ends)
+    Mismatch::Impossible(Sentence::new(text, ends, Some(&key.name)))
 }
