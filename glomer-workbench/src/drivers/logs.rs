@@ -267,7 +267,12 @@ impl NodeLogs {
             };
             errors.read(node, &*log, exact_marks)?;
             let log = String::from_utf8_lossy(&log);
-            run.journal.stderr.panics.extend(panics::find(node, &log));
+            let has_ended = run
+                .problem
+                .as_ref()
+                .is_some_and(|problem| problem.node.as_ref() == Some(node));
+            let panics = panics::find(node, &log, has_ended || stuck.contains(&index));
+            run.journal.stderr.panics.extend(panics);
             if stuck.contains(&index) {
                 let lines = of_each_kind(&log, |end| {
                     let mark = marks.get(marks.partition_point(|(_, length)| *length < end));

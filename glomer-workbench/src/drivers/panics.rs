@@ -18,17 +18,20 @@ struct Language {
     /// Text that each report has.
     mark: &'static str,
     is_exception: bool,
+    /// Whether the report counts only if its node has ended or is stuck.
+    is_ambiguous: bool,
     /// Reads a report from the log before the mark and the log after it. Returns `None` for other text.
     read: fn(&str, &str) -> Option<Report>,
 }
 
 #[rustfmt::skip]
-const LANGUAGES: [Language; 5] = [
-    Language { mark: " panicked at ", is_exception: false, read: rust },
-    Language { mark: "\n\ngoroutine ", is_exception: false, read: go },
-    Language { mark: TRACEBACK, is_exception: true, read: python },
-    Language { mark: "Exception in thread \"", is_exception: true, read: java },
-    Language { mark: "\n\nNode.js v", is_exception: true, read: node_js },
+const LANGUAGES: [Language; 6] = [
+    Language { mark: " panicked at ", is_exception: false, is_ambiguous: false, read: rust },
+    Language { mark: "\n\ngoroutine ", is_exception: false, is_ambiguous: false, read: go },
+    Language { mark: TRACEBACK, is_exception: true, is_ambiguous: false, read: python_thread },
+    Language { mark: TRACEBACK, is_exception: true, is_ambiguous: true, read: python_main },
+    Language { mark: "Exception in thread \"", is_exception: true, is_ambiguous: false, read: java },
+    Language { mark: "\n\nNode.js v", is_exception: true, is_ambiguous: false, read: node_js },
 ];
 
 /// ```text
@@ -76,42 +79,63 @@ fn go(before: &str, after: &str) -> Option<Report> {
 ///   File "/src/node.py", line 16, in read
 /// KeyError: 7
 /// ```
-fn python(before: &str, after: &str) -> Option<Report> {
+fn python_thread(before: &str, after: &str) -> Option<Report> {
     const UNCAUGHT: [&str; 4] = [
         "Exception in thread ",
         "Exception ignored in thread ",
         "Exception in callback ",
         "Task exception was never retrieved",
     ];
-    let is_frame = |line: &&str| line.starts_with(' ');
-    // A program may also print an exception that it has handled. That traceback begins in the handling function.
+    // A program may also print an exception that it has handled. That traceback has no such header.
+    let before = before.trim_end_matches("  + Exception Group ");
     let mut headers = before
         .lines()
         .rev()
         .take(3)
-        .take_while(|line| !is_frame(line));
+        .take_while(|line| !line.starts_with(' '));
     let is_uncaught = headers.any(|line| UNCAUGHT.iter().any(|words| line.contains(words)))
-        || after.lines().next()?.ends_with(", in <module>");
-    if !is_uncaught {
-        return None;
-    }
-    let mut lines = after.lines().take(LINES);
-    // In a chain of exceptions, the program has handled all but the last one.
-    let (frames, message) = loop {
-        let frames: Vec<&str> = lines.clone().take_while(is_frame).collect();
-        let message = lines.nth(frames.len())?;
-        let link = lines.nth(1).unwrap_or_default();
-        if !link.contains("he above exception") || lines.nth(1) != Some(TRACEBACK.trim_end()) {
-            break (frames, message);
-        }
+        || after.lines().next()?.ends_with(", in _bootstrap_inner");
+    is_uncaught.then(|| traceback(after))?
+}
+
+/// The main thread prints no header, so its traceback looks like one that the top level has handled.
+fn python_main(_: &str, after: &str) -> Option<Report> {
+    after
+        .lines()
+        .next()?
+        .ends_with(", in <module>")
+        .then(|| traceback(after))?
+}
+
+/// Reads a traceback of Python, between whose lines other threads may have written.
+fn traceback(text: &str) -> Option<Report> {
+    let names_exception = |line: &&str| {
+        let name = line.split(':').next().unwrap_or_default();
+        !name.contains(' ')
+            && ["Error", "Exception", "Group"]
+                .iter()
+                .any(|end| name.ends_with(end))
     };
-    let files = frames.iter().filter_map(|line| {
+    let all = text.lines().take(LINES);
+    let all: Vec<&str> = all
+        .map(|line| line.strip_prefix("  | ").unwrap_or(line))
+        .collect();
+    // In a chain of exceptions, the program has handled all but the last one.
+    let is_link = |line: &&str| line.contains("he above exception");
+    let lines = all
+        .split(|line| line.ends_with(TRACEBACK.trim_end()))
+        .find(|lines| !lines.iter().rev().take(2).any(is_link))?;
+    let end = lines
+        .iter()
+        .position(names_exception)
+        .or_else(|| lines.iter().position(|line| !line.starts_with(' ')))?;
+    let files = lines[..end].iter().filter_map(|line| {
         let (file, rest) = line.strip_prefix("  File \"")?.split_once("\", line ")?;
         Some(format!("{file}:{}", rest.split(',').next()?))
     });
     // The innermost frame outside of libraries.
     let place = files.max_by_key(|file| !file.contains("/lib/python"));
-    Some((place, message.to_owned()))
+    Some((place, lines[end].to_owned()))
 }
 
 /// ```text
@@ -137,8 +161,11 @@ fn node_js(before: &str, _: &str) -> Option<Report> {
     let lines = before.rsplit('\n').take(LINES);
     // The report begins with the source location, the code there, and a line that points into that code.
     let is_pointer = |line: &str| line.trim_start().starts_with('^');
-    let mut report: Vec<&str> = lines.clone().take_while(|line| !is_pointer(line)).collect();
-    let thrown_at = lines.clone().nth(report.len() + 2)?;
+    let pointer = lines.clone().position(is_pointer);
+    // An error at the end of JSON has nothing to point to, and begins after an empty line.
+    let length = pointer.or_else(|| lines.clone().position(|line| line.trim().is_empty()))?;
+    let mut report: Vec<&str> = lines.clone().take(length).collect();
+    let thrown_at = lines.clone().nth(length + 2)?;
     report.reverse();
     let message = report.iter().find(|line| !line.is_empty())?;
     let frames = report
@@ -176,10 +203,14 @@ pub(super) fn first_offset(log: &[u8]) -> Option<usize> {
     reports(&log).first().map(|(at, ..)| *at)
 }
 
-/// Returns the first panic at each source location in the log of a node.
-pub(super) fn find(node: &str, log: &str) -> Vec<Panic> {
+/// Returns the first panic at each source location in the log of a node. `has_stopped` says that the node has
+/// ended by itself, or is stuck.
+pub(super) fn find(node: &str, log: &str, has_stopped: bool) -> Vec<Panic> {
     let mut panics: Vec<Panic> = Vec::new();
     for (_, language, (place, message)) in reports(log) {
+        if language.is_ambiguous && !has_stopped {
+            continue;
+        }
         let place = place.map(|place| excerpt(place.as_bytes()));
         if let Some(known) = panics.iter_mut().find(|known| known.place == place) {
             known.count += 1;
@@ -237,6 +268,22 @@ mod tests {
                 "/a/node.py:7 KeyError: 7",
             ),
             (
+                &format!(
+                    "Exception in thread a:\n{}",
+                    python.replace("    go()\n", "handling echo\n    go()\n")
+                ),
+                "/a/node.py:7 KeyError: 7",
+            ),
+            (
+                "Exception in thread a:\n  + Exception Group Traceback (most recent call last):\n  |   File \"/a/node.py\", \
+                 line 8, in all\n  |     wait()\n  | ExceptionGroup: no\n  +-+--- 1 ---\n",
+                "/a/node.py:8 ExceptionGroup: no",
+            ),
+            (
+                "<anonymous_script>:1\n{\n \n\nSyntaxError: no\n    at read (/a/n.js:8:20)\n\nNode.js v20.1.0\n",
+                "/a/n.js:8:20 SyntaxError: no",
+            ),
+            (
                 "Exception in thread \"w\" java.lang.Error: no\n\tat java.base/java.util.List.get(List.java:4)\n\
                  \tat Node.read(Node.java:16)\n",
                 "Node.java:16 java.lang.Error: no",
@@ -247,7 +294,7 @@ mod tests {
                 "/a/n.js:1:9 Error: no",
             ),
         ] {
-            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"))[..] else {
+            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"), true)[..] else {
                 panic!("{log}");
             };
             let place = panic.place.as_deref().unwrap();
@@ -260,7 +307,19 @@ mod tests {
             "dump\n\ngoroutine 1 [running]:\n",
             "java.lang.Error: no\n\tat Node.read(Node.java:16)\n",
         ] {
-            assert_eq!(find("n0", handled), []);
+            assert_eq!(find("n0", handled, true), []);
         }
+    }
+
+    #[test]
+    fn the_top_level_may_have_handled_its_exception_unless_the_node_has_stopped() {
+        let log = format!(
+            "{TRACEBACK}  File \"/a/node.py\", line 5, in <module>\n    read()\nKeyError: 7\n"
+        );
+        assert_eq!(find("n0", &log, false), []);
+        assert_eq!(
+            find("n0", &log, true)[0].place.as_deref(),
+            Some("/a/node.py:5")
+        );
     }
 }
