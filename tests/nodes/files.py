@@ -26,6 +26,26 @@ def mapped(syncs: bool) -> None:
             memory.flush()
 
 
+def set_attributes() -> None:
+    if HAS_TAGS:
+        os.setxattr("a", "user.tag", b"tag")
+    os.chmod("a", 0o400)
+    os.utime("a", (1000, 1000))
+    sync("a")
+
+
+def attributes(path: str) -> str:
+    about = os.stat(path)
+    tag = os.getxattr(path, "user.tag").decode() if HAS_TAGS else "tag"
+    return f" mode {about.st_mode & 0o777:o}, time {about.st_mtime:.0f}, {tag}"
+
+
+try:
+    os.setxattr(os.environ["GLOMER_DISK"], "user.tag", b"")
+    HAS_TAGS = True
+except OSError:
+    HAS_TAGS = False
+
 # Each scenario begins with the durable file `a`, which holds "old", and the durable folder `d`.
 SCENARIOS = {
     "append": lambda: put("a", b"12", os.O_APPEND),
@@ -47,6 +67,7 @@ SCENARIOS = {
     "rename out of a removed folder": lambda: (
         os.renames("a", "d/a"), os.mkdir("e"), sync("."), os.renames("d/a", "e/a"), sync(".")
     ),
+    "attributes": set_attributes,
     "rotation": lambda: (os.rename("a", "b"), put("a", b"x", 0, True)),
     "links": lambda: (os.link("a", "b"), os.symlink("a", "c"), sync("."), put("b", b"1", os.O_APPEND, True)),
 }
@@ -61,7 +82,8 @@ def contents(folder: str) -> str:
 folders = {name: os.path.join(os.environ["GLOMER_DISK"], name) for name in SCENARIOS}
 for name, folder in folders.items():
     if os.path.exists(folder):
-        print(json.dumps([name, contents(folder)]), file=sys.stderr)
+        found = contents(folder) + (attributes(folder + "/a") if name == "attributes" else "")
+        print(json.dumps([name, found]), file=sys.stderr)
         shutil.rmtree(folder)
     os.makedirs(folder + "/d")
     put(folder + "/a", b"old")

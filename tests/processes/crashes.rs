@@ -262,6 +262,7 @@ const OUTCOMES: &[(&str, &[&str])] = &[
     ("rename of an unsynced file", &["a=", "a=x"]),
     ("rename between folders", &["d/a=old"]),
     ("rename out of a removed folder", &["e/a=old"]),
+    ("attributes", &["a=old mode 400, time 1000, tag"]),
     ("rotation", &["a=x b=old"]),
     ("links", &["a=old1 b=old1 c=old1"]),
 ];
@@ -333,7 +334,7 @@ fn a_power_loss_warns_of_nodes_without_files() {
         "never-syncs",
     );
     assert!(
-        code == Some(0) && text.contains("no node changed a file in its disk folder"),
+        code == Some(0) && text.contains("no node wrote to a file in its disk folder"),
         "{text}"
     );
 }
@@ -344,6 +345,64 @@ fn the_fault_is_in_no_set_and_is_refused_in_real_time() {
     let (code, text) = glomer(&sandbox(STORES), "-w g-set --nemesis power-loss", "appends");
     assert!(
         code == Some(255) && text.contains("power losses need virtual time"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_node_that_cannot_restart_names_what_it_had_not_synced() {
+    if !has_tracer() {
+        return;
+    }
+    // This node notices that its set has become empty.
+    let node = STORES
+        .replace(
+            "elements = load()",
+            "elements = load()\nassert elements or not os.path.exists(PATH + '.used')",
+        )
+        .replace(
+            "    if HOW != ",
+            "    write(PATH + '.used', 0, [])\n    if HOW != ",
+        );
+    let options = format!(
+        "{SEARCH} --nemesis power-loss --runs 20 --until-failure --jobs 1 --shrink-limit 1"
+    );
+    let (code, text) = glomer(&sandbox(&node), &options, "renames-unsynced-file");
+    assert_eq!(code, Some(255), "{text}");
+    let (_, why) = text
+        .split_once("Why: n0 ended by itself: exit code 1, while it restarted")
+        .expect(&text);
+    let (why, _) = why.split_once("Operations and faults").expect(&text);
+    assert!(why.contains("had not synced its write to `set`"), "{text}");
+}
+
+#[test]
+fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
+    let sandbox = sandbox(STORES);
+    let (code, text) = replay(
+        &sandbox,
+        0,
+        crash("kill", "#glomer/crsh {:after-steps 1}"),
+        "appends",
+    );
+    assert!(
+        code == Some(255) && text.contains("use #glomer/crash"),
+        "{text}"
+    );
+
+    replay(
+        &sandbox,
+        0,
+        crash("kill", "#glomer/crash {:after-steps 1}"),
+        "appends",
+    );
+    let (_, text) = glomer(
+        &sandbox,
+        "--schedule run.json --clock real --recovery-time 0 --probes false",
+        "appends",
+    );
+    assert!(
+        text.contains("no kill lands inside a turn in real time"),
         "{text}"
     );
 }

@@ -119,9 +119,13 @@ fn nodes_and_their_children_end_with_a_killed_command() {
 
 /// Runs a short test of a node where `glomer-clock` is not available, as on macOS or in Docker.
 fn without_tracer(sandbox: &Sandbox, node: &str) -> Output {
+    without_tracer_with(sandbox, node, "")
+}
+
+fn without_tracer_with(sandbox: &Sandbox, node: &str, options: &str) -> Output {
     let mut test = sandbox.command(
         &script(sandbox, node),
-        "--node-count 1 --time-limit 1 --seed 1",
+        &format!("--node-count 1 --time-limit 1 --seed 1 {options}"),
     );
     // The filter applies to one thread and to the processes that it starts.
     let run = thread::spawn(move || {
@@ -129,6 +133,18 @@ fn without_tracer(sandbox: &Sandbox, node: &str) -> Output {
         test.output().unwrap()
     });
     run.join().unwrap()
+}
+
+#[test]
+fn without_a_tracer_a_power_loss_is_refused() {
+    let node = format!("#!/bin/sh\nexec '{FLOOD}'\n");
+    let output = without_tracer_with(&Sandbox::new(), &node, "--nemesis power-loss");
+    let printed = stderr(&output);
+    assert_eq!(output.status.code(), Some(255), "{printed}");
+    assert!(
+        printed.contains("the fault `power-loss` needs the tracer"),
+        "{printed}"
+    );
 }
 
 #[test]

@@ -217,6 +217,10 @@ impl Case {
             all.push("the final crash of the schedule has no effect without the probes, so the replay may pass although \
                  its failure is not fixed".to_owned());
         }
+        if !self.is_virtual() && schedule.has_crashes() {
+            all.push("no kill lands inside a turn in real time, so the replay may pass although its failure is not fixed; \
+                 use --clock virtual".to_owned());
+        }
         let reversed = schedule
             .faults
             .iter()

@@ -4,25 +4,41 @@ use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::CrashEvent;
+use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_runtime::sim::{Crash, CrashCause};
 
 use super::{cited_times, is_small, seconds};
 
 /// Adds the crash that concerns a reason, if one does.
 pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
-    let Some(CrashEvent {
-        time, node, crash, ..
-    }) = concerning(&reason, run)
-    else {
+    let Some(event @ CrashEvent { node, crash, .. }) = concerning(&reason, run) else {
         return with_restart(reason, run);
     };
-    let mut reason = reason.conclude(&format!("At {}, {node} {crash}.", seconds(*time)));
+    let mut reason = reason.conclude(&sentence(event));
     reason.name_nodes([node.as_str()]);
     if run.violation.is_some() && crash.was_seen {
         reason.conclude(Crash::ADVICE)
     } else {
         reason
     }
+}
+
+fn sentence(event: &CrashEvent) -> String {
+    format!(
+        "At {}, {} {}.",
+        seconds(event.time),
+        event.node,
+        event.crash
+    )
+}
+
+/// Describes the crash that a node may have stumbled over, if the node has ended by itself.
+pub(crate) fn before_end(run: &Run) -> Option<String> {
+    let problem = run.problem.as_ref()?;
+    if !matches!(problem.kind, ProblemKind::Crashed { .. }) {
+        return None;
+    }
+    concerning(&Reason::new(problem.headline()), run).map(sentence)
 }
 
 /// Adds a crash that lost no write, if a node of a small run had one during the failure. The node may have

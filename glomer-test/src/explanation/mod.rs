@@ -4,7 +4,7 @@
 //! happened to the messages that carried a missing value.
 
 mod copied_requests;
-mod crashes;
+pub(crate) mod crashes;
 pub mod diagram;
 pub(crate) mod error_codes;
 pub mod fields;

@@ -17,6 +17,7 @@ use super::{Ending, Expectations, Results};
 use crate::case::Case;
 use crate::checks::answers::{Lack, Missing};
 use crate::checks::verdicts::Verdicts;
+use crate::explanation::crashes;
 use crate::explanation::incident::without_backtraces;
 use crate::explanation::stderr;
 use crate::judge::finding::{Finding, Identity, Kind};
@@ -332,7 +333,11 @@ impl Tested {
     pub fn why(&self) -> String {
         let why = match self.detailed_problem() {
             Some(problem) if !self.has_reason(Kind::RefusedStart) => {
-                format!("Why: {}", problem.to_string().trim_end())
+                let why = format!("Why: {}", problem.to_string().trim_end());
+                match crashes::before_end(&self.run) {
+                    Some(crash) => format!("{why}\n\n{crash}"),
+                    None => why,
+                }
             }
             _ => self.results.why.brief(),
         };

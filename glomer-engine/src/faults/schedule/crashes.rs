@@ -73,7 +73,8 @@ impl Schedule {
     }
 
     /// Returns whether a node may end inside a turn, or lose power.
-    pub(crate) fn has_crashes(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_crashes(&self) -> bool {
         self.faults.iter().any(|fault| match fault.meaning() {
             Meaning::FinalCrash(crash) => crash != FinalCrash::AfterTurn,
             meaning => meaning == Meaning::Crash,
@@ -129,6 +130,9 @@ impl Details {
     pub(super) fn from_value(value: &Edn) -> Result<Option<Details>, String> {
         let entries = match value {
             Edn::Tagged(tag, entries) if tag == CRASH => &**entries,
+            Edn::Tagged(tag, _) if tag.starts_with("glomer/") => {
+                return Err(format!("the tag #{tag} is unknown; use #{CRASH}"));
+            }
             _ => return Ok(None),
         };
         let invalid = || {

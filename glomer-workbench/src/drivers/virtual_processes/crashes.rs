@@ -18,7 +18,7 @@ use super::node::NodeSlot;
 /// Maximum number of undone changes in the record of a crash.
 const MAX_UNSYNCED: usize = 100;
 
-const NO_FILES: &str = "`power-loss` was no more than a kill, because no node changed a file in its disk folder; \
+const NO_FILES: &str = "`power-loss` was no more than a kill, because no node wrote to a file in its disk folder; \
     store data in the folder that GLOMER_DISK names";
 
 pub(super) struct Crashes {
@@ -28,7 +28,7 @@ pub(super) struct Crashes {
     pub(super) drops_unsynced: bool,
     /// The disks of the nodes that have started, if `drops_unsynced`.
     disks: BTreeMap<usize, DurableDisk>,
-    has_seen_file: bool,
+    has_seen_write: bool,
     /// The crashes, with times since the start of the run.
     all: Vec<(Duration, String, Crash)>,
     /// The things that kept a power loss from dropping data.
@@ -42,7 +42,7 @@ impl Crashes {
             are_possible: plan.has_crashes(),
             drops_unsynced: plan.drops_unsynced(),
             disks: BTreeMap::new(),
-            has_seen_file: false,
+            has_seen_write: false,
             all: Vec::new(),
             unknown: BTreeSet::new(),
         }
@@ -62,7 +62,7 @@ impl Crashes {
 
     /// Follows a step of a node.
     pub(super) fn follow(&mut self, node: usize, step: &Step) -> io::Result<()> {
-        self.has_seen_file |= matches!(step, Step::Create(_));
+        self.has_seen_write |= matches!(step, Step::Write { .. } | Step::Map(_));
         let Some(disk) = self.disks.get_mut(&node) else {
             return Ok(());
         };
@@ -101,7 +101,7 @@ impl Crashes {
     /// Returns a warning if the power losses had nothing to drop.
     pub(super) fn warning(&self) -> Option<&'static str> {
         let mut causes = self.all.iter().map(|(.., crash)| crash.cause);
-        (!self.has_seen_file && causes.any(|cause| cause == CrashCause::PowerLoss))
+        (!self.has_seen_write && causes.any(|cause| cause == CrashCause::PowerLoss))
             .then_some(NO_FILES)
     }
 

@@ -1,13 +1,13 @@
 //! Finds out whether the programs of a command speak the clock protocol.
 
 use std::path::Path;
-use std::process::ExitStatus;
+use std::process::{Command, ExitStatus};
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::{fs, io};
 
-use glomer_clock::Error;
+use glomer_clock::{Error, Program};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::{FirstTurnFailure, Problem, ProblemKind};
@@ -155,6 +155,9 @@ pub fn run_traced(
     states: StateUse<'_>,
 ) -> io::Result<Run> {
     if clock.0.get().is_none() {
+        if let Some(fault) = plan.fault_for_tracer() {
+            check_tracer(fault)?;
+        }
         let first = RunControl {
             progress: None,
             ..control
@@ -185,6 +188,21 @@ pub fn run_traced(
         _ => ClockSupport::None,
     };
     run_as(support, plan, turn_latency, launch, logs, control, states)
+}
+
+/// Refuses a fault if this machine cannot run the tracer, even for a shell.
+fn check_tracer(fault: &str) -> io::Result<()> {
+    let reason = match Program::spawn(Command::new("/bin/sh"), 0) {
+        Err(Error::Unsupported) => "it runs only on Linux, on x86-64 or 64-bit Arm".to_owned(),
+        Err(Error::Forbidden { error }) => format!(
+            "this system does not permit ptrace and pidfd_getfd ({error}); start the container with \
+             --security-opt seccomp=unconfined, or set kernel.yama.ptrace_scope to 1 or less"
+        ),
+        _ => return Ok(()),
+    };
+    Err(io::Error::other(format!(
+        "the fault `{fault}` needs the tracer, and {reason}"
+    )))
 }
 
 /// Returns whether a line ends the first turn. Many programs reply to `clock` with `clock_ok`, as

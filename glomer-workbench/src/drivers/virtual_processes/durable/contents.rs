@@ -1,6 +1,6 @@
 //! The durable content of one file: a copy, which each sync brings up to date.
 
-use std::fs::{self, File, Permissions};
+use std::fs::File;
 use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
@@ -24,10 +24,11 @@ const MAX_RANGES: usize = 1_000;
 
 const WHOLE: Range<u64> = 0..u64::MAX;
 
+/// The default is a file that is empty until its first sync.
+#[derive(Default)]
 pub(super) struct Contents {
     /// `None` before the first sync.
     copy: Option<TempPath>,
-    permissions: Permissions,
     /// Where the file may differ from its copy. With a whole copy at each sync, the cost of a log would grow
     /// with the square of its length.
     written: Vec<Range<u64>>,
@@ -44,17 +45,6 @@ struct Resized {
 }
 
 impl Contents {
-    /// Returns the contents of a file that is empty until its first sync.
-    pub(super) fn new(permissions: Permissions) -> Contents {
-        Contents {
-            copy: None,
-            permissions,
-            written: Vec::new(),
-            resized: None,
-            is_mapped: false,
-        }
-    }
-
     /// Notes a write. Without a range, any byte may have changed.
     pub(super) fn write(&mut self, range: Option<Range<u64>>) {
         let range = range.unwrap_or(WHOLE);
@@ -101,7 +91,7 @@ impl Contents {
     pub(super) fn sync(&mut self, path: &Path, copies: &Path) -> io::Result<()> {
         let file = File::open(path)?;
         let copy = self.open_copy(copies)?;
-        let about = file.metadata()?;
+        let length = file.metadata()?.len();
         let changed = self.changed();
         let before = copy.metadata()?.len();
         let mut kept = self
@@ -116,14 +106,13 @@ impl Contents {
         }
         // A file system that compresses may store an overwrite with zeros as a hole, so this copies holes, too.
         for range in changed {
-            let end = range.end.min(kept).min(about.len());
+            let end = range.end.min(kept).min(length);
             for start in (range.start..end).step_by(CHUNK as usize) {
                 copy.write_all_at(&read(&file, &(start..end.min(start + CHUNK)))?, start)?;
             }
         }
-        copy_data(&file, &copy, kept..about.len())?;
-        copy.set_len(about.len())?;
-        self.permissions = about.permissions();
+        copy_data(&file, &copy, kept..length)?;
+        copy.set_len(length)?;
         self.written.clear();
         self.resized = None;
         Ok(())
@@ -206,7 +195,7 @@ impl Contents {
             copy_data(&copy, &file, WHOLE)?;
             file.set_len(copy.metadata()?.len())?;
         }
-        fs::set_permissions(path, self.permissions.clone())
+        Ok(())
     }
 
     /// Notes that the file has its durable content, and that no process uses it.

@@ -5,12 +5,13 @@
 //!
 //! Invariant: where this module cannot follow the node, it keeps all data.
 
+mod attributes;
 mod contents;
 mod names;
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::fs::{self, Permissions};
+use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
@@ -20,6 +21,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::NodeStep;
 use tempfile::TempDir;
 
+use self::attributes::Attributes;
 use self::contents::Contents;
 use self::names::{Change, Id, Names, ROOT};
 use crate::drivers::process::empty_directory;
@@ -36,7 +38,7 @@ const UNSEEN_FILE: &str = "a file whose creation the tracer had not seen";
 
 enum Item {
     File(Contents),
-    Folder(Permissions),
+    Folder,
     Link(PathBuf),
 }
 
@@ -44,6 +46,8 @@ enum Item {
 pub(super) struct DurableDisk {
     folder: PathBuf,
     items: BTreeMap<Id, Item>,
+    /// The attributes of files and folders at their last sync, or at the last power loss.
+    attributes: BTreeMap<Id, Attributes>,
     /// Dropped after `items`, which remove their copies.
     copies: TempDir,
     last_id: Id,
@@ -83,6 +87,7 @@ impl DurableDisk {
         let mut disk = DurableDisk {
             folder: folder.to_owned(),
             items: BTreeMap::new(),
+            attributes: BTreeMap::new(),
             copies: empty_directory()?,
             last_id: ROOT,
             next_sweep: FILES_PER_SWEEP,
@@ -118,9 +123,9 @@ impl DurableDisk {
         let real = self.folder.join(path);
         let about = fs::symlink_metadata(&real)?;
         let item = if about.is_file() {
-            Item::File(Contents::new(about.permissions()))
+            Item::File(Contents::default())
         } else if about.is_dir() {
-            Item::Folder(about.permissions())
+            Item::Folder
         } else if about.is_symlink() {
             Item::Link(fs::read_link(&real)?)
         } else {
@@ -129,6 +134,7 @@ impl DurableDisk {
         if self.last_id >= self.next_sweep {
             let reachable = self.names.retain_reachable();
             self.items.retain(|id, _| reachable.contains(id));
+            self.attributes.retain(|id, _| reachable.contains(id));
             self.next_sweep = self.last_id + FILES_PER_SWEEP.max(self.items.len() as Id);
         }
         self.last_id += 1;
@@ -228,6 +234,7 @@ impl DurableDisk {
             return Ok(());
         };
         self.names.sync_creation(id);
+        self.note_attributes(path, id)?;
         match self.items.get_mut(&id) {
             Some(Item::File(contents)) => {
                 contents.sync(&self.folder.join(path), self.copies.path())?
@@ -237,9 +244,18 @@ impl DurableDisk {
         Ok(())
     }
 
+    fn note_attributes(&mut self, path: &Path, id: Id) -> io::Result<()> {
+        if let Some(Item::File(_) | Item::Folder) = self.items.get(&id) {
+            self.attributes
+                .insert(id, Attributes::read(&self.folder.join(path))?);
+        }
+        Ok(())
+    }
+
     fn sync_all(&mut self) -> io::Result<()> {
         self.names.sync_first(self.names.unsynced_count());
         for (path, id) in self.names.current.paths() {
+            self.note_attributes(&path, id)?;
             if let Some(Item::File(contents)) = self.items.get_mut(&id) {
                 contents.sync(&self.folder.join(path), self.copies.path())?;
             }
@@ -266,6 +282,7 @@ impl DurableDisk {
         let before = self.names.current.paths();
         let mut dropped = Vec::new();
         for (path, id) in &before {
+            self.note_attributes(path, *id)?;
             let Some(Item::File(contents)) = self.items.get_mut(id) else {
                 continue;
             };
@@ -299,7 +316,7 @@ impl DurableDisk {
         for (path, id) in paths.iter().rev() {
             let real = self.folder.join(path);
             let removed = match self.items.get(id) {
-                Some(Item::Folder(_)) => fs::remove_dir(real),
+                Some(Item::Folder) => fs::remove_dir(real),
                 _ => fs::remove_file(real),
             };
             removed.or_else(|error| match error.kind() {
@@ -313,7 +330,9 @@ impl DurableDisk {
     /// Creates all that is durable.
     fn restore(&self) -> io::Result<()> {
         let mut files: BTreeMap<Id, PathBuf> = BTreeMap::new();
-        for (path, id) in self.names.durable.paths() {
+        let paths = self.names.durable.paths();
+        for (path, id) in &paths {
+            let id = *id;
             let real = self.folder.join(path);
             match (self.items.get(&id), files.get(&id)) {
                 (_, Some(first)) => fs::hard_link(first, real)?,
@@ -321,12 +340,15 @@ impl DurableDisk {
                     contents.restore(&real)?;
                     files.insert(id, real);
                 }
-                (Some(Item::Folder(permissions)), None) => {
-                    fs::create_dir_all(&real)?;
-                    fs::set_permissions(real, permissions.clone())?;
-                }
+                (Some(Item::Folder), None) => fs::create_dir_all(real)?,
                 (Some(Item::Link(target)), None) => symlink(target, real)?,
                 (None, None) => {}
+            }
+        }
+        // A folder comes last, because each new name changes its time.
+        for (path, id) in paths.iter().rev() {
+            if let Some(attributes) = self.attributes.get(id) {
+                attributes.write(&self.folder.join(path))?;
             }
         }
         Ok(())
