@@ -19,5 +19,6 @@ mod queue;
 mod searches_agree;
 mod sessions;
 mod strict;
+mod strict_verdicts;
 mod tables;
 mod verdict;

@@ -279,11 +279,12 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
             time: Duration::from_nanos(op.time.max(0).unsigned_abs()),
         };
         let wrong = |error, op: &Entry| {
-            format!(
-                "{error}, in operation {}: {}",
-                invocation.index,
-                op.to_edn()
-            )
+            let located = format!("{error}, in operation {}", invocation.index);
+            // Such an entry was converted from a line of a log, and its user would not recognize it.
+            if invocation.beside(history::LITERAL).is_some() {
+                return located;
+            }
+            format!("{located}: {}", op.to_edn())
         };
         let Process::Client(process) = invocation.process else {
             return Ok(None);

@@ -32,7 +32,8 @@ fn reads(history: &History) -> impl Iterator<Item = (&Edn, &Edn)> {
     ends.flat_map(|op| accesses(op, READ))
 }
 
-/// Returns the invocation's index and the key of the first successful read, or the first write, that fits.
+/// Returns the invocation's index and the key of the first read or write that fits. A read must have
+/// succeeded, and a write must not have failed.
 fn find<'a>(
     history: &'a History,
     function: &'static str,
@@ -41,6 +42,7 @@ fn find<'a>(
     history.pairs().into_iter().find_map(|(start, end)| {
         let op = match function {
             READ => end.filter(|end| end.kind == OpType::Ok)?,
+            _ if end.is_some_and(|end| end.kind == OpType::Fail) => return None,
             _ => start,
         };
         let (key, _) = accesses(op, function).find(|(key, value)| fits(key, value))?;

@@ -20,10 +20,13 @@ use glomer_runtime::Rng;
 
 use self::histories::{Call, Noted, text};
 
-/// Checks a history as a workload, which may be followed by a space and a consistency model.
+/// Checks a history as a workload, which may be followed by a space and a consistency model, and then by
+/// ` from any value` for unknown initial values.
 fn check<Op: Noted>(subject: &str, calls: &[Call<Op>]) -> Verdict {
-    let (workload, model) = subject.split_once(' ').unzip();
     let mut expected = Expected::default();
+    expected.unknown_initial_values = subject.ends_with(" from any value");
+    let subject = subject.trim_end_matches(" from any value");
+    let (workload, model) = subject.split_once(' ').unzip();
     if let Some(model) = model {
         expected.consistency_models = vec![model.parse().unwrap()];
     }

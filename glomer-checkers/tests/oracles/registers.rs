@@ -128,6 +128,36 @@ fn sequential() {
 }
 
 #[test]
+fn unknown_initial_values() {
+    let history = |rng: &Rng| {
+        let initial = [Some(rng.range(1..3)), None];
+        small(rng, initial, |registers, turn| {
+            perform(rng, registers, turn.is_buggy, true)
+        })
+        .0
+    };
+    let values = [None, Some(1), Some(2), Some(3)];
+    for model in ["linearizable", "sequential"] {
+        let precedes = |one: &Call<Op>, other: &Call<Op>| {
+            (model == "linearizable" || one.process == other.process) && one.precedes(other)
+        };
+        compare(
+            &format!("lin-kv {model} from any value"),
+            history,
+            |calls| {
+                let mut initials = values.iter().flat_map(|&x| values.map(|y| [x, y]));
+                let fits = |initial| {
+                    has_order(calls, precedes, |state: &mut Option<Registers>, call| {
+                        step(state.get_or_insert(initial), call)
+                    })
+                };
+                initials.any(fits).into()
+            },
+        );
+    }
+}
+
+#[test]
 fn multi_register() {
     let history = |rng: &Rng| {
         let (calls, _) = small(rng, [None; 2], |registers, turn| {

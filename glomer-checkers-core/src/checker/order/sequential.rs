@@ -2,7 +2,8 @@
 //! each process's order (Lamport, *How to make a multiprocessor computer that correctly executes
 //! multiprocess programs*, 1979).
 //!
-//! The property is not local, so one depth-first search interleaves the processes over all objects. A
+//! The property is not local, so one depth-first search interleaves the processes over all objects that
+//! they link. Parts that share no process and no object get separate searches. A
 //! [`Position`] holds each process's progress, each object's state, and the indeterminate operations
 //! that took effect. The search tries the earliest invocation first, since a valid order is usually
 //! close to real time.
@@ -15,7 +16,8 @@
 //! - A read that is legal now is taken without branching. It changes no state, so delaying it cannot
 //!   make another operation legal.
 //!
-//! If the fingerprints would exceed [`MAX_BYTES`], the verdict is unknown.
+//! If the fingerprints would exceed [`MAX_BYTES`], the verdict is unknown, unless another part, or one
+//! object by itself, has no order.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -40,7 +42,7 @@ const MAX_BYTES: usize = 32 << 20;
 /// after the previous operation of its process, or never.
 ///
 /// Unlike linearizability, sequential consistency is not a local property, so the checker searches
-/// the orders of all objects together. A long history with many concurrent processes may have too
+/// the orders of all objects that processes link together. A long history with many concurrent processes may have too
 /// many orders if it is *not* sequentially consistent. Then the verdict is unknown. The search
 /// stores its visited positions in at most 32 MiB, which is enough for about a million.
 ///
@@ -84,40 +86,15 @@ pub fn sequentially_consistent<M: Model>(
     history: &TypedHistory<M::Op, M::Output>,
     model: &M,
 ) -> Verdict {
-    let mut search = Search {
-        model,
-        initial: Vec::new(),
-        processes: Vec::new(),
-        unknown: Vec::new(),
+    let counts = |operation: &&Operation<M::Op, M::Output>| {
+        operation.outcome != Outcome::Fail || model.shown(operation).is_some()
     };
-    let mut objects: BTreeMap<M::Key, usize> = BTreeMap::new();
-    let mut processes: FxHashMap<u64, usize> = FxHashMap::default();
-    for operation in history {
-        let shown = model.shown(operation);
-        if operation.outcome == Outcome::Fail && shown.is_none() {
-            continue;
-        }
-        let key = model.key(&operation.op);
-        let object = *objects.entry(key).or_insert_with_key(|key| {
-            search.initial.push(Rc::new(model.initial(key)));
-            search.initial.len() - 1
-        });
-        let process = *processes.entry(operation.process).or_insert_with(|| {
-            search.processes.push(Vec::new());
-            search.processes.len() - 1
-        });
-        let step = ProcessOp {
-            operation,
-            object,
-            reads: model.effect(&operation.op, shown) == Effect::Reads,
-        };
-        if shown.is_some() {
-            search.processes[process].push(step);
-        } else if !step.reads {
-            let before = search.processes[process].len();
-            search.unknown.push((process, before, step));
-        }
-    }
+    let operations: Operations<'_, M> = history.iter().filter(counts).collect();
+    let processes: FxHashSet<u64> = operations
+        .iter()
+        .map(|operation| operation.process)
+        .collect();
+    let objects = by_object(model, &operations);
     let words = |operation: &Operation<M::Op, M::Output>| {
         let (words, index) = (
             model.words(&operation.op, model.shown(operation)),
@@ -125,10 +102,10 @@ pub fn sequentially_consistent<M: Model>(
         );
         phrase!("{} ({})", words, aside(index))
     };
-    let (validity, stuck) = search.run();
+    let (validity, stuck) = decide(model, &objects);
     let verdict = Verdict::new(validity)
-        .figure("object-count", search.initial.len())
-        .figure("process-count", search.processes.len());
+        .figure("object-count", objects.len())
+        .figure("process-count", processes.len());
     let heads: Vec<Phrase> = stuck.iter().map(|operation| words(operation)).collect();
     let indices = stuck.iter().map(|operation| operation.invoked.index);
     match validity {
@@ -136,7 +113,8 @@ pub fn sequentially_consistent<M: Model>(
         Validity::Unknown => {
             let reason = Reason::new("too many orders to try");
             let text = format!("The search reached its limit of {} MiB.", MAX_BYTES >> 20);
-            verdict.because(reason.because(text, indices))
+            let remedy = "Check a shorter history, or one with fewer clients or fewer timeouts.";
+            verdict.because(reason.because(text, indices).because(remedy, []))
         }
         Validity::False => {
             let reason = Reason::new("no order of all operations keeps the order of each process");
@@ -147,6 +125,83 @@ pub fn sequentially_consistent<M: Model>(
             verdict.because(reason.says(text))
         }
     }
+}
+
+/// Returns the operations of each object.
+fn by_object<'a, M: Model>(model: &M, operations: &Operations<'a, M>) -> Vec<Operations<'a, M>> {
+    let mut objects: BTreeMap<M::Key, Operations<'a, M>> = BTreeMap::new();
+    for &operation in operations {
+        objects
+            .entry(model.key(&operation.op))
+            .or_default()
+            .push(operation);
+    }
+    objects.into_values().collect()
+}
+
+/// Groups the indices of objects into parts that share no process, the part with the fewest operations first.
+fn parts<M: Model>(objects: &[Operations<'_, M>]) -> Vec<Vec<usize>> {
+    let mut used_by: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
+    for (object, operations) in objects.iter().enumerate() {
+        for operation in operations {
+            used_by.entry(operation.process).or_default().push(object);
+        }
+    }
+    let mut seen = FxHashSet::default();
+    let mut parts = Vec::new();
+    for first in 0..objects.len() {
+        let mut part = Vec::new();
+        let mut open = vec![first];
+        while let Some(object) = open.pop() {
+            if seen.insert(object) {
+                part.push(object);
+                for operation in &objects[object] {
+                    open.extend(used_by.remove(&operation.process).unwrap_or_default());
+                }
+            }
+        }
+        if !part.is_empty() {
+            part.sort_by_key(|&object| objects[object].len());
+            parts.push(part);
+        }
+    }
+    parts.sort_by_cached_key(|part| {
+        part.iter()
+            .map(|&object| objects[object].len())
+            .sum::<usize>()
+    });
+    parts
+}
+
+/// Searches each part by itself, since the orders of the parts can follow each other. Returns the same as
+/// [`Search::run`].
+fn decide<'a, M: Model>(
+    model: &'a M,
+    objects: &[Operations<'a, M>],
+) -> (Validity, Operations<'a, M>) {
+    let search = |part: &[usize]| {
+        let operations = part.iter().flat_map(|&object| &objects[object]);
+        let mut operations: Operations<'a, M> = operations.copied().collect();
+        operations.sort_by_key(|operation| operation.invoked);
+        Search::new(model, operations).run()
+    };
+    let mut result = (Validity::True, Vec::new());
+    for part in parts::<M>(objects) {
+        let found = search(&part);
+        match found.0 {
+            Validity::True => continue,
+            Validity::False => return found,
+            Validity::Unknown => result = found,
+        }
+        // An order of the part would also be one for each of its objects.
+        if part.len() > 1 {
+            let mut alone = part.iter().map(|&object| search(&[object]));
+            if let Some(refuted) = alone.find(|(validity, _)| *validity == Validity::False) {
+                return refuted;
+            }
+        }
+    }
+    result
 }
 
 /// An operation in the order of its process.
@@ -275,6 +330,41 @@ fn is_full(seen: &FxHashSet<u128>) -> bool {
 }
 
 impl<'a, M: Model> Search<'a, M> {
+    fn new(model: &'a M, operations: Operations<'a, M>) -> Self {
+        let mut search = Search {
+            model,
+            initial: Vec::new(),
+            processes: Vec::new(),
+            unknown: Vec::new(),
+        };
+        let mut objects: BTreeMap<M::Key, usize> = BTreeMap::new();
+        let mut processes: FxHashMap<u64, usize> = FxHashMap::default();
+        for operation in operations {
+            let shown = model.shown(operation);
+            let key = model.key(&operation.op);
+            let object = *objects.entry(key).or_insert_with_key(|key| {
+                search.initial.push(Rc::new(model.initial(key)));
+                search.initial.len() - 1
+            });
+            let process = *processes.entry(operation.process).or_insert_with(|| {
+                search.processes.push(Vec::new());
+                search.processes.len() - 1
+            });
+            let step = ProcessOp {
+                operation,
+                object,
+                reads: model.effect(&operation.op, shown) == Effect::Reads,
+            };
+            if shown.is_some() {
+                search.processes[process].push(step);
+            } else if !step.reads {
+                let before = search.processes[process].len();
+                search.unknown.push((process, before, step));
+            }
+        }
+        search
+    }
+
     /// Runs the search. If no order exists, returns the operations that cannot be next at the
     /// furthest position.
     fn run(&mut self) -> (Validity, Operations<'a, M>) {

@@ -38,7 +38,7 @@ enum Order<'a> {
 }
 
 /// The transaction that wrote a value, and whether that was its last write to the key.
-type Writer = (u32, bool);
+pub(super) type Writer = (u32, bool);
 
 /// Returns a cycle of writes. With `with_reads`, reads may be a part of it.
 pub(super) fn cycle(txns: &TxnHistory<'_>, with_reads: bool) -> Option<Vec<Dependency>> {
@@ -70,7 +70,7 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, with_reads: bool) -> Option<Vec<Depen
 }
 
 /// Returns the writer of each value of each key. A value that clients wrote twice has none.
-fn writers<'a>(
+pub(super) fn writers<'a>(
     txns: &TxnHistory<'a>,
     ended: &[&'a Entry],
 ) -> FxHashMap<(&'a Edn, &'a Edn), Writer> {
@@ -88,6 +88,22 @@ fn writers<'a>(
         }
     }
     writers
+}
+
+/// Returns the orders of two writes that reads show, by the positions of their transactions in `ended`.
+pub(super) fn write_orders<'a>(
+    txns: &TxnHistory<'a>,
+    ended: &[&'a Entry],
+) -> FxHashMap<(u32, u32), Dependency> {
+    let writers = writers(txns, ended);
+    let oks = (0..).zip(ended).filter(|(_, end)| end.kind == OpType::Ok);
+    oks.flat_map(|(txn, end)| steps_of(txn, end, &writers))
+        .filter(|(_, step)| !matches!(step.order, Order::Read))
+        .map(|(link, step)| {
+            let [from, to] = [link.0, link.1].map(|txn| ended[txn as usize].at.index);
+            (link, step.describe(from, to))
+        })
+        .collect()
 }
 
 /// Returns the orders that the reads of one transaction show.

@@ -8,7 +8,7 @@ use super::transactions::Entry;
 use super::txn_history::TxnHistory;
 use super::why::{self, Case, Dependency, Evidence, Sentence};
 use super::witness::{Refutation, Searched};
-use super::{crossed, internal, recency};
+use super::{crossed, internal, recency, timeouts};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -328,12 +328,38 @@ impl Findings {
                 && any_forbids(models, kind)
                 && let Some(steps) = crossed::cycle(txns, with_reads)
             {
-                let ends = steps.iter().chain(steps.first()).map(|step| step.from);
-                let shown = shown_cycle(kind, &ends.collect::<Vec<usize>>(), &steps);
-                self.rule_out(model, kind, std::iter::once(shown), Evidence::Cycle(steps));
-                self.accepted_by_elle.push(kind.to_owned());
+                self.add_cycle(model, kind, steps);
             }
         }
+    }
+
+    /// Adds a cycle of writes that needs the start of a transaction of unknown outcome.
+    pub(super) fn add_early_timeouts(
+        &mut self,
+        txns: &TxnHistory<'_>,
+        models: &[ConsistencyModel],
+        searched: &Searched,
+    ) {
+        for (kind, model, is_real_time) in [
+            ("G0-process", "strong-session-read-uncommitted", false),
+            ("G0-realtime", "strong-read-uncommitted", true),
+        ] {
+            if self.valid != Validity::False
+                && matches!(searched, Searched::Open(_))
+                && any_forbids(models, kind)
+                && let Some(steps) = timeouts::cycle(txns, is_real_time)
+            {
+                self.add_cycle(model, kind, steps);
+            }
+        }
+    }
+
+    /// Adds a cycle that Elle misses.
+    fn add_cycle(&mut self, model: &str, kind: &str, steps: Vec<Dependency>) {
+        let ends = steps.iter().chain(steps.first()).map(|step| step.from);
+        let shown = shown_cycle(kind, &ends.collect::<Vec<usize>>(), &steps);
+        self.rule_out(model, kind, std::iter::once(shown), Evidence::Cycle(steps));
+        self.accepted_by_elle.push(kind.to_owned());
     }
 
     /// Adds results of other transactions. `is_accepted` says whether Elle accepts the history.
@@ -543,6 +569,12 @@ fn cases(
                 kind: kind.clone(),
                 count: cases.len(),
                 what: match theirs.and_then(|theirs| theirs.first()) {
+                    Some(_) if kind == EMPTY => {
+                        let text = "No dependencies could be inferred between transactions, so the \
+                                    history says nothing about isolation. Let clients read the keys \
+                                    that other transactions wrote";
+                        Evidence::Text(Sentence::new(text.to_owned(), Vec::new(), None))
+                    }
                     Some(anomaly) => to_evidence(anomaly),
                     None => local_evidence(txns, &cases[0]),
                 },

@@ -37,6 +37,7 @@ mod meaning;
 mod recency;
 mod registers;
 mod sessions;
+mod timeouts;
 mod transactions;
 mod txn_history;
 mod why;
@@ -142,7 +143,8 @@ fn with_reads<Txn>(
     match (reading().count(), succeeded) {
         (0, _) => verdict,
         (count, 0) => Verdict::inconclusive(format!(
-            "none of {} that read succeeded, so the history is inconclusive",
+            "none of {} that read succeeded, so the history is inconclusive: let clients read \
+             again once the system has recovered",
             counted(count, "transaction")
         )),
         (_, count) => {
@@ -179,6 +181,7 @@ where
     let is_accepted = findings.valid != Validity::False;
     if is_accepted {
         findings.add_impossible_reads(txns, models);
+        findings.add_early_timeouts(txns, models, &searched);
     }
     findings.add_unrequested_results(&whole, is_accepted);
     // Elle stops with an exception here, so the verdict is unknown.

@@ -128,6 +128,7 @@ fn anomalies(txns: &TxnHistory<'_>, models: &[ConsistencyModel], searched: &Sear
         findings.add_unwritten_reads(txns);
         findings.add_impossible_reads(txns, models);
         findings.add_crossed_reads(txns, models);
+        findings.add_early_timeouts(txns, models, searched);
     }
     findings.add_unrequested_results(txns, is_accepted);
     findings

@@ -172,8 +172,11 @@ pub(super) fn without_ambiguous_reads(transactions: &[Transaction]) -> Option<Ve
     let mut written = FxHashSet::default();
     let repeated: FxHashSet<(&Edn, &Edn)> = transactions
         .iter()
-        .flat_map(|transaction| transaction.invocation.writes())
-        // A written null repeats the initial state.
+        .flat_map(|transaction| {
+            let writes = transaction.invocation.writes();
+            writes.filter(move |(_, value)| !(value.is_nil() && transaction.has_failed()))
+        })
+        // A written null repeats the initial state, unless its transaction failed.
         .filter(|&(key, value)| value.is_nil() || !written.insert((key, value)))
         .collect();
     if repeated.is_empty() {

@@ -26,7 +26,7 @@
 //!
 //! Keys that only these rules rule out have a reason that says so.
 
-use super::model::{Registers, Value, error_name};
+use super::model::{Registers, error_name};
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
 use crate::checker::order::{Ending, Found, Searched, search_each};
 use crate::edn::Edn;
@@ -215,7 +215,7 @@ fn previous_ok(register: &Register<'_>, stuck: usize) -> Option<Edn> {
 
 /// Returns the last operation that took effect, and the operation that is impossible after it.
 fn path(register: &Register<'_>, stuck: usize, ending: &Ending) -> Edn {
-    let Value(value) = register.state(ending);
+    let value = &register.state(ending).0;
     let last = ending.last.map(|last| {
         Edn::map([
             ("op", completed(register.operations[last])),

@@ -4,12 +4,13 @@
 //! The state is the register's value, or null if it has none. Recorded histories add three complications:
 //!
 //! - The initial value may be unknown. The state is then the sentinel [`unknown`], which allows any
-//!   result, until an operation sets or reveals the value.
+//!   result, until an operation sets or reveals the value. Each refused `cas` rules out one value.
 //! - A failed operation can still observe the state: a `cas` that fails its precondition proves that the
 //!   register held another value. [`Registers::exact`] checks such errors like reads, and
 //!   [`Registers::knossos`] ignores them.
 //! - Some stores return numbers as strings, so `6` and `"6"` may be the same value.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -27,6 +28,8 @@ pub(super) struct Registers {
     /// The results of reads that may reveal an unknown initial value. Unlike other reads, these change
     /// the state, from [`unknown`] to the value read. Empty if the initial value is known.
     initial_reads: FxHashSet<KeyedOutput>,
+    /// The failed operations whose errors may narrow down an unknown initial value, and so change the state.
+    initial_failures: FxHashSet<Op>,
     /// Whether a read of null may mean "result not recorded", as in Knossos. False if the history has
     /// deletions, since null then means "no value".
     null_may_be_unknown: bool,
@@ -72,27 +75,30 @@ pub(super) fn error_name(operation: &Operation<Op, KeyedOutput>) -> Option<&str>
     operation.error.as_ref()?.as_seq()?.first()?.name()
 }
 
-/// Returns the results of the reads that began before any operation had settled the value of their
-/// register. Only these can change the state, and the search is much faster for all others.
-fn initial_reads(history: &TypedHistory<Op, KeyedOutput>) -> FxHashSet<KeyedOutput> {
+/// Returns the operations that began before any operation had settled the value of their register. Only
+/// such reads and errors can change the state, and the search is much faster for all others.
+fn early_operations(history: &TypedHistory<Op, KeyedOutput>) -> Vec<&Operation<Op, KeyedOutput>> {
     let mut settled: FxHashMap<&Edn, usize> = FxHashMap::default();
-    let mut reads = FxHashSet::default();
+    let mut early = Vec::new();
     for operation in history {
+        let settled = settled.entry(&operation.op.key).or_insert(usize::MAX);
+        if operation.invoked.index < *settled {
+            early.push(operation);
+        }
         let (Some(output), Some(end)) = (operation.output(), operation.completed) else {
             continue;
         };
-        let settled = settled.entry(&operation.op.key).or_insert(usize::MAX);
-        let is_read = matches!(operation.op.f, Function::Read | Function::Get);
-        if is_read && operation.invoked.index < *settled {
-            reads.insert(output.clone());
-        }
-        if is_read && !output.value.is_nil()
+        if is_read(&operation.op) && !output.value.is_nil()
             || matches!(operation.op.f, Function::Write(_) | Function::Cas(..))
         {
             *settled = end.index.min(*settled);
         }
     }
-    reads
+    early
+}
+
+fn is_read(op: &Op) -> bool {
+    matches!(op.f, Function::Read | Function::Get)
 }
 
 impl Registers {
@@ -101,13 +107,10 @@ impl Registers {
         let deletes = |operation: &Operation<Op, KeyedOutput>| {
             matches!(operation.op.f, Function::Write(Edn::Nil))
         };
-        Registers {
-            initial: Value(initial.clone()),
-            initial_reads: if is_unknown(initial) {
-                initial_reads(history)
-            } else {
-                FxHashSet::default()
-            },
+        let mut model = Registers {
+            initial: Value::new(initial.clone()),
+            initial_reads: FxHashSet::default(),
+            initial_failures: FxHashSet::default(),
             null_may_be_unknown: !history.iter().any(deletes),
             only_writes_and_appends: !history.iter().any(|operation| {
                 matches!(operation.op.f, Function::Cas(..) | Function::Add(_))
@@ -116,6 +119,24 @@ impl Registers {
             has_computed_values: computes(history),
             is_literal: history.is_literal,
             errors: None,
+        };
+        if is_unknown(initial) {
+            model.may_come_first(early_operations(history));
+        }
+        model
+    }
+
+    /// Notes operations that may find the unknown initial value.
+    fn may_come_first<'a>(
+        &mut self,
+        operations: impl IntoIterator<Item = &'a Operation<Op, KeyedOutput>>,
+    ) {
+        for operation in operations {
+            if operation.outcome == Outcome::Fail {
+                self.initial_failures.insert(operation.op.clone());
+            } else if is_read(&operation.op) {
+                self.initial_reads.extend(operation.output().cloned());
+            }
         }
     }
 
@@ -137,14 +158,11 @@ impl Registers {
 
     /// Creates the model for a search without real time, in which any read may come first.
     pub(super) fn sequential(history: &TypedHistory<Op, KeyedOutput>, initial: &Edn) -> Registers {
-        let outputs = history
-            .iter()
-            .filter_map(Operation::output)
-            .filter(|_| is_unknown(initial));
-        Registers {
-            initial_reads: outputs.cloned().collect(),
-            ..Registers::exact(history, initial)
+        let mut model = Registers::exact(history, initial);
+        if is_unknown(initial) {
+            model.may_come_first(history);
         }
+        model
     }
 
     fn are_same(&self, one: &Edn, other: &Edn) -> bool {
@@ -165,18 +183,39 @@ impl Registers {
     }
 
     /// Returns the state after an operation on a register whose value nobody has seen yet.
-    fn step_from_unknown(&self, op: &Op, output: Option<&KeyedOutput>) -> Edn {
-        let returned = output.map(|output| &output.value);
-        match (&op.f, returned) {
-            _ if self.is_error(output, MISSING) || self.is_mismatch(output) => unknown(),
-            (Function::Write(new) | Function::Cas(_, new), _) => new.clone(),
-            (Function::Read, Some(Edn::Nil)) if self.may_be_unknown(op) => unknown(),
-            (Function::Read | Function::Get, Some(read)) => read.clone(),
+    fn step_from_unknown(
+        &self,
+        state: &Value,
+        op: &Op,
+        output: Option<&KeyedOutput>,
+    ) -> Option<Value> {
+        let Value(_, excluded) = state;
+        let may_be = |value: &Edn| !excluded.iter().any(|other| self.are_same(value, other));
+        let found = |value: &Edn| may_be(value).then(|| value.clone());
+        let after = match (&op.f, output.map(|output| &output.value)) {
+            _ if self.is_error(output, MISSING) => found(&Edn::Nil)?,
+            _ if had_value(op, output) == Some(false) => found(&Edn::Nil)?,
+            (Function::Cas(from, _), _) if self.is_mismatch(output) => {
+                let mut excluded = excluded.clone();
+                excluded.insert(from.clone());
+                return Some(Value(unknown(), excluded));
+            }
+            (Function::Cas(from, to), _) => may_be(from).then(|| to.clone())?,
+            (Function::Write(new), _) => new.clone(),
+            (Function::Read, Some(Edn::Nil)) if self.may_be_unknown(op) => {
+                return Some(state.clone());
+            }
+            (Function::Read | Function::Get, None) => return Some(state.clone()),
+            (Function::Get, Some(read)) if is_empty(read, &Edn::Nil) => {
+                found(read).or_else(|| found(&Edn::Nil))?
+            }
+            (Function::Read | Function::Get, Some(read)) => found(read)?,
             (Function::Add(_), Some(sum)) if !sum.is_nil() => {
                 number(sum).map_or_else(unknown, Edn::from)
             }
-            _ => unknown(),
-        }
+            (Function::Add(_) | Function::Append(_), _) => unknown(),
+        };
+        Some(Value::new(after))
     }
 
     pub(super) fn is_exact(&self) -> bool {
@@ -190,13 +229,23 @@ impl Registers {
     }
 }
 
-/// The value of a register.
+/// The value of a register, and if that is [`unknown`], the values that it cannot be.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Value(pub(super) Edn);
+pub(super) struct Value(pub(super) Edn, BTreeSet<Edn>);
+
+impl Value {
+    fn new(value: Edn) -> Self {
+        Self(value, BTreeSet::new())
+    }
+}
 
 impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(&self.0, f)
+        if self.1.is_empty() {
+            return fmt::Display::fmt(&self.0, f);
+        }
+        let excluded: Vec<String> = self.1.iter().map(Edn::to_string).collect();
+        write!(f, "an initial value other than {}", excluded.join(" or "))
     }
 }
 
@@ -228,7 +277,7 @@ impl Model for Registers {
 
     fn step(&self, value: &Value, op: &Op, output: Option<&KeyedOutput>) -> Option<Value> {
         if is_unknown(&value.0) {
-            return Some(Value(self.step_from_unknown(op, output)));
+            return self.step_from_unknown(value, op, output);
         }
         if self.is_error(output, MISSING) {
             return value.0.is_nil().then(|| value.clone());
@@ -251,16 +300,16 @@ impl Model for Registers {
                 .then(|| value.clone()),
             Function::Append(more) => {
                 let parts = [&value.0, more].into_iter().filter(|part| !part.is_nil());
-                Some(Value(parts.map(text).collect::<String>().into()))
+                Some(Value::new(parts.map(text).collect::<String>().into()))
             }
             Function::Add(amount) => {
                 let sum = number(&value.0)?.checked_add(*amount)?;
                 let returned = output.map_or(&Edn::Nil, |output| &output.value);
                 let fits = returned.is_nil() || number(returned) == Some(sum);
-                fits.then(|| Value(sum.into()))
+                fits.then(|| Value::new(sum.into()))
             }
-            Function::Write(new) => Some(Value(new.clone())),
-            Function::Cas(from, to) => has(from).then(|| Value(to.clone())),
+            Function::Write(new) => Some(Value::new(new.clone())),
+            Function::Cas(from, to) => has(from).then(|| Value::new(to.clone())),
         }
     }
 
@@ -276,7 +325,13 @@ impl Model for Registers {
 
     fn effect(&self, op: &Op, output: Option<&KeyedOutput>) -> Effect {
         match op.f {
-            _ if self.is_error(output, MISSING) || self.is_mismatch(output) => Effect::Reads,
+            _ if self.is_error(output, MISSING) || self.is_mismatch(output) => {
+                if self.initial_failures.contains(op) {
+                    Effect::Any
+                } else {
+                    Effect::Reads
+                }
+            }
             Function::Read | Function::Get
                 if output.is_some_and(|read| self.initial_reads.contains(read)) =>
             {

@@ -158,6 +158,17 @@ fn validate(entry: &Edn) -> Result<(&'static str, OpType), String> {
         let outcome = outcome.name();
         return Err(format!("in this `{f}` with the outcome {outcome}, {error}"));
     }
+    let lacks_value = |step: &&Edn| matches!(step.as_seq(), Some([f, _]) if f.name() == Some("r"));
+    let steps = field("value").as_seq().unwrap_or_default();
+    if matches!(f, "txn" | "send" | "poll")
+        && outcome == OpType::Ok
+        && let Some(read) = steps.iter().find(lacks_value)
+    {
+        return Err(format!(
+            "in this `{f}` with the outcome ok, the read {} lacks its result. Write null for no value",
+            Excerpt(read)
+        ));
+    }
     Ok((f, outcome))
 }
 

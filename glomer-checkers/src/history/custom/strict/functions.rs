@@ -88,7 +88,7 @@ fn is_step(step: &Edn) -> bool {
         return false;
     };
     match (f.as_str(), rest) {
-        ("r", [key, _]) => !key.is_nil(),
+        ("r", [key] | [key, _]) => !key.is_nil(),
         ("w" | "append", [key, value]) => !key.is_nil() && !value.is_nil(),
         ("send", [Edn::String(_), message]) => is_message(message),
         ("poll", [Edn::Map(keys)]) => keys.iter().all(|(_, messages)| are_messages(messages)),
