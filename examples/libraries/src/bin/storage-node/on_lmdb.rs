@@ -19,6 +19,9 @@ pub(crate) fn open(folder: &Path, syncs: bool) -> Result<Lmdb> {
         EnvironmentFlags::NO_SYNC
     };
     let environment = Environment::new().set_flags(flags).open(folder)?;
+    // LMDB writes the two pages of a new file without a sync. If a power loss keeps only the first, LMDB
+    // refuses the file.
+    environment.sync(true)?;
     let elements = environment.open_db(None)?;
     Ok(Lmdb {
         environment,
