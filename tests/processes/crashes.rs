@@ -288,7 +288,7 @@ fn a_power_loss_keeps_everything_after_a_call_that_it_does_not_know() {
         return;
     }
     let (outcomes, text) = outcomes(
-        "--nemesis power-loss --time-limit 1 --rate 100",
+        "--nemesis power-loss --time-limit 1 --rate 100 --concurrency 100",
         "moves-a-file-in",
     );
     for (scenario, possible) in OUTCOMES {

@@ -418,6 +418,9 @@ fn missing(path: &Path) -> String {
     let mut text = format!("{} does not exist", full.display());
     if let Ok(metadata) = metadata() {
         text += &select_one(metadata.binaries().map(|(_, name)| name));
+    }
+    let here = std::env::current_dir().unwrap_or_default();
+    if here.ancestors().any(|dir| dir.join("Cargo.toml").is_file()) {
         text.push_str("; --package NAME or --example NAME builds a program of this workspace");
     }
     text

@@ -6,6 +6,10 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use rustix::fs::{XattrFlags, getxattr, listxattr, setxattr};
+use rustix::io::Errno;
+
+/// The limit of Linux for the names of a file's extended attributes, and for each value.
+const MAX_BYTES: usize = 64 << 10;
 
 pub(super) struct Attributes {
     permissions: Permissions,
@@ -17,17 +21,17 @@ pub(super) struct Attributes {
 impl Attributes {
     pub(super) fn read(path: &Path) -> io::Result<Attributes> {
         let about = fs::metadata(path)?;
-        // The call fails on a file system without extended attributes.
-        let names = read_sized(|buffer| listxattr(path, buffer)).unwrap_or_default();
+        let mut buffer = vec![0; MAX_BYTES];
+        let names = match listxattr(path, &mut buffer[..]) {
+            Err(Errno::NOTSUP) => Vec::new(),
+            length => buffer[..length?].to_vec(),
+        };
         let mut extended = Vec::new();
-        for name in names
-            .split(|byte| *byte == 0)
-            .filter(|name| name.starts_with(b"user."))
-        {
-            extended.push((
-                name.to_vec(),
-                read_sized(|buffer| getxattr(path, name, buffer))?,
-            ));
+        for name in names.split(|byte| *byte == 0) {
+            if name.starts_with(b"user.") {
+                let length = getxattr(path, name, &mut buffer[..])?;
+                extended.push((name.to_vec(), buffer[..length].to_vec()));
+            }
         }
         Ok(Attributes {
             permissions: about.permissions(),
@@ -43,13 +47,4 @@ impl Attributes {
         File::open(path)?.set_modified(self.modified)?;
         fs::set_permissions(path, self.permissions.clone())
     }
-}
-
-/// Returns the bytes of a call that returns their number if it gets an empty buffer.
-fn read_sized(call: impl Fn(&mut [u8]) -> rustix::io::Result<usize>) -> io::Result<Vec<u8>> {
-    let mut bytes = vec![0; call(&mut [])?];
-    if !bytes.is_empty() {
-        call(&mut bytes)?;
-    }
-    Ok(bytes)
 }
