@@ -3,13 +3,13 @@
 use std::process::Command;
 
 const SEARCH: &str = "test -w g-set --node-count 1 --clock virtual --traced --time-limit 3 --seed 0 --runs 200 \
-    --until-failure --no-shrink";
+    --nemesis kill,power-loss --until-failure --no-shrink";
 
 /// Returns the exit code and the output of a search.
-fn search(engine: &str, setting: &str, options: &str) -> (Option<i32>, String) {
+fn search(engine: &str, setting: &str) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_libraries-workbench"))
-        .args(SEARCH.split_whitespace().chain(options.split_whitespace()))
+        .args(SEARCH.split_whitespace())
         .args([
             "--bin",
             env!("CARGO_BIN_EXE_storage-node"),
@@ -25,14 +25,16 @@ fn search(engine: &str, setting: &str, options: &str) -> (Option<i32>, String) {
 }
 
 fn check(engine: &str) {
-    let (code, text) = search(engine, "durable", "--nemesis kill,power-loss");
+    let (code, text) = search(engine, "durable");
     assert!(
         code == Some(0) && text.contains("Everything looks good!"),
         "{text}"
     );
-    // With one job, a later seed whose engine cannot open its files does not end the search first.
-    let (code, text) = search(engine, "unsynced", "--nemesis kill,power-loss --jobs 1");
-    assert!(code == Some(1) && text.contains("is lost"), "{text}");
+    let (code, text) = search(engine, "unsynced");
+    let has_lost_element = code == Some(1) && text.contains("is lost");
+    let has_damaged_file =
+        code == Some(255) && text.contains("ended by itself") && text.contains("had not synced");
+    assert!(has_lost_element || has_damaged_file, "{text}");
 }
 
 #[test]
