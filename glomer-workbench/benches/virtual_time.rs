@@ -21,12 +21,15 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use glomer_runtime::sim::Latency;
+use glomer_workbench::faults::Partition;
 use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::{Partition, PowerLoss};
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::history::OpType;
 use glomer_workbench::internal::command::options::program::ProgramOptions;
 use glomer_workbench::internal::drivers::process::{Launch, stay_on_one_core};
 use glomer_workbench::internal::drivers::turn_latency;
@@ -39,6 +42,7 @@ use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::{Broadcast, Echo};
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::{TimeVal, TimeValLike};
+use serde_json::json;
 
 /// Processor time.
 #[derive(Clone, Copy, Default)]
@@ -186,16 +190,18 @@ for line in sys.stdin:
     print(json.dumps({"src": request["dest"], "dest": request["src"], "body": body}), flush=True)
 "#;
 
-/// Returns the processor time of a run with about this number of appends, and a few power losses.
+/// Returns the processor time of a run with this number of appends, and then a power loss.
 fn synced_appends(count: u64) -> io::Result<Duration> {
-    let time_limit = Duration::from_millis(count);
-    let plan = Plan {
-        interval: Some(Duration::from_micros(500)),
-        time_limit,
-        faults: PowerLoss.into(),
-        nemesis_interval: time_limit / 8,
-        ..Plan::new(Echo, 1)
-    };
+    let echo = |index: u64| json!({"thread": 0, "at": index as f64 / 1e3, "f": "echo", "value": "\"hello\""});
+    let schedule = json!({
+        "version": 7, "workload": "echo", "seed": 0, "nodes": ["n0"], "concurrency": 1,
+        "time-limit": count / 1_000 + 1, "operations": Vec::from_iter((0..count).map(echo)),
+        "faults": [{"fault": "power-loss", "value": "[:after-probes :power-loss]", "begin": 0, "effects": []}],
+    });
+    let schedule = Arc::new(Schedule::from_json(&schedule.to_string())?);
+    let plan = schedule
+        .plan(&Plan::new(Echo, 1))
+        .map_err(io::Error::other)?;
     let launch = Launch {
         program: "python3".into(),
         args: ["-S", "-c", APPENDS].map(Into::into).into(),
@@ -218,10 +224,11 @@ fn synced_appends(count: u64) -> io::Result<Duration> {
             StateUse::default(),
         )
     })?;
-    match run.problem {
-        Some(problem) => Err(io::Error::other(problem.to_string())),
-        None => Ok(cpu.total()),
+    let appends = run.history.0.iter().filter(|op| op.kind == OpType::Ok);
+    if appends.count() as u64 != count || !run.epilogue.drops_unsynced {
+        return Err(io::Error::other(format!("the run was incomplete: {run:?}")));
     }
+    Ok(cpu.total())
 }
 
 fn show(name: &str, runs: u32, costs: &Costs) {
