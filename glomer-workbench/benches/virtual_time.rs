@@ -254,9 +254,10 @@ fn show(name: &str, runs: u32, costs: &Costs) {
 }
 
 fn measure(launch: &Launch, plan: &Plan, runs: u32) -> io::Result<Costs> {
-    let logs = tempfile::tempdir()?;
     let interrupt = AtomicBool::new(false);
     let run = |plan: Plan| -> io::Result<Run> {
+        // The folder also has the disks of the nodes.
+        let logs = tempfile::tempdir()?;
         let control = RunControl {
             interrupt: &interrupt,
             progress: None,
