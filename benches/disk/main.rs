@@ -69,7 +69,9 @@ fn rate(program: &str, clients: u64, lasts: Duration) -> io::Result<f64> {
         io::Result::Ok(ends.count() as u64)
     };
     assert_eq!(answers(&mut room)?, 1);
-    let (mut asked, mut done, mut free) = (0, 0, clients);
+    let mut asked = 0;
+    let mut done = 0;
+    let mut free = clients;
     let started = Instant::now();
     while started.elapsed() < lasts {
         let mut requests = Vec::new();

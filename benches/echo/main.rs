@@ -235,7 +235,8 @@ fn print_leads(contestants: &[(&Contestant, Measured)]) {
     };
     println!();
     for (peer, measured) in contestants.iter().filter(|entry| entry.0.is_peer) {
-        let (lead, spread) = (glomer.rate() / measured.rate(), glomer.spread(measured));
+        let lead = glomer.rate() / measured.rate();
+        let spread = glomer.spread(measured);
         let loses = if measured.lost_nothing() {
             ""
         } else {

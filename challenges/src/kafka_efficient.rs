@@ -288,7 +288,8 @@ fn flush(state: &Shared<State>, cx: &Context, owner: String) {
     if !begin {
         return;
     }
-    let (state, cx) = (state.clone(), cx.clone());
+    let state = state.clone();
+    let cx = cx.clone();
     cx.clone().spawn(async move {
         loop {
             let segment = state.with(|state| mem::take(&mut state.journal(&owner).next));
@@ -348,7 +349,8 @@ fn catch_up(state: &Shared<State>, cx: &Context, owner: String) {
     if reading {
         return;
     }
-    let (state, cx) = (state.clone(), cx.clone());
+    let state = state.clone();
+    let cx = cx.clone();
     cx.clone().spawn(async move {
         loop {
             let number = state.with(|state| state.journal(&owner).read);

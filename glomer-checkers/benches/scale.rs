@@ -162,7 +162,8 @@ fn no_order(appends: u64) {
 
 /// Prints the time and memory of a function.
 fn measure(work: impl FnOnce()) {
-    let (memory, time) = (status("VmRSS"), processor_time());
+    let memory = status("VmRSS");
+    let time = processor_time();
     work();
     let time = processor_time().saturating_sub(time);
     let memory = status("VmHWM").saturating_sub(memory);
@@ -249,7 +250,8 @@ fn null_reads(size: usize, has_write_skew: bool) -> History {
     let mop =
         |f, key: usize, value: Option<usize>| Edn::vector([Edn::kw(f), key.into(), value.into()]);
     for number in 0..size {
-        let (client, round) = (number % 3, number / 3);
+        let client = number % 3;
+        let round = number / 3;
         let (f, asked, returned) = match client {
             0 => ("w", Some(round), Some(round)),
             1 => ("r", None, Some(round)),
@@ -282,7 +284,8 @@ fn history(object: &str, size: usize) -> History {
     let mut lists: Vec<Vec<Edn>> = Vec::new();
     let mut accounts = [100_i64; 8];
     let mut positions = std::collections::HashMap::new();
-    let (mut sum, mut set) = (0_i64, Vec::new());
+    let mut sum = 0_i64;
+    let mut set = Vec::new();
     for number in 0..size as i64 {
         let client = rng.below(CLIENTS);
         let mut add = |f, asked, returned| recorder.operation(client, f, asked, returned);
@@ -309,7 +312,8 @@ fn history(object: &str, size: usize) -> History {
             "txn-list-append" | "txn-rw-register" => {
                 let appends = object == "txn-list-append";
                 lists.resize(key as usize + 1, Vec::new());
-                let (mut asked, mut returned) = (Vec::new(), Vec::new());
+                let mut asked = Vec::new();
+                let mut returned = Vec::new();
                 for _ in 0..1 + rng.below(4) {
                     let key = (key - rng.below(4) as i64).max(0);
                     let list = &mut lists[key as usize];
@@ -376,7 +380,8 @@ fn history(object: &str, size: usize) -> History {
                         balances.map(|(account, balance)| (account.into(), (*balance).into()));
                     add("read", Edn::Nil, Edn::Map(balances.collect()));
                 } else {
-                    let (from, to) = (rng.below(8) as usize, rng.below(8) as usize);
+                    let from = rng.below(8) as usize;
+                    let to = rng.below(8) as usize;
                     let amount = accounts[from].min(5);
                     accounts[from] -= amount;
                     accounts[to] += amount;

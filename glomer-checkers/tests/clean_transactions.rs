@@ -14,9 +14,12 @@ type Txn = Vec<ListOp<u64, u64>>;
 /// one.
 fn drawn(rng: &Rng) -> TypedHistory<Txn, Txn> {
     let mut lists: [Vec<u64>; 2] = Default::default();
-    let (mut next, mut free, mut processes) = (0, [0; 4], [0, 1, 2, 3]);
+    let mut next = 0;
+    let mut free = [0; 4];
+    let mut processes = [0, 1, 2, 3];
     let operations = (0..2 + rng.below(6)).map(|number| {
-        let (mut asked, mut returned) = (Txn::new(), Txn::new());
+        let mut asked = Txn::new();
+        let mut returned = Txn::new();
         for _ in 0..1 + rng.below(3) {
             let key = rng.below(2);
             let list = &mut lists[key as usize];
@@ -70,7 +73,8 @@ fn clean_histories_have_no_anomalies() {
         "linearizable",
         "causal",
     ];
-    let (mut valid, mut clean) = (0, 0);
+    let mut valid = 0;
+    let mut clean = 0;
     for seed in 0..3_000 {
         let history = drawn(&Rng::seeded(seed));
         let models = [models[seed as usize % models.len()].parse().unwrap()];

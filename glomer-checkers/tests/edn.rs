@@ -267,7 +267,8 @@ proptest! {
 
 #[test]
 fn long_strings_are_truncated_with_their_length() {
-    let (long, short) = ("é".repeat(1_001), "é".repeat(1_000));
+    let long = "é".repeat(1_001);
+    let short = "é".repeat(1_000);
     let cut = format!("{short}… (1001 characters)");
     for shape in [
         "@",

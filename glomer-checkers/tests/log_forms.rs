@@ -70,7 +70,9 @@ fn history(dice: &mut Dice, is_correct: bool) -> Vec<Operation> {
     let (count, first_error) = dice.pick(&[(3, 0), (8, 0), (20, 0), (20, 0), (40, 0), (230, 205)]);
     let mut clients = [0, 1, 2, 3];
     for number in 0..count {
-        let (key, new, now) = (dice.below(3), 1000 + number, 100 + 10 * number);
+        let key = dice.below(3);
+        let new = 1000 + number;
+        let now = 100 + 10 * number;
         let old = store.get(&key).copied();
         let f = dice.pick(&["put", "put", "put", "get", "get", "get", "cas", "delete"]);
         let expected = dice.pick(&[old.unwrap_or(7), 7]);
@@ -664,7 +666,8 @@ fn no_form_of_a_log_changes_its_verdict() {
         let operations = history(&mut dice, is_correct);
         let form = Form::draw(&mut dice);
         let log = form.write(&operations, &mut dice);
-        let (plain, described) = (judge(&reader(""), &log), form.verdict(&log));
+        let plain = judge(&reader(""), &log);
+        let described = form.verdict(&log);
         let (refused, all) = &mut counts[usize::from(form.has_usual_names())];
         (*refused, *all) = (*refused + u64::from(plain.0.is_none()), *all + 1);
         if plain.0 == Some(!is_correct) || described.0 != Some(is_correct) {
@@ -706,7 +709,8 @@ fn no_name_of_a_key_a_client_or_a_value_changes_a_verdict() {
             .take(6)
             .collect();
         let log = form.write(&operations, &mut dice);
-        let (plain, described) = (judge(&reader(""), &log), form.verdict(&log));
+        let plain = judge(&reader(""), &log);
+        let described = form.verdict(&log);
         if plain.0 == Some(!is_correct) || described.0 != Some(is_correct) {
             failures.push(format!(
                 "seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{log}"
@@ -725,7 +729,8 @@ fn truthful_answers_lead_to_the_verdict_within_three_rounds() {
         let operations = history(&mut dice, is_correct);
         let form = Form::draw_wider(&mut dice);
         let log = form.write(&operations, &mut dice);
-        let (mut options, mut talk) = (Vec::new(), String::new());
+        let mut options = Vec::new();
+        let mut talk = String::new();
         let (mut verdict, mut said) = judge(&reader(""), &log);
         for _ in 0..3 {
             if verdict.is_none() {

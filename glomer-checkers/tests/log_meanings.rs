@@ -103,7 +103,8 @@ fn a_missing_value_has_many_forms() {
         r#""result": "", "found": false"#,
         r#""error": "key not found""#,
     ] {
-        let (put, get) = (r#"put "value": "x""#, format!("get {missing}"));
+        let put = r#"put "value": "x""#;
+        let get = format!("get {missing}");
         expect(&log(&[&get, put, "delete", &get]), "", VALID, "");
         expect(&log(&[put, &get]), "", INVALID, "read nil");
     }
@@ -277,14 +278,16 @@ fn several_keys_may_have_results() {
 
 #[test]
 fn a_found_empty_text_is_a_value() {
-    let (put, get) = (r#"put "value": """#, r#"get "value": "", "found": true"#);
+    let put = r#"put "value": """#;
+    let get = r#"get "value": "", "found": true"#;
     expect(&log(&[put, get]), "", VALID, "");
     expect(&log(&[put, "delete", get]), "", INVALID, r#"read """#);
 }
 
 #[test]
 fn go_omits_a_key_or_a_sum_of_zero() {
-    let (add, read) = (r#"add "value": 2"#, r#"read "value": 2"#);
+    let add = r#"add "value": 2"#;
+    let read = r#"read "value": 2"#;
     let keys = log(&[add, r#"add "key": 1, "value": 3"#, read]);
     expect(&keys, "", REFUSED, "the key 0");
     expect(&log(&["read", add, read]), "", VALID, "g-counter");
@@ -308,10 +311,8 @@ fn the_reason_of_a_lock_names_its_clients() {
 fn only_two_unread_keys_together_may_explain_a_log() {
     let table = "op,shelf,value,rc,start,end\n\
         put,a,1,0,1,2\nput,b,2,0,3,4\nget,a,1,0,5,6\nput,b,3,5,7,8\nget,b,2,0,9,10\n";
-    let (key, outcome) = (
-        "--field key=shelf",
-        "--field outcome=rc --word ok=0 --word info=5",
-    );
+    let key = "--field key=shelf";
+    let outcome = "--field outcome=rc --word ok=0 --word info=5";
     expect(table, "", REFUSED, key);
     expect(
         table,
@@ -332,11 +333,10 @@ fn a_flag_of_some_functions_is_not_the_outcome_of_the_others() {
 
 #[test]
 fn an_unknown_error_is_a_warning_unless_it_can_change_the_verdict() {
-    let (put, get) = (r#"put "value": 1"#, r#"get "value": 1"#);
-    let (lost_get, lost_put) = (
-        r#"get "error": "busy""#,
-        r#"put "value": 2, "error": "busy""#,
-    );
+    let put = r#"put "value": 1"#;
+    let get = r#"get "value": 1"#;
+    let lost_get = r#"get "error": "busy""#;
+    let lost_put = r#"put "value": 2, "error": "busy""#;
     for harmless in [[lost_get, put, get], [put, lost_put, get]] {
         expect(&log(&harmless), "", VALID, "Warning: error \"busy\"");
     }
@@ -645,7 +645,8 @@ fn the_result_of_a_write_is_checked_or_listed_as_not_read() {
         expect_advice(&with(no, no), "--field found=result", INVALID);
         expect_advice(&with(yes, yes), "--field found=", VALID);
     }
-    let (found, absent) = (r#""found": true"#, r#""error": "not found""#);
+    let found = r#""found": true"#;
+    let absent = r#""error": "not found""#;
     expect(&with(found, absent), "", VALID, "");
     expect(
         &with(found, found),

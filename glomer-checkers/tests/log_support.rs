@@ -12,7 +12,8 @@ pub(crate) const REFUSED: Option<bool> = None;
 pub(crate) fn log(operations: &[&str]) -> String {
     let lines = operations.iter().zip(1..).map(|(operation, number)| {
         let (f, fields) = operation.split_once(' ').unwrap_or((operation, ""));
-        let (client, comma) = (["ben", "anna"][number % 2], if fields.is_empty() { "" } else { ", " });
+        let client = ["ben", "anna"][number % 2];
+        let comma = if fields.is_empty() { "" } else { ", " };
         format!(r#"{{"client": "{client}", "op": "{f}", "start": {number}00, "end": {number}50{comma}{fields}}}"#) + "\n"
     });
     lines.collect()
@@ -38,7 +39,8 @@ pub(crate) fn judge(reader: &Reader, log: &str) -> (Option<bool>, String) {
             format!("no workload fits{}", recording.questions()),
         );
     };
-    let (object, expected) = (Object::named(name).unwrap(), Expected::default());
+    let object = Object::named(name).unwrap();
+    let expected = Expected::default();
     let check = |history: &History| object.check(history, &expected);
     let verdict = check(&recording.history);
     let check_other = |other: &History| match guess(other) {

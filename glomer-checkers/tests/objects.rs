@@ -15,7 +15,10 @@ fn check_as(object: &str, lines: &str, expected: &Expected) -> Verdict {
     let edn = lines.enumerate().map(|(number, line)| {
         let mut words = line.splitn(4, ' ');
         let mut word = || words.next().unwrap_or("nil");
-        let (process, kind, f, value) = (word(), word(), word(), word());
+        let process = word();
+        let kind = word();
+        let f = word();
+        let value = word();
         format!(
             "{{:time {number}000000, :process {process}, :type :{kind}, :f :{f}, :value {value}}}"
         )

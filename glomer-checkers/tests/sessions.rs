@@ -53,7 +53,8 @@ fn comes_before(
     one: usize,
     other: usize,
 ) -> bool {
-    let (a, b) = (&accesses[one], &accesses[other]);
+    let a = &accesses[one];
+    let b = &accesses[other];
     let same =
         a.process == b.process && one < other && (!a.timed_out || a.transaction == b.transaction);
     let own = view.is_none_or(|process| process == a.process);
@@ -288,7 +289,8 @@ fn registers(accesses: &[Access], times: &[Span], model: &str) -> Verdict {
 
 #[test]
 fn the_checker_of_lists_agrees_with_an_exhaustive_search() {
-    let (mut right, mut wrong) = (BTreeMap::new(), BTreeMap::new());
+    let mut right = BTreeMap::new();
+    let mut wrong = BTreeMap::new();
     let count = std::env::var("ORACLE_HISTORIES").map_or(1_000, |count| count.parse().unwrap());
     for seed in 0..count {
         let (accesses, times) = random(&Rng::seeded(seed), false);
@@ -324,7 +326,8 @@ fn the_checker_of_lists_agrees_with_an_exhaustive_search() {
 /// false one.
 #[test]
 fn the_checker_of_registers_reports_no_false_violations() {
-    let (mut found, mut there) = (0, 0);
+    let mut found = 0;
+    let mut there = 0;
     for seed in 0..500 {
         let (accesses, times) = random(&Rng::seeded(seed), true);
         for model in MODELS {

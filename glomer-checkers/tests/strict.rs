@@ -28,7 +28,8 @@ fn step(f: &str, request: Value, reply: Value) -> Operation {
 
 /// Applies an operation to an object whose state is a list of numbers. `new` is a number to write.
 fn perform(object: &str, state: &mut Vec<u64>, new: Option<u64>, dice: &mut Dice) -> Operation {
-    let (last, count) = (state.last().copied(), state.len());
+    let last = state.last().copied();
+    let count = state.len();
     state.extend(new);
     match (object, new) {
         ("lin-kv", Some(new)) if dice.below(2) == 0 => {
@@ -74,7 +75,7 @@ fn perform(object: &str, state: &mut Vec<u64>, new: Option<u64>, dice: &mut Dice
             state.resize(count + 1, 0);
             match object {
                 "unique-ids" => read("generate", json!(count)),
-                _ if count % 2 == 0 => read("acquire", json!(count)),
+                _ if count.is_multiple_of(2) => read("acquire", json!(count)),
                 _ => read("release", Value::Null),
             }
         }
@@ -84,9 +85,12 @@ fn perform(object: &str, state: &mut Vec<u64>, new: Option<u64>, dice: &mut Dice
 
 /// Returns a history in the strict form, and as the checkers get it. A wrong object damages its state once.
 fn history(object: &str, is_correct: bool, dice: &mut Dice) -> (String, History) {
-    let (mut state, mut lines, mut ops) = (Vec::new(), Vec::new(), Vec::new());
+    let mut state = Vec::new();
+    let mut lines = Vec::new();
+    let mut ops = Vec::new();
     let is_lock = ["mutex", "fenced-lock"].contains(&object);
-    let (damaged, unit) = (3 + dice.below(8), dice.pick(&[1.0, 0.001]));
+    let damaged = 3 + dice.below(8);
+    let unit = dice.pick(&[1.0, 0.001]);
     for number in 0..12 {
         if !is_correct && number == damaged {
             state.pop();
@@ -152,7 +156,8 @@ fn the_strict_form_gets_the_verdict_of_the_checker() {
         let mut verdicts = Vec::new();
         for seed in 0..60 {
             let (log, history) = history(object.name(), seed % 2 == 0, &mut Dice::new(seed));
-            let (own, case) = (check(&history), format!("{object:?}, seed {seed}\n{log}"));
+            let own = check(&history);
+            let case = format!("{object:?}, seed {seed}\n{log}");
             assert!(seed % 2 == 1 || own != Validity::False, "{case}");
             for reader in [Reader::strict(), Reader::new()] {
                 let recording = reader.read(&log).expect(&case);

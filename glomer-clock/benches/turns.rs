@@ -50,7 +50,8 @@ fn main() -> Result<()> {
             command.args(&words[1..]);
             command
         };
-        let (virtual_time, real_time) = (in_turns(command(), turns)?, as_it_is(command(), turns)?);
+        let virtual_time = in_turns(command(), turns)?;
+        let real_time = as_it_is(command(), turns)?;
         println!("| {name} | {virtual_time:.1?} | {real_time:.1?} |");
     }
     Ok(())
@@ -81,7 +82,8 @@ fn as_it_is(mut command: Command, turns: u32) -> Result<Duration> {
         .take()
         .zip(child.stdout.take())
         .ok_or("no pipes")?;
-    let (mut stdin, mut stdout) = (stdin, BufReader::new(stdout));
+    let mut stdin = stdin;
+    let mut stdout = BufReader::new(stdout);
     let mut answer = String::new();
     stdin.write_all(b"begin\n")?;
     stdout.read_line(&mut answer)?;

@@ -10,7 +10,8 @@ use super::support::command;
 
 /// Runs a function in a thread where a system call fails as in a container.
 fn without<T: Send>(call: i64, run: impl FnOnce() -> T + Send) -> T {
-    let (allow, forbid) = (SeccompAction::Allow, SeccompAction::Errno(1));
+    let allow = SeccompAction::Allow;
+    let forbid = SeccompAction::Errno(1);
     let here = std::env::consts::ARCH.try_into().unwrap();
     let filter = SeccompFilter::new([(call, vec![])].into(), allow, forbid, here).unwrap();
     let filter: BpfProgram = filter.try_into().unwrap();

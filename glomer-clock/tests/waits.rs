@@ -178,7 +178,8 @@ fn very_short_sleeps_share_turns() {
     };
     let script = "import time\nwhile True: time.sleep(0.00002)";
     let mut program = Program::spawn(command(&python, &["-c", script]), 1).unwrap();
-    let (mut now, mut turns) = (Duration::ZERO, 0);
+    let mut now = Duration::ZERO;
+    let mut turns = 0;
     while now < Duration::from_millis(200) {
         now = program.turn(now, b"").unwrap().next.unwrap();
         turns += 1;

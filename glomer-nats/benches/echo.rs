@@ -183,7 +183,9 @@ fn compare(url: &str) {
             ("through a carrier", Some("glomer.carried.node.n1")),
         ]
         .map(|(what, subject)| {
-            let (per_second, p50, p99) = (vec![], vec![], vec![]);
+            let per_second = vec![];
+            let p50 = vec![];
+            let p99 = vec![];
             (
                 subject,
                 Measured {
@@ -316,7 +318,8 @@ fn print_table(all: [Measured; 4]) {
         values[values.len() / 2]
     };
     let [_, hand, ..] = &all;
-    let (rate, p50) = (median(&hand.per_second), median(&hand.p50));
+    let rate = median(&hand.per_second);
+    let p50 = median(&hand.p50);
     println!(
         "medians of {} rounds; ratios are to the service by hand\n",
         hand.per_second.len()
@@ -332,7 +335,8 @@ fn print_table(all: [Measured; 4]) {
         p99,
     } in &all
     {
-        let (this, trip) = (median(per_second), median(trips));
+        let this = median(per_second);
+        let trip = median(trips);
         println!(
             "{what:<26} {this:>12.0} {:>6.2} {trip:>7.1} µs {:>7.1} µs {:>6.2}",
             this / rate,

@@ -121,7 +121,8 @@ impl ServerArgs {
     async fn connect_with(&self, name: String, unread: usize) -> Result<Nats> {
         let log = Mutex::new(EventLog::default());
         let refusals = RefusalSender::default();
-        let (refused, prefix) = (refusals.clone(), self.inbox_prefix.clone());
+        let refused = refusals.clone();
+        let prefix = self.inbox_prefix.clone();
         let lame_duck = Arc::new(Notify::new());
         let announced = Arc::clone(&lame_duck);
         let options = self
@@ -232,7 +233,8 @@ impl ServerArgs {
             None => ConnectOptions::new(),
         };
         let in_url = |server: &ServerAddr| {
-            let (user, password) = (server.username()?, server.password()?);
+            let user = server.username()?;
+            let password = server.password()?;
             Some((percent_decoded(user), percent_decoded(password)))
         };
         if let (Some(user), Some(password)) = (&self.user, &self.password) {

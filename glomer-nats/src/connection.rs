@@ -230,7 +230,8 @@ impl Connection {
 
     /// Publishes the remaining messages, and waits until the server has them.
     pub(crate) async fn close(mut self, carrier: &mut Carrier) {
-        let (now, connects) = (self.now(), self.nats.connects());
+        let now = self.now();
+        let connects = self.nats.connects();
         let count = self.published_since_stop + carrier.unsent_count();
         let nats = self.nats.clone();
         let last = async {

@@ -35,7 +35,9 @@ impl Mailbox {
         let (queue, messages) = mpsc::unbounded_channel();
         let (stays, mut leaves) = oneshot::channel();
         let bytes = Arc::new(AtomicUsize::new(0));
-        let (waiting, start, mut throttle) = (bytes.clone(), Instant::now(), Throttle::default());
+        let waiting = bytes.clone();
+        let start = Instant::now();
+        let mut throttle = Throttle::default();
         let mut add = move |message: Message| {
             if waiting.load(Ordering::Relaxed) + size(&message) > UNREAD {
                 metrics.dropped(Drop::Unread);

@@ -33,7 +33,8 @@ async fn first(_: &Shared<State>, cx: &Context) -> Result<(), Error> {
 #[handler("work")]
 async fn work(state: &Shared<State>, cx: &Context, name: String) {
     state.with(|state| state.log.push(format!("{name} begins")));
-    let (shared, context) = (state.clone(), cx.node_id().to_string());
+    let shared = state.clone();
+    let context = cx.node_id().to_string();
     cx.spawn(async move {
         shared.with(|state| state.log.push(format!("spawned on {context}")));
     });
@@ -62,7 +63,8 @@ fn remind(state: &mut State, cx: &Context, times: u32) {
 #[handler("for_ever")]
 async fn for_ever(state: &Shared<State>, cx: &Context) -> Result<(), Error> {
     cx.after(Duration::MAX, Remind { times: 9 });
-    let (sleep, shared) = (cx.sleep(Duration::MAX), state.clone());
+    let sleep = cx.sleep(Duration::MAX);
+    let shared = state.clone();
     cx.spawn(async move {
         sleep.await;
         shared.with(|state| state.log.push("awake".into()));

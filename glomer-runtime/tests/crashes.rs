@@ -25,7 +25,8 @@ fn killed(seed: u64, health: Health) -> (u64, Vec<u64>, u64) {
 
 #[test]
 fn acknowledged_entries_survive_a_crash_at_any_time() {
-    let (mut lost, mut more) = (0, 0);
+    let mut lost = 0;
+    let mut more = 0;
     for seed in 0..3_000 {
         let (acknowledged, entries, count) = killed(seed, Health::Well);
         assert!(entries.len() as u64 >= acknowledged, "seed {seed}");

@@ -117,7 +117,8 @@ fn a_node_loads_the_contents_of_its_disk() {
 #[test]
 fn an_unreadable_value_is_an_error_with_its_key_and_cause() {
     let mut contents = Contents::default();
-    let (key, value) = ("count", r#""seven""#);
+    let key = "count";
+    let value = r#""seven""#;
     contents.apply(&Write::Put { key, value });
     let mut node = started(contents);
     let output = node.take_output();

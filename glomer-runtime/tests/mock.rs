@@ -36,7 +36,8 @@ async fn copy(cx: &Context, value: u64) -> usize {
 /// Runs the rest of its work in a spawned task.
 #[every("1s")]
 async fn refresh(state: &Shared<State>, cx: &Context) {
-    let (state, context) = (state.clone(), cx.clone());
+    let state = state.clone();
+    let context = cx.clone();
     cx.spawn(async move {
         loop {
             context.sleep(Duration::from_secs(10)).await;
@@ -128,7 +129,8 @@ fn services_work_in_a_mock() {
 
 #[test]
 fn spawned_tasks_run_when_time_passes() {
-    let (cx, state) = (cluster(), Shared::new(State::default()));
+    let cx = cluster();
+    let state = Shared::new(State::default());
     cx.run(refresh(&state, &cx));
     assert!(state.with(|state| state.values.is_empty()));
     cx.run_for(Duration::from_secs(35));
@@ -191,7 +193,8 @@ fn the_tasks_of_a_mock_end_with_it() {
     let dropped = Rc::new(Cell::new(0));
     let cx = cluster();
     for _ in 0..3 {
-        let (inner, last) = (cx.clone(), Dropped(dropped.clone()));
+        let inner = cx.clone();
+        let last = Dropped(dropped.clone());
         cx.spawn(async move {
             inner.sleep(Duration::from_secs(9)).await;
             drop(last);

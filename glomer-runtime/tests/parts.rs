@@ -415,10 +415,8 @@ fn a_node_without_a_part_names_the_attributes_that_add_it() {
     let node = &mut start::<Unmarked>();
     let mut text = |kind| ask(node, "n2", json!({"type": kind}))["text"].to_string();
     for (kind, part) in [("reach", "Counter"), ("fetch", "Store")] {
-        let (text, hint) = (
-            text(kind),
-            format!("a field of the type `{part}`, {way_out}"),
-        );
+        let text = text(kind);
+        let hint = format!("a field of the type `{part}`, {way_out}");
         assert!(text.contains(&hint), "{text}");
     }
     assert!(!text("reset").contains("#[part]"));

@@ -109,7 +109,9 @@ fn a_sleep_follows_changes_of_the_clock() {
 fn a_clock_reaches_each_time_when_predicted_and_never_goes_back() {
     check(0..200, |seed| {
         let rng = glomer_runtime::Rng::seeded(seed);
-        let (mut clock, mut now, mut shown) = (Clock::default(), ms(0), ms(0));
+        let mut clock = Clock::default();
+        let mut now = ms(0);
+        let mut shown = ms(0);
         for _ in 0..50 {
             now += Duration::from_nanos(rng.below(5_000_000_000));
             assert!(clock.at(now) >= shown);

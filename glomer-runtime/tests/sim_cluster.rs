@@ -580,7 +580,9 @@ fn the_journal_contains_every_event() {
     cluster.inject("n1", "rubbish\u{1}");
     let journal = cluster.journal();
     assert_eq!(journal.forgotten(), 0);
-    let (mut sent, mut ended, mut others) = (0, 0, Vec::new());
+    let mut sent = 0;
+    let mut ended = 0;
+    let mut others = Vec::new();
     for entry in journal.entries() {
         match entry.what {
             EntryKind::Sent { .. } => sent += 1,
@@ -948,7 +950,8 @@ fn random_numbers_depend_only_on_seed_node_and_start() {
         Host::new(seed, nodes)
     };
     let mut two = host(1, 2);
-    let (first, second) = (draw(&mut two, 0), draw(&mut two, 1));
+    let first = draw(&mut two, 0);
+    let second = draw(&mut two, 1);
     let again = draw(&mut two, 0);
     assert!(first != again && first != second);
     // Other nodes and their faults make no difference.
@@ -998,10 +1001,8 @@ fn a_single_message_can_be_dropped_held_or_delayed() {
     assert_eq!(delayed, [late, usual[1], usual[2]]);
 
     let mut cluster = start();
-    let (first, second) = (
-        cluster.hold_next("n0", "n1", "note"),
-        cluster.hold_next("n0", "n1", "note"),
-    );
+    let first = cluster.hold_next("n0", "n1", "note");
+    let second = cluster.hold_next("n0", "n1", "note");
     assert_eq!(tell_all(&mut cluster), usual[2..]);
     cluster.release(second);
     cluster.release(first);

@@ -357,7 +357,8 @@ fn other_participants_and_their_messages_do_not_affect_a_link() {
         for other in 0..others {
             net.add(&format!("other{other}"), Role::Server);
         }
-        let (a, b) = (net.add("a", Role::Server), net.add("b", Role::Server));
+        let a = net.add("a", Role::Server);
+        let b = net.add("b", Role::Server);
         net.set_loss(0.3);
         net.set_duplicate(0.3);
         for i in 0..100 {

@@ -216,7 +216,8 @@ fn seq_kv_applies_every_change_to_the_latest_state() {
     for seed in 0..20 {
         let mut kv = Bench::<SeqKv>::new(seed);
         kv.write("n0", "x", 0);
-        let (mut value, mut refused) = (0, 0);
+        let mut value = 0;
+        let mut refused = 0;
         // Two counters take turns. Each does a compare-and-set of the value that it read.
         while value < 100 {
             let node = if value % 2 == 0 { "n1" } else { "n2" };
@@ -234,7 +235,8 @@ fn seq_kv_applies_every_change_to_the_latest_state() {
 
 #[test]
 fn lww_kv_loses_updates_and_converges() {
-    let (mut stale, mut lost) = (0, 0);
+    let mut stale = 0;
+    let mut lost = 0;
     for seed in 0..100 {
         let mut kv = Bench::<LwwKv>::new(seed);
         kv.write("n0", "x", 1);
@@ -375,7 +377,9 @@ fn the_clients_of_the_stores_keep_every_digit() {
     #[handler("keep", reply = "kept")]
     async fn keep(_: &Shared<Keeper>, cx: &Context) -> Result<(u128, i128, f64), Error> {
         let kv = cx.lin_kv();
-        let (wide, low, float) = ((1_u128 << 100) + 1, i128::from(i64::MIN) - 1, 0.1 + 0.2);
+        let wide = (1_u128 << 100) + 1;
+        let low = i128::from(i64::MIN) - 1;
+        let float = 0.1 + 0.2;
         kv.write("wide", wide).await?;
         assert_eq!(kv.cas("wide", wide + 2, 7).await.unwrap_err().code(), 22);
         kv.cas("wide", wide, wide + 1).await?;

@@ -236,7 +236,8 @@ fn nodes_exchange_messages_over_udp() {
 #[test]
 fn a_thread_wakes_an_idle_node() {
     let bind = || UdpSocket::bind("127.0.0.1:0").unwrap();
-    let (socket, node_socket) = (bind(), bind());
+    let socket = bind();
+    let node_socket = bind();
     socket.set_read_timeout(Some(TIMEOUT)).unwrap();
     let mut addresses = Addresses::new();
     addresses.insert("c1".into(), socket.local_addr().unwrap());

@@ -294,10 +294,8 @@ mod tests {
     #[test]
     fn what_is_in_another_stream_is_not_given_back() {
         let mut holdings = Holdings::<u64>::new();
-        let (one, other) = (
-            holdings.index_or_insert(stream(7)),
-            holdings.index_or_insert(stream(8)),
-        );
+        let one = holdings.index_or_insert(stream(7));
+        let other = holdings.index_or_insert(stream(8));
         holdings.extend(one, 3, vec![10, 20, 30], NOW);
         holdings.extend(other, 0, vec![20], NOW);
         assert_eq!(holdings.give_up(one), BTreeSet::from([10, 30]));

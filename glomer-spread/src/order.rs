@@ -121,7 +121,8 @@ mod tests {
     fn all_agree_whatever_order_they_are_told() {
         let one = Context::mock("n1", ["n0", "n1", "n2", "n3"]);
         let other = Context::mock("n2", ["n3", "n2", "n1", "n0"]);
-        let (a, b) = (Order::new(&one), Order::new(&other));
+        let a = Order::new(&one);
+        let b = Order::new(&other);
         for id in one.node_ids() {
             let rank = a.rank(&one, id).unwrap();
             assert_eq!(b.rank(&other, id), Some(rank));

@@ -163,7 +163,8 @@ mod tests {
     #[test]
     fn the_round_trip_leaves_out_how_long_the_answer_was_kept() {
         let ms = Duration::from_millis;
-        let (mut here, mut there) = (Peer::new(ms(0)), Peer::new(ms(0)));
+        let mut here = Peer::new(ms(0));
+        let mut there = Peer::new(ms(0));
         let first = here.start_ping(9, ms(0)).unwrap();
         assert_eq!(here.start_ping(10, ms(999)), None, "not so often");
         assert_eq!(here.start_ping(10, ms(1000)), Some(10));

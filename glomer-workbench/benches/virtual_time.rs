@@ -55,8 +55,10 @@ struct Cpu {
 impl Cpu {
     /// Returns the processor time of this process and of its ended children.
     fn now() -> io::Result<Cpu> {
-        let (workbench, nodes) = (UsageWho::RUSAGE_SELF, UsageWho::RUSAGE_CHILDREN);
-        let (workbench, nodes) = (getrusage(workbench)?, getrusage(nodes)?);
+        let workbench = UsageWho::RUSAGE_SELF;
+        let nodes = UsageWho::RUSAGE_CHILDREN;
+        let workbench = getrusage(workbench)?;
+        let nodes = getrusage(nodes)?;
         Ok(Cpu {
             workbench: duration(workbench.user_time()),
             nodes: duration(nodes.user_time()),

@@ -406,7 +406,8 @@ fn an_initial_value_explains_the_first_reads() {
 fn only_json_has_every_case() {
     let mut history = String::new();
     for number in 0..30 {
-        let (writer, reader) = (2 * number, 2 * number + 1);
+        let writer = 2 * number;
+        let reader = 2 * number + 1;
         history += &format!(
             "{{:process {writer}, :type :invoke, :value [[:append {number} 1]]}}
              {{:process {writer}, :type :fail, :value [[:append {number} 1]]}}
@@ -454,10 +455,8 @@ fn the_pages_on_logs_show_what_happens() {
         };
         check(&[args, &["-"]].concat(), block(page, "json", log))
     };
-    let (output, refusal) = (
-        run(1, 1),
-        block(page, "text", 1).replace("orders.jsonl", "-"),
-    );
+    let output = run(1, 1);
+    let refusal = block(page, "text", 1).replace("orders.jsonl", "-");
     assert!(text(&output.stderr).contains(&refusal), "{output:?}");
     assert_eq!(
         [output, run(2, 1), run(3, 2)].map(|output| output.status.code()),

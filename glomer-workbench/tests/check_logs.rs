@@ -17,7 +17,8 @@ pub(crate) const REFUSED: i32 = 255;
 fn log(operations: &[&str]) -> String {
     let lines = operations.iter().zip(1..).map(|(operation, number)| {
         let (f, fields) = operation.split_once(' ').unwrap_or((operation, ""));
-        let (client, comma) = (["ben", "anna"][number % 2], if fields.is_empty() { "" } else { ", " });
+        let client = ["ben", "anna"][number % 2];
+        let comma = if fields.is_empty() { "" } else { ", " };
         format!(r#"{{"client": "{client}", "op": "{f}", "start": {number}00, "end": {number}50{comma}{fields}}}"#) + "\n"
     });
     lines.collect()
@@ -104,8 +105,10 @@ fn the_initial_value_may_be_the_word_for_no_value() {
 #[test]
 fn options_apply_or_say_that_they_do_not() {
     let sequential = "--consistency-models sequential";
-    let (one, two) = (r#"put "value": 1"#, r#"put "value": 2"#);
-    let (old, new) = (r#"get "value": 1"#, r#"get "value": 2"#);
+    let one = r#"put "value": 1"#;
+    let two = r#"put "value": 2"#;
+    let old = r#"get "value": 1"#;
+    let new = r#"get "value": 2"#;
     let lagging = log(&[one, old, two, old]);
     expect(&lagging, "", INVALID, "model: linearizable");
     expect(&lagging, sequential, VALID, "model: sequential");
@@ -149,7 +152,8 @@ fn a_store_that_began_empty_has_no_default_value() {
         let entry = |kind| format!("{{:process 0, :type :{kind}, :f :txn, :value [{mop}]}}\n");
         entry("invoke") + &entry("ok")
     });
-    let (history, model) = (history.concat(), "--consistency-models serializable");
+    let history = history.concat();
+    let model = "--consistency-models serializable";
     expect(&history, model, VALID, "values that were never written");
     let empty = format!("{model} --initial-value null");
     expect(&history, &empty, INVALID, "no transaction wrote 999");
@@ -158,10 +162,8 @@ fn a_store_that_began_empty_has_no_default_value() {
 
 #[test]
 fn a_store_may_not_have_been_empty() {
-    let (a, b) = (
-        r#"get "key": "a", "value": 4"#,
-        r#"get "key": "b", "value": 9"#,
-    );
+    let a = r#"get "key": "a", "value": 4"#;
+    let b = r#"get "key": "b", "value": 9"#;
     expect_advice(
         &log(&[a, b, r#"put "key": "a", "value": 1"#]),
         "--unknown-initial-values",
@@ -457,7 +459,8 @@ fn fencing_tokens_may_be_texts() {
 
 #[test]
 fn reads_of_null_fit_a_set_and_a_counter() {
-    let (add, read) = (r#"add "value": 2"#, r#"read "value": null"#);
+    let add = r#"add "value": 2"#;
+    let read = r#"read "value": null"#;
     let zero = log(&[add, r#"add "value": -2"#, read]);
     expect_advice(&zero, "-w pn-counter", VALID);
     expect_advice(&zero, "-w g-set", INVALID);

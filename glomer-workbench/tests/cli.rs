@@ -163,7 +163,9 @@ fn the_seed_repeats_operations() {
             .map(|op| op["value"].to_string())
             .collect::<Vec<_>>()
     };
-    let (one, same, other) = (values("1", "a"), values("1", "b"), values("2", "c"));
+    let one = values("1", "a");
+    let same = values("1", "b");
+    let other = values("2", "c");
     // A slow machine may not reach the last operations, so compare only the first ones.
     assert!(one.len() > 5 && same.len() > 5 && other.len() > 5);
     assert!(
@@ -1124,7 +1126,8 @@ fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
     let many = format!("[{}]", many.join(","));
     let long = format!("\"{}\"", "n".repeat(241));
     let deep = format!("\"{}\"", "[".repeat(1_000_000));
-    let (node, kill) = ("\"n1\"]", r#"{"kill": "n0"}"#);
+    let node = "\"n1\"]";
+    let kill = r#"{"kill": "n0"}"#;
     let leaps = r#"{"leap": ["n0", 3e7]}, {"leap": ["n1", 3e7]}"#;
     let latency = r#"{"latency": {"shape": "uniform", "mean": {"secs": 9000000000, "nanos": 0}}}"#;
     let delay = r#""{\"delay-next\" [\"n0\" \"n1\" \"echo\" 9000000000000]}""#;

@@ -375,10 +375,8 @@ fn run(case: &Case, number: usize, python: &str, store: &Path) -> Result<(), Str
         .args(node)
         .output()
         .map_err(|error| error.to_string())?;
-    let (stdout, stderr) = (
-        String::from_utf8_lossy(&stdout),
-        String::from_utf8_lossy(&stderr),
-    );
+    let stdout = String::from_utf8_lossy(&stdout);
+    let stderr = String::from_utf8_lossy(&stderr);
     let mut wrong = String::new();
     let mut report = |text: String| {
         // Writing to a string cannot fail.

@@ -68,14 +68,16 @@ impl Figures {
 }
 
 fn run(node: &Path, runs: u32, folder: &Path) -> Result<Figures> {
-    let (began, before) = (Instant::now(), processor_time()?);
+    let began = Instant::now();
+    let before = processor_time()?;
     let output = Command::new(COMMAND)
         .args(BROADCAST.split(' '))
         .args(["--runs", &runs.to_string(), "--bin"])
         .arg(node)
         .current_dir(folder)
         .output()?;
-    let (took, computed) = (began.elapsed(), processor_time()? - before);
+    let took = began.elapsed();
+    let computed = processor_time()? - before;
     let printed = String::from_utf8(output.stdout)?;
     let mut turns = 0;
     for line in printed.lines() {

@@ -372,7 +372,8 @@ fn replies_that_match_no_request_explain_the_failure() {
     );
     let options = "--node-count 1 --time-limit 3 --clock virtual --seed 1 --no-shrink";
     let output = sandbox.glomer("test -w echo", &node, options);
-    let (printed, warned) = (text(&output.stdout), text(&output.stderr));
+    let printed = text(&output.stdout);
+    let warned = text(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let explained = "n0 did not reply to `echo` within 5s: it wrote `echo_ok`, whose in_reply_to is \
                      \"1\"; write the number 1, the msg_id of the request";

@@ -91,10 +91,8 @@ impl Drop for Up {
 
 /// Starts a cluster, and tests it.
 pub(crate) fn run(case: &Case, sandbox: &Sandbox) -> Rc<Outcome> {
-    let (command, log) = (
-        COMMAND.as_ref().expect("a server"),
-        sandbox.path().join("up.log"),
-    );
+    let command = COMMAND.as_ref().expect("a server");
+    let log = sandbox.path().join("up.log");
     let mut up = Command::new(command);
     up.args([
         "up",

@@ -78,7 +78,8 @@ fn test(rng: &Rng) -> Test {
 pub(crate) fn check(seed: u64) -> Option<(String, Tally)> {
     let rng = &Rng::named(seed, &["replicas"]);
     let (wrong, correct) = rng.chance(SHARE).then(|| libraries(rng))?;
-    let (test, mut tally) = (test(rng), Tally::default());
+    let test = test(rng);
+    let mut tally = Tally::default();
     let case = format!("{} and {} in {test:?}", wrong.name, correct.name);
     let ended = catch_failure(|| check_pair(wrong, correct, test, &mut tally));
     tally.check(Check::CaseEnds, ended.is_ok(), || format!("{ended:?}"));

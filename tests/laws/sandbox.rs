@@ -110,7 +110,8 @@ impl Sandbox {
 
     /// Runs the `Test` of the case, after these assignments of variables.
     pub(crate) fn run_test(&self, variables: &str) -> Rc<Outcome> {
-        let (name, seed) = (child::SEED, self.seed);
+        let name = child::SEED;
+        let seed = self.seed;
         let outcome = self.run(&format!(
             "{variables} {name}={seed} {CHILD} {SEARCH} --exact --nocapture"
         ));
@@ -120,7 +121,8 @@ impl Sandbox {
 
     /// Runs `glomer COMMAND FOLDER OPTIONS`.
     pub(crate) fn run_on(&self, command: &str, folder: &Path, options: &str) -> Rc<Outcome> {
-        let (glomer, folder) = (quoted(GLOMER), quoted(&folder.to_string_lossy()));
+        let glomer = quoted(GLOMER);
+        let folder = quoted(&folder.to_string_lossy());
         self.run(&format!("{glomer} {command} {folder} {options}"))
     }
 

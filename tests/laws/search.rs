@@ -143,7 +143,8 @@ fn headline(check: Check, seed: u64) -> String {
 }
 
 fn check_case(case: &Case, keeps_files: bool) -> Tally {
-    let (sandbox, mut tally) = (Sandbox::new(case, keeps_files), Tally::default());
+    let sandbox = Sandbox::new(case, keeps_files);
+    let mut tally = Tally::default();
     if keeps_files {
         println!("{case}\nIts files stay in {}", sandbox.path().display());
     }
@@ -163,7 +164,8 @@ fn check_case(case: &Case, keeps_files: bool) -> Tally {
 /// # Panics
 /// If a seed breaks a law, or if the fixed seeds leave a check unused.
 pub(crate) fn run() {
-    let (scope, began) = (Scope::from_environment(), Instant::now());
+    let scope = Scope::from_environment();
+    let began = Instant::now();
     let jobs = variable("LAWS_JOBS", "a number above 0", |text| text.parse().ok());
     let jobs: usize = (jobs.or(thread::available_parallelism().ok())).map_or(1, NonZero::get);
     let all = scope.seeds();
@@ -172,7 +174,8 @@ pub(crate) fn run() {
         _ => println!("Seeds {all:?}"),
     }
     let is_single = all.end - all.start == 1;
-    let (seeds, totals) = (Mutex::new(all.clone()), Mutex::new(Totals::default()));
+    let seeds = Mutex::new(all.clone());
+    let totals = Mutex::new(Totals::default());
     let next = || match scope {
         Scope::New(time) if began.elapsed() >= time => None,
         _ => seeds.lock().unwrap().next(),
@@ -207,7 +210,9 @@ pub(crate) fn run() {
     thread::scope(|threads| (0..jobs).for_each(|_| drop(threads.spawn(work))));
     let totals = totals.into_inner().unwrap();
     totals.print();
-    let (cases, first, time) = (totals.cases, all.start, began.elapsed());
+    let cases = totals.cases;
+    let first = all.start;
+    let time = began.elapsed();
     println!("{cases} cases from seed {first} on, in {time:.0?}");
     assert!(cases > 0, "the search ran no case");
     let failures = totals.failures(&scope);

@@ -54,7 +54,8 @@ pub(crate) fn diagrams(text: &str) -> Vec<Diagram<'_>> {
     let mut diagrams: Vec<Diagram<'_>> = Vec::new();
     for line in text.lines() {
         if let Some(lanes) = line.strip_prefix("     seconds ") {
-            let (lanes, rows) = (lanes.split_whitespace().collect(), Vec::new());
+            let lanes = lanes.split_whitespace().collect();
+            let rows = Vec::new();
             diagrams.push(Diagram {
                 lanes,
                 rows,

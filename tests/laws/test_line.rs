@@ -53,7 +53,10 @@ pub(crate) fn parse(line: &str) -> Test {
 
 /// Splits a chain of calls into their names and arguments.
 fn calls(code: &str) -> Vec<(&str, &str)> {
-    let (mut calls, mut depth, mut start, mut open) = (Vec::new(), 0, 0, 0);
+    let mut calls = Vec::new();
+    let mut depth = 0;
+    let mut start = 0;
+    let mut open = 0;
     for (at, sign) in code.char_indices() {
         match (sign, depth) {
             ('(', 0) => (open, depth) = (at, 1),

@@ -73,7 +73,9 @@ fn run(way: &str, (clock, argument): Driver, options: &str, code: i32, said: &st
         .env("TMPDIR", dir.path())
         .spawn()
         .unwrap();
-    let (began, mut memory, mut disk) = (Instant::now(), 0, 0);
+    let began = Instant::now();
+    let mut memory = 0;
+    let mut disk = 0;
     while child.try_wait().unwrap().is_none() {
         memory = memory.max(peak(child.id()).unwrap_or(0) / 1_000_000);
         disk = disk.max((size(dir.path()) + nameless(child.id())) / 1_000_000);

@@ -80,10 +80,8 @@ pub fn deny_tracer() {
     {
         use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
 
-        let (allow, deny) = (
-            SeccompAction::Allow,
-            SeccompAction::Errno(libc::EPERM as u32),
-        );
+        let allow = SeccompAction::Allow;
+        let deny = SeccompAction::Errno(libc::EPERM as u32);
         let here = env::consts::ARCH.try_into().unwrap();
         let filter = SeccompFilter::new([(libc::SYS_ptrace, vec![])].into(), allow, deny, here);
         apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();

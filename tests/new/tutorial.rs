@@ -103,7 +103,8 @@ fn each_chapter_works_when_its_code_is_pasted_in_order() {
 
 #[test]
 fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake() {
-    let (workspace, chapter) = (Workspace::new(), page(LAST_CHAPTER));
+    let workspace = Workspace::new();
+    let chapter = page(LAST_CHAPTER);
     let name = create(&workspace, &chapter);
     let folder = workspace.path().join(&name);
     let (chapter, with_model) = chapter.split_once("## Check against a model").unwrap();
@@ -144,7 +145,8 @@ fn fails_as_shown(workspace: &Workspace, name: &str, text: &str) -> String {
     assert!(!passed, "{printed}");
     let why = text.split("```text\n").nth(1).unwrap();
     for line in why.lines().take_while(|line| *line != "```") {
-        let (line, printed) = (without_numbers(line), without_numbers(&printed));
+        let line = without_numbers(line);
+        let printed = without_numbers(&printed);
         assert!(printed.contains(&line), "{line} in {printed}");
     }
     printed
@@ -156,7 +158,8 @@ fn use_model(workload: &str, section: &str) -> String {
         let (_, rest) = section.split_once(words).unwrap();
         rest.split_once('`').unwrap().0
     };
-    let (body, import) = (code_after("make `"), code_after("delete `"));
+    let body = code_after("make `");
+    let import = code_after("delete `");
     let (start, _) = workload.split_once("-> Verdict {\n").unwrap();
     let start = start.replace(import, "");
     let model: String = blocks(section).collect();

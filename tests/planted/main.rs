@@ -87,7 +87,8 @@ fn command_finds(name: &str, options: &str) {
         let text = fs::read_to_string(dir.path().join("store/latest").join(file));
         Schedule::from_json(&text.unwrap()).unwrap()
     });
-    let (seeds, size) = (found.seed + 1, found.size());
+    let seeds = found.seed + 1;
+    let size = found.size();
     let row = format!("| `{name}` | {seeds} | {size} → {} |", smallest.size());
     println!("{row}");
     assert!(smallest.operations.len() <= 10 && smallest.faults.len() <= 3);

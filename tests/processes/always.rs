@@ -252,7 +252,8 @@ fn states_must_agree_only_after_the_recovery() {
 #[test]
 fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     // The checker of this workload accepts the run, and the workload has no final phase.
-    let (sandbox, node) = (Sandbox::new(), env!("CARGO_BIN_EXE_searched"));
+    let sandbox = Sandbox::new();
+    let node = env!("CARGO_BIN_EXE_searched");
     let (code, text) = agree(&sandbox, node, "-w echo --seed 1 -- remembers");
     let why = "n0 and n1 disagree (`eventually` at ./check.py";
     let has_why = |text: &str| {

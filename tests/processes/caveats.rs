@@ -98,7 +98,8 @@ fn a_mute_node_is_named_also_in_a_short_run_and_under_a_fault() {
         "--time-limit 10",
         "--time-limit 90 --nemesis skew --nemesis-interval 2",
     ] {
-        let (options, part) = (format!("{options} {more}"), "Valid, but n2 is stuck.");
+        let options = format!("{options} {more}");
+        let part = "Valid, but n2 is stuck.";
         assert_ends(r#"if me == "n2": continue"#, &options, 0, part);
     }
 }

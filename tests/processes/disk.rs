@@ -107,7 +107,8 @@ fn fill(folder: &Path, blocks: u32) -> (u64, String) {
     let mut node = Process::spawn(shell.stderr(Stdio::piped()));
     node.init();
     node.receive_type("init_ok");
-    let (mut kept, mut asked) = (0, 0);
+    let mut kept = 0;
+    let mut asked = 0;
     while kept == asked {
         asked += 10;
         assert!(asked < 1_000, "the node still runs after {kept} values");
@@ -187,7 +188,8 @@ fn a_dropped_tail_is_logged() {
     let mut node = journal(folder.path());
     assert_eq!(values(&mut node), [0]);
     let (_, _, stderr) = node.finish();
-    let (file, start) = (file.display(), whole.len());
+    let file = file.display();
+    let start = whole.len();
     let expected = format!("glomer warn: {file}: dropped the last 4 bytes, from byte {start}");
     assert!(stderr.contains(&expected), "{stderr}");
 }

@@ -193,7 +193,8 @@ fn assert_same_runs(test: Test, options: &str) {
         let (_, text) = flood(&sandbox, &format!("{common} {options} --seed {seed}"));
         let stored = Schedule::from_json(&sandbox.kept("schedule.json")).expect(&text);
         let parts = |schedule: &Schedule| {
-            let (operations, faults) = (schedule.operations.clone(), schedule.faults.clone());
+            let operations = schedule.operations.clone();
+            let faults = schedule.faults.clone();
             (
                 schedule.nodes.clone(),
                 schedule.concurrency,

@@ -41,7 +41,8 @@ fn json(folder: &Path, file: &str) -> Value {
 /// Checks that `glomer explain` finds the stored results of an invalid run again, and returns its text.
 #[track_caller]
 pub(crate) fn explained(folder: &Path) -> String {
-    let (sandbox, path) = (Sandbox::new(), folder.to_str().unwrap());
+    let sandbox = Sandbox::new();
+    let path = folder.to_str().unwrap();
     let (code, text) = sandbox.glomer(&["explain", path, "--json"]);
     assert_eq!(code, Some(1), "{text}");
     let mut results = json(folder, "results.json");
@@ -107,7 +108,8 @@ impl Workload for NoIds {
 fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
     let test = Test::new(NoIds).nodes(1).concurrency(1).time_limit(secs(2));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
-    let (sandbox, path) = (Sandbox::new(), folder.to_str().unwrap());
+    let sandbox = Sandbox::new();
+    let path = folder.to_str().unwrap();
     let (code, text) = sandbox.glomer(&["explain", path]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the ids are too small"), "{text}");
@@ -209,7 +211,8 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
             .next()
             .unwrap()
     };
-    let (command, change) = (line("To repeat this run:\n"), line("Try it: "));
+    let command = line("To repeat this run:\n");
+    let change = line("Try it: ");
     for option in ["--nodes", "--time-limit", "--rate", "--nemesis", "--seed"] {
         assert!(!command.contains(option), "{command}");
     }
@@ -328,7 +331,8 @@ fn the_stored_arguments_replay_a_test_with_processes() {
         .recovery_time(ms(1_140))
         .topology(Topology::Tree3);
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
-    let (schedule, file) = (json(&folder, "schedule.json"), folder.join("schedule.json"));
+    let schedule = json(&folder, "schedule.json");
+    let file = folder.join("schedule.json");
     let words = schedule["arguments"].as_array().unwrap().iter();
     let mut words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
     words.extend([

@@ -116,7 +116,8 @@ fn a_list_item_after_a_space_gets_a_warning() {
 fn a_variable_that_the_command_ignores_gets_a_warning() {
     let sandbox = Sandbox::new();
     let home = sandbox.0.path().to_str().unwrap();
-    let (test, challenge) = ("test -w broadcast --time-limit 2", "challenge 3a");
+    let test = "test -w broadcast --time-limit 2";
+    let challenge = "challenge 3a";
     for (command, name, value, warns) in [
         (test, "GLOMER_SEED", "5", true),
         (challenge, "GLOMER_SEED", "5", true),

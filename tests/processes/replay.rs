@@ -24,7 +24,8 @@ fn a_node_answers_every_request_of_a_recorded_run() {
         let mut values = BTreeSet::new();
         for line in input.lines() {
             let message: Value = serde_json::from_str(&line.unwrap()).unwrap();
-            let (src, body) = (message["src"].as_str().unwrap(), &message["body"]);
+            let src = message["src"].as_str().unwrap();
+            let body = &message["body"];
             let kind = body["type"].as_str().unwrap();
             if kind == "broadcast" {
                 values.insert(body["message"].as_u64().unwrap());
@@ -51,7 +52,8 @@ fn a_node_answers_every_request_of_a_recorded_run() {
 
         for answer in answers {
             assert_eq!(answer["src"], node_id);
-            let (dest, body) = (answer["dest"].as_str().unwrap(), &answer["body"]);
+            let dest = answer["dest"].as_str().unwrap();
+            let body = &answer["body"];
             if !dest.starts_with('c') {
                 continue;
             }

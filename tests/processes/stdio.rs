@@ -335,7 +335,8 @@ fn a_node_counts_the_log_lines_that_a_full_stderr_loses() {
     const LINES: usize = 20_000;
     let mut node = logs_lines(LINES, probe(&[]));
     let stderr = BufReader::new(node.take_stderr());
-    let (mut written, mut lost) = (0, 0);
+    let mut written = 0;
+    let mut lost = 0;
     for line in stderr.lines() {
         let line = line.unwrap();
         if line.ends_with("could not be written to standard error") {

@@ -93,7 +93,8 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
     assert_eq!(rows.len(), 11);
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
-        let (name, sandbox) = (cells[0], Sandbox::new());
+        let name = cells[0];
+        let sandbox = Sandbox::new();
         let cluster = || {
             let run = catch_unwind(|| {
                 let cluster = Cluster::with(1, move |_| Scenario::new(name));
@@ -142,10 +143,8 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
             ))
         };
         let replay = || {
-            let (file, more) = (
-                "alone/latest/schedule.json",
-                more.replace("--nemesis partition", ""),
-            );
+            let file = "alone/latest/schedule.json";
+            let more = more.replace("--nemesis partition", "");
             run(format!(
                 "test -w {workload} --clock virtual --no-shrink --schedule {file} {more}"
             ))

@@ -142,14 +142,16 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
     );
     let output = sandbox.test(&sandbox.node(&[lose]), "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(1));
-    let (results, printed) = (sandbox.results(), stderr(&output));
+    let results = sandbox.results();
+    let printed = stderr(&output);
     assert_eq!(results["clock"]["unrepeatable"], Value::Null, "{results}");
     assert!(!printed.contains("not deterministic"), "{printed}");
 
     let drawn = ("random.Random(clock[\"seed\"])", "random.Random()");
     let output = sandbox.test(&sandbox.node(&[lose, drawn]), "--seed 1 --time-limit 5");
     assert_eq!(output.status.code(), Some(1));
-    let (results, printed) = (sandbox.results(), stderr(&output));
+    let results = sandbox.results();
+    let printed = stderr(&output);
     let why = results["clock"]["unrepeatable"].as_str().unwrap();
     assert!(why.contains("iteration over hash tables"), "{why}");
     assert!(

@@ -47,8 +47,8 @@ fn a_search_stores_only_failing_runs() {
     let table = printed.split("smallest seed").nth(1).expect("a table");
     let row = table.lines().nth(1).unwrap();
     let columns: Vec<&str> = row.split_whitespace().collect();
-    let (count, smallest): (usize, u64) =
-        (columns[0].parse().unwrap(), columns[1].parse().unwrap());
+    let count: usize = columns[0].parse().unwrap();
+    let smallest: u64 = columns[1].parse().unwrap();
     assert!(row.contains(" is lost"), "{row}");
     assert!((1..12).contains(&count) && smallest < 13, "{row}");
     assert_eq!(sandbox.stored_runs(), count);
@@ -262,7 +262,8 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
         glomer.current_dir(sandbox.0.path()).output().unwrap()
     };
     let output = shrink();
-    let (code, text) = (output.status.code(), stderr(&output) + &stdout(&output));
+    let code = output.status.code();
+    let text = stderr(&output) + &stdout(&output);
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(fs::read_dir(scratch.path()).unwrap().count(), 0);
     assert!(text.contains(" → 1 operation, 1 fault ("), "{text}");

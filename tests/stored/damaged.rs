@@ -22,7 +22,8 @@ fn a_missing_or_cut_file_is_an_error_that_names_it() {
         let sandbox = Sandbox::with(store);
         fs::remove_file(sandbox.path(RUN).join("history.jsonl")).unwrap();
         for file in files {
-            let (path, named) = (sandbox.path(RUN).join(file), format!("{RUN}/{file}: "));
+            let path = sandbox.path(RUN).join(file);
+            let named = format!("{RUN}/{file}: ");
             let whole = fs::read(&path).unwrap();
             // Whole lines of a history are a history, too.
             let lines = whole.split_inclusive(|byte| *byte == b'\n');
@@ -114,7 +115,8 @@ fn a_file_of_a_newer_version_is_an_error_that_names_it() {
 #[test]
 fn explain_says_if_the_verdict_has_changed() {
     for store in WHOLE {
-        let (sandbox, run) = (Sandbox::with(store), "store/broadcast/changed/original");
+        let sandbox = Sandbox::with(store);
+        let run = "store/broadcast/changed/original";
         sandbox.edit(&format!("{run}/run.json"), r#""valid""#, r#""invalid""#);
         let changed = "was invalid when it was stored, and is valid by today's checkers";
         for options in ["", "--json"] {

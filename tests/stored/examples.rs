@@ -54,7 +54,8 @@ fn fill_logs(stored_disks: &StoredDisks<'_>, cluster: &[&str]) {
     let mut wire = stored_disks.start(cluster, cluster);
     let mut texts = Vec::new();
     for (number, id) in (0..6).zip(cluster.iter().cycle()) {
-        let (key, msg) = (["a", "b"][number % 2], format!("message {number}"));
+        let key = ["a", "b"][number % 2];
+        let msg = format!("message {number}");
         let send = json!({"type": "send", "key": key, "msg": msg});
         assert_eq!(wire.call(id, send)["offset"], number / 2);
         texts.push(msg);

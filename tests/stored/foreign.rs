@@ -19,7 +19,8 @@ const MARK: &str = "data-foreign=\"ran\"";
 /// Returns a store whose run names the program `theirs`, which creates the file `started`.
 fn with_their_program(store: &str) -> Sandbox {
     let sandbox = Sandbox::with(store);
-    let (started, planted) = (sandbox.path("started"), sandbox.path("planted"));
+    let started = sandbox.path("started");
+    let planted = sandbox.path("planted");
     let program = format!("#!/bin/sh\ntouch {started:?}\nexec {planted:?} \"$@\"\n");
     fs::write(sandbox.path("theirs"), program).unwrap();
     fs::set_permissions(sandbox.path("theirs"), fs::Permissions::from_mode(0o755)).unwrap();
@@ -40,10 +41,8 @@ fn settings(store: &str) -> String {
 
 /// Puts a script into each text of the run, and a link wherever a command writes.
 fn add_scripts_and_links(sandbox: &Sandbox) {
-    let (run, tag) = (
-        sandbox.path(RUN),
-        format!("</script><script>{SCRIPT}</script>"),
-    );
+    let run = sandbox.path(RUN);
+    let tag = format!("</script><script>{SCRIPT}</script>");
     for page in ["index.html", "smallest/index.html"] {
         sandbox.edit(&format!("{RUN}/{page}"), "<main>", &format!("<main>{tag}"));
     }

@@ -66,10 +66,8 @@ fn a_run_without_its_messages_has_no_figures_on_messages() {
 
 #[test]
 fn check_uses_the_options_of_the_run_unless_the_user_gives_others() {
-    let (weak, check) = (
-        "--consistency-models read-committed",
-        format!("check {RUN}"),
-    );
+    let weak = "--consistency-models read-committed";
+    let check = format!("check {RUN}");
     let sandbox = maelstrom_store(weak, true);
     sandbox.expect(&check, 0, &format!("Checking with {weak}, from "));
     let strict = format!("{check} --consistency-models strict-serializable");

@@ -10,7 +10,8 @@ const NODE: &str = "-- broadcast-does-not-retry";
 
 #[test]
 fn the_list_keeps_the_thousand_programs_that_the_user_named_last() {
-    let (sandbox, list) = (Sandbox::with(WHOLE[1]), "state/glomer/programs");
+    let sandbox = Sandbox::with(WHOLE[1]);
+    let list = "state/glomer/programs";
     let test = format!("{TEST} --time-limit 2 {NODE}");
     sandbox.expect(&test, 0, "looks good");
     let own = sandbox.read(list);

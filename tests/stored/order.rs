@@ -12,7 +12,8 @@ const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json"
 fn a_schedule_of_each_version_gives_its_stored_history() {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored/order");
     let histories = ["schedule-1", "schedule-4"].map(|name| {
-        let (sandbox, stored) = (Sandbox::new(), stored.join(name));
+        let sandbox = Sandbox::new();
+        let stored = stored.join(name);
         let file = "schedule.json";
         fs::copy(stored.join(file), sandbox.0.path().join(file)).unwrap();
         let output = sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), OPTIONS);

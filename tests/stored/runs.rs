@@ -61,7 +61,8 @@ fn explain_shows_runs_of_earlier_versions_on_todays_page() {
         assert_eq!(found, Some(code), "{text}");
         assert!(text.contains(why), "{text}");
         let page = |name: &str| fs::read_to_string(sandbox.path(run).join(name)).unwrap();
-        let (old, new) = (page("index.html"), page("explained/index.html"));
+        let old = page("index.html");
+        let new = page("explained/index.html");
         let steps = |page: &str| {
             let (_, rest) = page.split_once("\"steps\":").unwrap();
             rest.split_once(',').unwrap().0.to_owned()

@@ -94,7 +94,8 @@ impl Server {
 
     /// Sends a form as a page of the server does.
     pub(super) fn post(&self, path: &str, form: &str) -> String {
-        let (host, length) = (&self.address, form.len());
+        let host = &self.address;
+        let length = form.len();
         self.ask(&format!(
             "POST {path} HTTP/1.0\r\nHost: {host}\r\nOrigin: http://{host}\r\nContent-Length: {length}\r\n\r\n{form}"
         ))

@@ -178,7 +178,8 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
         )
         .unwrap();
         let server = sandbox.serve("store");
-        let (list, lost) = (server.get("/"), "/broadcast/gr%C3%B6%C3%9Fer%20%231");
+        let list = server.get("/");
+        let lost = "/broadcast/gr%C3%B6%C3%9Fer%20%231";
         assert!(
             server
                 .get(lost)

@@ -84,7 +84,8 @@ impl Wire {
         let mut line = line.to_owned();
         if dest == "lin-kv" {
             let src = message["src"].as_str().unwrap();
-            let (body, rng) = (message["body"].to_string(), &mut Rng::seeded(0));
+            let body = message["body"].to_string();
+            let rng = &mut Rng::seeded(0);
             let answer = self.lin_kv.answer(Duration::ZERO, src, &body, rng);
             let answer: Value = serde_json::from_str(&answer.unwrap()).unwrap();
             line = json!({"src": dest, "dest": src, "body": answer}).to_string();

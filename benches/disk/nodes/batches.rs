@@ -31,9 +31,11 @@ pub(crate) fn folder() -> PathBuf {
 
 /// Answers requests until the input ends. `keep` makes values durable.
 pub(crate) fn serve(mut keep: impl FnMut(&[u64])) -> io::Result<()> {
-    let (mut stdin, mut stdout) = (io::stdin().lock(), io::stdout().lock());
+    let mut stdin = io::stdin().lock();
+    let mut stdout = io::stdout().lock();
     let mut number = 0;
-    let (mut buffer, mut room) = (Vec::new(), vec![0; 64 * 1024]);
+    let mut buffer = Vec::new();
+    let mut room = vec![0; 64 * 1024];
     loop {
         let read = stdin.read(&mut room)?;
         if read == 0 {
@@ -42,10 +44,12 @@ pub(crate) fn serve(mut keep: impl FnMut(&[u64])) -> io::Result<()> {
         buffer.extend_from_slice(&room[..read]);
         let end = buffer.iter().rposition(|byte| *byte == b'\n');
         let Some(end) = end else { continue };
-        let (mut values, mut answers) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut answers = Vec::new();
         for line in buffer[..end].split(|byte| *byte == b'\n') {
             let Line { src, dest, body } = serde_json::from_slice(line)?;
-            let (kind, id) = (body.kind, body.msg_id);
+            let kind = body.kind;
+            let id = body.msg_id;
             write!(
                 answers,
                 r#"{{"src":"{dest}","dest":"{src}","body":{{"type":"{kind}_ok","in_reply_to":{id}"#

@@ -46,7 +46,8 @@ impl Process<Echo, ()> for EchoProcess {
 async fn main() -> Status {
     let runtime = Runtime::new(env::args().collect(), EchoProcess::default()).await?;
     let runtime = Arc::new(runtime);
-    let (egress, ingress) = (runtime.clone(), runtime.clone());
+    let egress = runtime.clone();
+    let ingress = runtime.clone();
     let egress = spawn(async move { egress.run_io_egress().await });
     let ingress = spawn(async move { ingress.run_io_ingress().await });
     let process = spawn(async move { runtime.run_process().await });

@@ -35,7 +35,8 @@ fn main() {
     config.net.send_latency = Duration::ZERO..MEAN_LATENCY * 2;
     let runtime: Runtime = Runtime::with_seed_and_config(0, config);
     for node in 0..NODES {
-        let (own, next) = (address(node), address(node + 1));
+        let own = address(node);
+        let next = address(node + 1);
         runtime
             .create_node()
             .ip(own.ip())

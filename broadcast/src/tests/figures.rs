@@ -126,7 +126,8 @@ fn slow_twenty_five_nodes_with_partitions() {
 #[ignore = "slow: .ci/full searches"]
 fn slow_twenty_five_nodes_with_every_other_fault() {
     // With seed 1, the nemesis never kills all nodes at once, which would lose all values.
-    let (one, lossy) = (large(40).seeds([1]), large(40).seeds([1]).p_loss(0.1));
+    let one = large(40).seeds([1]);
+    let lossy = large(40).seeds([1]).p_loss(0.1);
     assert_figures(one.nemesis(Kill), |figures| figures.disagreed <= secs(3));
     for faults in [Faults::from(Pause), Loss.into(), Duplicate.into()] {
         assert_figures(lossy.clone().nemesis(faults), |figures| {

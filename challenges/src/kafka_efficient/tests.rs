@@ -19,7 +19,8 @@ fn committed_offsets_reach_every_node() {
         .latency(Latency::exponential(ms(10)))
         .start();
     for number in 0..8 {
-        let (key, msg) = ("k".to_owned(), number.into());
+        let key = "k".to_owned();
+        let msg = number.into();
         cluster.call("n1", Send { key, msg }).unwrap();
     }
     let offsets = [("k".to_owned(), 7)].into();
@@ -58,7 +59,8 @@ fn killed(seed: u64, program: Program) -> (u64, usize) {
         .program("n1", program)
         .start();
     for number in 0..8 {
-        let (key, msg) = ("k".to_owned(), number.into());
+        let key = "k".to_owned();
+        let msg = number.into();
         cluster.call("n1", Send { key, msg }).unwrap();
     }
     let offsets = [("k".to_owned(), 7)].into();

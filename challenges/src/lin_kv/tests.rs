@@ -106,11 +106,13 @@ fn all_killed(seed: u64, program: Program) -> Vec<Result<Value, Error>> {
     cluster.run_for(secs(2));
     // Sometimes, write more entries than the log keeps.
     for number in 0..if seed.is_multiple_of(10) { 2500 } else { 5 } {
-        let (key, value) = (json!(number % 10), json!(number));
+        let key = json!(number % 10);
+        let value = json!(number);
         _ = cluster.invoke("n0", Write { key, value });
         cluster.run_for(ms(2));
     }
-    let (key, value) = (json!("kept"), json!(seed));
+    let key = json!("kept");
+    let value = json!(seed);
     assert_eq!(cluster.call("n1", Write { key, value }), Ok(()));
     for node in nodes {
         cluster.crash(node);
@@ -155,7 +157,8 @@ fn available_after_a_partition() {
         cluster.heal();
         cluster.run_for(secs(5));
         for node in ["n0", "n1", "n2"] {
-            let (key, value) = (json!("last"), json!(7));
+            let key = json!("last");
+            let value = json!(7);
             assert_eq!(
                 cluster.call(
                     node,
@@ -174,7 +177,8 @@ fn available_after_a_partition() {
 
 /// Writes a value to a key through this node, and asserts that it succeeds.
 fn put(cluster: &mut Cluster<State>, node: &str, value: u64) {
-    let (key, value) = (json!("kept"), json!(value));
+    let key = json!("kept");
+    let value = json!(value);
     assert_eq!(cluster.call(node, Write { key, value }), Ok(()), "{node}");
 }
 
@@ -317,7 +321,8 @@ fn a_node_far_behind_gets_a_snapshot_instead_of_the_log() {
     cluster.run_for(secs(2));
     cluster.pause("n2");
     for number in 0..3000 {
-        let (key, value) = (json!(number % 10), json!(number));
+        let key = json!(number % 10);
+        let value = json!(number);
         _ = cluster.invoke("n0", Write { key, value });
         cluster.run_for(ms(5));
     }
@@ -341,7 +346,8 @@ fn many_requests_share_a_message() {
     cluster.run_for(secs(3));
     let before = cluster.traffic();
     for number in 0..1000 {
-        let (key, value) = (json!(number), json!(number));
+        let key = json!(number);
+        let value = json!(number);
         _ = cluster.invoke("n0", Write { key, value });
     }
     cluster.run_for(secs(1));
@@ -363,7 +369,9 @@ fn a_node_without_a_majority_replies_before_its_client_gives_up() {
     }
     // The leader first logs the writes, and then resigns.
     for is_definite in [false, true] {
-        let (key, value, asked) = (json!(1), json!(2), cluster.now());
+        let key = json!(1);
+        let value = json!(2);
+        let asked = cluster.now();
         let error = cluster.call(&leader, Write { key, value }).unwrap_err();
         assert!(cluster.now() - asked < secs(1), "{error}");
         assert_eq!(error.is_definite(), is_definite, "{error}");

@@ -109,11 +109,13 @@ impl Census {
         let lost = self.nodes(cx, |node, _| {
             !voters.contains(&node) && !foreign.contains(&node)
         });
-        let (silent, majority) = (self.silent(cx), cx.node_ids().len() / 2 + 1);
+        let silent = self.silent(cx);
+        let majority = cx.node_ids().len() / 2 + 1;
         if voters.len() >= majority || (lost.is_empty() && foreign.is_empty()) {
             return None;
         }
-        let (mut misplaced, mut without_disk) = (Vec::new(), Vec::new());
+        let mut misplaced = Vec::new();
+        let mut without_disk = Vec::new();
         for node in lost {
             match &self.status(cx, node)?.disk_of {
                 Some(owner) => misplaced.push(format!("{node} has the disk of {owner}")),

@@ -18,7 +18,9 @@ impl Fingerprint {
     pub(super) fn from_debug(value: &impl Debug) -> Result<Self, fmt::Error> {
         let mut text = String::new();
         write!(text, "{value:?}")?;
-        let (mut rest, mut group, mut outer) = (&*text, Group::default(), Vec::new());
+        let mut rest = &*text;
+        let mut group = Group::default();
+        let mut outer = Vec::new();
         while let Some(token) = first_token(rest) {
             rest = &rest[token.len()..];
             match token {

@@ -176,7 +176,8 @@ impl Log {
     /// Returns the entries after this index, up to the maximum for one message.
     pub(super) fn batch_after(&self, index: u64) -> Vec<Entry> {
         let from = self.offset(index + 1).unwrap_or(0);
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         for entry in self.entries.iter().skip(from).take(BATCH) {
             bytes += serde_json::to_vec(entry).map_or(0, |json| json.len());
             if bytes > MESSAGE_BYTES && !batch.is_empty() {

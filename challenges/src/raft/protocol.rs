@@ -182,7 +182,8 @@ impl<M: StateMachine> Raft<M> {
             return None;
         };
         leadership.round += 1;
-        let (term, round) = (self.term, leadership.round);
+        let term = self.term;
+        let round = leadership.round;
         let signal = leadership.reads.add(round);
         self.wake_requests();
         self.replicate(cx);
@@ -351,7 +352,8 @@ impl<M: StateMachine> Raft<M> {
         let votes = BTreeSet::from([self.me.clone()]);
         self.role = Role::Candidate { trial, votes };
         self.postpone_election(cx);
-        let (cluster, last) = (self.cluster(), self.log.last());
+        let cluster = self.cluster();
+        let last = self.log.last();
         for peer in cx.peers() {
             cx.send(
                 peer,
@@ -422,8 +424,11 @@ impl<M: StateMachine> Raft<M> {
         let Role::Leader(leadership) = &mut self.role else {
             return;
         };
-        let (term, commit, round) = (self.term, self.commit, leadership.round);
-        let (cluster, last) = (self.formation.cluster, self.log.last().index);
+        let term = self.term;
+        let commit = self.commit;
+        let round = leadership.round;
+        let cluster = self.formation.cluster;
+        let last = self.log.last().index;
         for (node, follower) in &mut leadership.followers {
             let news = follower.next <= last || follower.asked < round;
             let due = cx.now() >= follower.sent + HEARTBEAT;
@@ -651,7 +656,9 @@ impl<M: StateMachine> Raft<M> {
             return;
         }
         if member.is_some_and(|member| member != self.run) {
-            let (cluster, run, replaces) = (self.cluster(), self.run, member);
+            let cluster = self.cluster();
+            let run = self.run;
+            let replaces = member;
             cx.send(
                 cx.sender(),
                 Greet {
@@ -802,7 +809,8 @@ impl<M: StateMachine> Raft<M> {
         if !self.heed_leader(cx, cluster, term) {
             return Ok(());
         }
-        let (mut matched, mut received) = (self.log.extend(cx, previous, entries), None);
+        let mut matched = self.log.extend(cx, previous, entries);
+        let mut received = None;
         if let Some(piece) = piece.filter(|_| matched.is_some()) {
             if self.log.contains(piece.applied) {
                 matched = Some(piece.applied.index);

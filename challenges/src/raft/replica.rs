@@ -108,9 +108,12 @@ impl OpenOrders {
             self.open.pop_front();
         }
         self.last += 1;
-        let (session, number, open) = (self.session, self.last, Open::default());
+        let session = self.session;
+        let number = self.last;
+        let open = Open::default();
         self.open.push_back((number, Arc::downgrade(&open)));
-        let (id, oldest) = (Id { session, number }, self.open[0].0);
+        let id = Id { session, number };
+        let oldest = self.open[0].0;
         (Order { id, oldest, change }, open)
     }
 }

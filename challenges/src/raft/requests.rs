@@ -66,7 +66,8 @@ impl<M: StateMachine> Raft<M> {
                 if let Some(leader) = this.read(Self::leader) {
                     // From now on, the request may take effect at any time.
                     error = Error::timeout(format!("no answer from the leader {leader}{earlier}"));
-                    let (cluster, request) = (this.read(Self::cluster), request.clone());
+                    let cluster = this.read(Self::cluster);
+                    let request = request.clone();
                     let answer = if leader == cx.node_id() {
                         Self::execute(this, cx, cluster, request).await
                     } else {

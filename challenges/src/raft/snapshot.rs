@@ -18,7 +18,8 @@ pub(super) fn take<M: StateMachine>(replica: &Replica<M>) -> Result<Box<RawValue
         // The disk has the snapshot in a pair with its position.
         Disk::check(&[replica])?;
         let json = to_raw_value(replica).or_abort()?;
-        let (original, loaded) = (&replica.machine, &read::<M>(&json)?.machine);
+        let original = &replica.machine;
+        let loaded = &read::<M>(&json)?.machine;
         if Fingerprint::from_data(loaded).or_abort()?
             != Fingerprint::from_data(original).or_abort()?
         {
@@ -135,7 +136,8 @@ impl Incoming {
     }
 
     pub(super) fn received(&self) -> Received {
-        let (applied, bytes) = (self.applied, self.json.len());
+        let applied = self.applied;
+        let bytes = self.json.len();
         Received { applied, bytes }
     }
 }

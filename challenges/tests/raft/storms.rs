@@ -28,7 +28,8 @@ fn storm(seed: u64) -> (Cluster<State>, Vec<Value>) {
         .disk_latency(Latency::exponential(ms(2)))
         .start();
     let max_gap = *rng.choose(&[300, 1000, 3000, 8000]).unwrap();
-    let (mut calls, mut next_fault) = (Vec::new(), ms(0));
+    let mut calls = Vec::new();
+    let mut next_fault = ms(0);
     while cluster.now() < secs(20) {
         let mut nodes = NODES;
         rng.shuffle(&mut nodes);

@@ -38,7 +38,8 @@ impl Edit {
 
     /// Draws an edit of one of three keys.
     pub fn of_map(rng: &Rng) -> Edit {
-        let (key, value) = (rng.below(3).to_string(), letter(rng));
+        let key = rng.below(3).to_string();
+        let value = letter(rng);
         if rng.chance(0.6) {
             Edit::Set { key, value }
         } else {

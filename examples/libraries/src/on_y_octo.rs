@@ -30,7 +30,8 @@ impl Replica<Edit> for Document {
     }
 
     fn edit(&mut self, edit: &Edit) -> Vec<u8> {
-        let (known, end) = (self.0.get_state_vector(), self.text().len() as u32);
+        let known = self.0.get_state_vector();
+        let end = self.text().len() as u32;
         match edit {
             Edit::Insert { at, text } => self.text().insert(end.min(*at).into(), text).unwrap(),
             Edit::Delete { at } if *at < end => self.text().remove((*at).into(), 1).unwrap(),

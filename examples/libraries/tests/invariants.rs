@@ -19,7 +19,8 @@ pub(crate) fn one_log(longest: &mut Vec<u64>, front: &Front) {
 
 /// A node has each entry that it calls decided.
 pub(crate) fn no_lost_entries(_: &mut (), turn: &Turn<'_, on_omnipaxos::Node>) {
-    let (decided, kept) = (turn.state.decided(), turn.state.front.log().len());
+    let decided = turn.state.decided();
+    let kept = turn.state.front.log().len();
     assert!(
         kept == decided,
         "the node has {kept} of {decided} decided entries"

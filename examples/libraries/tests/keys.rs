@@ -33,7 +33,8 @@ impl Workload for Keys {
             return Some(Op::Delete { key });
         }
         self.made += 1;
-        let (key, value) = (format!("k{}", self.made), cx.rng.below(100));
+        let key = format!("k{}", self.made);
+        let value = cx.rng.below(100);
         live.push(key.clone());
         Some(Op::Set { key, value })
     }

@@ -60,7 +60,8 @@ fn concurrent_writes() {
 }
 
 fn append(rng: &Rng) -> Edit {
-    let (at, text) = (999, rng.below(10).to_string());
+    let at = 999;
+    let text = rng.below(10).to_string();
     Edit::Insert { at, text }
 }
 

@@ -76,7 +76,8 @@ impl FromStr for Availability {
 /// ```
 pub fn availability(history: &History, expected: Option<Availability>) -> Verdict {
     let count = |kind| history.0.iter().filter(|op| op.kind == kind).count();
-    let (oks, invocations) = (count(OpType::Ok), count(OpType::Invoke));
+    let oks = count(OpType::Ok);
+    let invocations = count(OpType::Invoke);
     // Like Maelstrom, use single precision, and print a bare 1 for a history without operations.
     let fraction = oks as f32 / invocations as f32;
     let (shown, fraction) = if invocations == 0 {

@@ -194,12 +194,14 @@ pub fn counter_at_any_time<Op, Output>(
     // The times at which the least and the greatest possible sum change, and by how much.
     let mut changes = Vec::new();
     for add in &adds {
-        let (less, more) = (add.delta.min(0), add.delta.max(0));
+        let less = add.delta.min(0);
+        let more = add.delta.max(0);
         changes.push((add.start, less, more));
         changes.extend(add.required.map(|end| (end, more, less)));
     }
     changes.sort();
-    let (mut min, mut max) = (0, 0);
+    let mut min = 0;
+    let mut max = 0;
     let bounds: Vec<(Moment, i128, i128)> = changes
         .into_iter()
         .map(|(at, less, more)| {
@@ -251,11 +253,9 @@ pub fn counter_at_any_time<Op, Output>(
         let reason = between_sums(history, &adds, read);
         return verdict.because(reason.and_others(wrong.len() - 1, "read"));
     }
-    let (who, index, end) = (
-        history.node_phrase(read.process),
-        read.start.index,
-        read.end,
-    );
+    let who = history.node_phrase(read.process);
+    let index = read.start.index;
+    let end = read.end;
     let reason = Reason::new(if sum < min {
         format!("a read returned {sum}, but the sum was at least {min}")
     } else {
@@ -319,7 +319,8 @@ fn adds_and_reads<Op, Output>(
     history: &TypedHistory<Op, Output>,
     what: impl Fn(&Operation<Op, Output>) -> Option<CounterOp>,
 ) -> (Vec<Add>, Vec<Read>) {
-    let (mut adds, mut reads) = (Vec::new(), Vec::new());
+    let mut adds = Vec::new();
+    let mut reads = Vec::new();
     for operation in history {
         let start = operation.invoked;
         match (what(operation), operation.completed) {
@@ -421,7 +422,8 @@ fn out_of_bounds<Op, Output>(
         }
     }
     events.sort_by_key(|(at, ..)| *at);
-    let (mut min, mut max) = (0_i128, 0_i128);
+    let mut min = 0_i128;
+    let mut max = 0_i128;
     for (at, event, operation) in events {
         match event {
             CounterOp::Add(delta) => {
@@ -429,7 +431,8 @@ fn out_of_bounds<Op, Output>(
                 max += i128::from(delta.max(0));
             }
             CounterOp::Read(sum) if sum < min || max < sum => {
-                let (who, index) = (history.who_got(operation), operation.invoked.index);
+                let who = history.who_got(operation);
+                let index = operation.invoked.index;
                 let text = format!(
                     "{who} returned {sum} at {at} (operation {index}). By then, the additions \
                      allowed {min} to {max}."
@@ -467,7 +470,8 @@ fn why<Op, Output>(
     let reader = history
         .iter()
         .find(|operation| operation.completed == Some(at))?;
-    let (node, index) = (history.node_of(reader), reader.invoked.index);
+    let node = history.node_of(reader);
+    let index = reader.invoked.index;
     let ends = acceptable
         .iter()
         .flat_map(|(lower, upper)| [*lower, *upper]);
@@ -627,7 +631,8 @@ fn come_to<Op, Output>(
     let same: Vec<_> = added().filter(|(_, delta)| fits(*delta)).collect();
     if (1..=MAX_NAMED).contains(&same.len()) {
         let named = same.iter().map(|(operation, delta)| {
-            let (node, index) = (history.node_of(operation), operation.invoked.index);
+            let node = history.node_of(operation);
+            let index = operation.invoked.index;
             let by = node.map(|node| format!(" by {node}")).unwrap_or_default();
             format!("{delta}{by} at {} (operation {index})", operation.invoked)
         });

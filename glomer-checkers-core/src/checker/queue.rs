@@ -133,7 +133,8 @@ where
 {
     let mut elements: FxHashMap<E, Element> = FxHashMap::default();
     // The number of elements that indeterminate operations may have dequeued.
-    let (mut taken, mut unknown_drain) = (0, false);
+    let mut taken = 0;
+    let mut unknown_drain = false;
     let mut emptied = None;
     let mut last_in = None;
     let of =

@@ -222,7 +222,8 @@ impl<Op: 'static> Onlooker<Op, Edn> for SetOnlooker<Op> {
     }
 
     fn boxed_copy(&self) -> Option<Box<dyn Onlooker<Op, Edn>>> {
-        let (added, set) = (self.added, self.set.clone());
+        let added = self.added;
+        let set = self.set.clone();
         Some(Box::new(SetOnlooker { added, set }))
     }
 }
@@ -289,7 +290,8 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
         .iter()
         .filter_map(|element| Some((element.refused?, element.last_present?, element.value)));
     let (added, read, value) = found.clone().min_by_key(|(added, ..)| *added)?;
-    let (addition, reader) = (begun_at(history, added)?, begun_at(history, read)?);
+    let addition = begun_at(history, added)?;
+    let reader = begun_at(history, read)?;
     let error = addition.error.as_ref();
     let error = error.map(|error| format!(" with {}", Excerpt(error)));
     let refusal = phrase!(
@@ -313,7 +315,8 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
 /// Returns the reason for elements that were read before anybody added them.
 fn describe_made_up<E: Clone + Into<Edn>>(found: &MadeUp<'_, E>) -> Reason {
     let shown = edn(found.first);
-    let (shown, read) = (Excerpt(&shown), found.read);
+    let shown = Excerpt(&shown);
+    let read = found.read;
     let index = read.index;
     let headline = if found.is_added_later {
         format!("value {shown} was read before a client added it")
@@ -418,7 +421,8 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     let value = edn(element.value);
     let shown = Excerpt(&value).to_string();
     let known = ended_at(history, known.at).map(|operation| {
-        let (who, index) = (history.who_got(operation), operation.invoked.index);
+        let who = history.who_got(operation);
+        let index = operation.invoked.index;
         let did = if known.by_a_read {
             "first returned"
         } else {
@@ -509,7 +513,8 @@ fn was_read<Op, Output>(
     history: &TypedHistory<Op, Output>,
     read: &Operation<Op, Output>,
 ) -> Phrase {
-    let (who, at) = (history.who_got(read), read.invoked);
+    let who = history.who_got(read);
+    let at = read.invoked;
     phrase!(
         "A client read it from {} at {} ({}).",
         who,

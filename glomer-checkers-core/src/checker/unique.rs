@@ -87,7 +87,8 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
     ends.sort_by_key(|(at, _, id)| (*id, *at));
     let repeated = ends.windows(2).filter(|pair| pair[0].2 == pair[1].2);
     let first = repeated.min_by_key(|pair| pair[1].0)?;
-    let (id, [earlier, later]) = (first[1].2, [first[0], first[1]].map(|(at, op, _)| (at, op)));
+    let id = first[1].2;
+    let [earlier, later] = [first[0], first[1]].map(|(at, op, _)| (at, op));
     let id: Edn = id.clone().into();
     let shown = |(at, operation): (Moment, &Operation<Op, Output>)| {
         phrase!(

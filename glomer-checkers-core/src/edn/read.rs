@@ -655,7 +655,8 @@ fn ratio(sign: &str, numerator: &str, denominator: &str) -> Option<Edn> {
         let is_number = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
         is_number.then(|| text.parse::<i64>().ok()).flatten()
     };
-    let (numerator, denominator) = (part(numerator)?, part(denominator)?);
+    let numerator = part(numerator)?;
+    let denominator = part(denominator)?;
     let sign = if sign.is_empty() { 1 } else { -1 };
     match numerator.checked_rem(denominator)? {
         0 => Some(Edn::Int(sign * (numerator / denominator))),

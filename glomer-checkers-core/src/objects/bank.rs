@@ -26,7 +26,8 @@ impl NotedOp for TransferOrRead {
     fn note(&self) -> Result<Notation, String> {
         Ok(match self {
             Self::Transfer { from, to, amount } => {
-                let (from, to) = (from.clone(), to.clone());
+                let from = from.clone();
+                let to = to.clone();
                 let value = Edn::map([("from", from), ("to", to), ("amount", (*amount).into())]);
                 Notation::new("transfer", value)
             }

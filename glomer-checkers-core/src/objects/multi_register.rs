@@ -47,7 +47,8 @@ fn read_before_written(history: &TypedHistory<Registers, Registers>) -> Option<&
     let mut written = BTreeSet::new();
     let mut later = history.iter().peekable();
     history.iter().find_map(|reader| {
-        let (txn, end) = (reader.output()?, reader.completed?);
+        let txn = reader.output()?;
+        let end = reader.completed?;
         while let Some(writer) = later.next_if(|writer| writer.invoked < end) {
             for op in &writer.op.0 {
                 if let RegisterOp::Write(key, value) = op {

@@ -51,7 +51,8 @@ pub(crate) fn aside(index: usize) -> Part {
 impl Phrase {
     /// Replaces each `{}` in a template with the next phrase.
     pub(crate) fn fill<const N: usize>(template: &str, phrases: [Phrase; N]) -> Phrase {
-        let (mut parts, mut phrases) = (Vec::new(), phrases.into_iter());
+        let mut parts = Vec::new();
+        let mut phrases = phrases.into_iter();
         for text in template.split("{}") {
             parts.extend(Phrase::from(text).0);
             parts.extend(phrases.next().unwrap_or_default().0);
@@ -61,7 +62,8 @@ impl Phrase {
 
     /// Joins phrases with a separator, and the last two with `last`.
     pub(crate) fn join(phrases: Vec<Phrase>, separator: &str, last: &str) -> Phrase {
-        let (count, mut parts) = (phrases.len(), Vec::new());
+        let count = phrases.len();
+        let mut parts = Vec::new();
         for (index, phrase) in phrases.into_iter().enumerate() {
             if index > 0 {
                 parts.extend(Phrase::from(if index + 1 == count { last } else { separator }).0);

@@ -27,7 +27,9 @@ pub(super) fn read(
     };
     let mut op = Op::new(OpType::Invoke, Process::Client(0), "", Edn::Nil);
     op.index = default_index;
-    let (mut kind, mut found, mut f) = (None, Found::default(), None);
+    let mut kind = None;
+    let mut found = Found::default();
+    let mut f = None;
     for (key, value) in entries {
         let wrong =
             |expected| format!("{key} of {} is {value}, expected {expected}", Excerpt(&map));

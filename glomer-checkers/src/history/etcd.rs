@@ -68,7 +68,8 @@ pub(super) fn history(operations: &[Edn]) -> Result<Vec<Op>, (usize, String)> {
             let number = operation.get(key).and_then(Edn::as_int);
             number.ok_or_else(|| (position, format!("{key} is not a whole number")))
         };
-        let (call, end) = (number("Call")?, number("Return")?);
+        let call = number("Call")?;
+        let end = number("Return")?;
         let client = number("ClientId")?.unsigned_abs();
         let output = operation.get("Output").unwrap_or(&Edn::Nil);
         let error = output.get("Error").and_then(Edn::name).unwrap_or_default();

@@ -20,9 +20,11 @@ enum Reference {
 /// Returns the phrase of a line. `entries` returns the start and the end of an operation.
 pub(super) fn phrase<'a>(line: &str, entries: impl Fn(usize) -> Option<[&'a Op; 2]>) -> Phrase {
     let references = references(line);
-    let (mut parts, mut copied) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut copied = 0;
     for (number, (range, reference)) in references.iter().enumerate() {
-        let (before, words) = (&line[..range.start], &line[range.clone()]);
+        let before = &line[..range.start];
+        let words = &line[range.clone()];
         let part = match *reference {
             Reference::Process(process) => Some(Part::Process(process)),
             Reference::Operation(index) => {
@@ -73,7 +75,9 @@ fn moment(op: &Op) -> Moment {
 /// Finds `operation 4`, `process 1` and `0.118 s` in a line, but not in quoted values.
 fn references(line: &str) -> Vec<(Range<usize>, Reference)> {
     let mut found = Vec::new();
-    let (mut in_string, mut is_escaped, mut previous) = (false, false, ' ');
+    let mut in_string = false;
+    let mut is_escaped = false;
+    let mut previous = ' ';
     for (at, c) in line.char_indices() {
         match c {
             _ if std::mem::take(&mut is_escaped) => {}

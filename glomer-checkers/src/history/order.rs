@@ -129,7 +129,8 @@ pub(super) fn end_timeouts(operations: &mut [Whole]) {
     let mut own: Vec<&mut Whole> = operations.iter_mut().collect();
     own.sort_by_key(|operation| (operation.process(), operation.start));
     for next in 1..own.len() {
-        let (client, start) = (own[next].process(), own[next].start);
+        let client = own[next].process();
+        let start = own[next].start;
         let operation = &mut *own[next - 1];
         let end = operation.completion.as_ref();
         if operation.process() == client

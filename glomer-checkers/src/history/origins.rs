@@ -207,10 +207,8 @@ impl<'a> Terms<'a> {
     /// Names an operation by its locations, and by its client unless the words `before` it do.
     fn operation(&self, index: usize, form: Form, before: &str) -> Option<String> {
         let [start, end] = self.entries(index)?;
-        let (mut locations, number) = (
-            self.origins.locations_of(start, end),
-            Part::Operation(index, form),
-        );
+        let mut locations = self.origins.locations_of(start, end);
+        let number = Part::Operation(index, form);
         match (self.style.keeps_numbers, form) {
             (true, Form::Aside) => locations = format!("{number}, {locations}"),
             (true, _) => return Some(format!("{number} ({locations})")),

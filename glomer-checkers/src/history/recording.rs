@@ -242,7 +242,8 @@ impl Recording {
             }
         }
         let times = || history.0.iter().map(|op| op.time);
-        let (first, last) = (times().min().unwrap_or(0), times().max().unwrap_or(0));
+        let first = times().min().unwrap_or(0);
+        let last = times().max().unwrap_or(0);
         if first == last {
             let ops = history.0.iter_mut().zip(0..);
             ops.for_each(|(op, position)| op.time = position * MILLISECOND);

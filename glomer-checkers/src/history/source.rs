@@ -257,7 +257,9 @@ fn with_quoted_infinities(text: &str) -> Cow<'_, str> {
         return text.into();
     }
     let mut quoted = String::new();
-    let (mut copied, mut in_string, mut is_escaped) = (0, false, false);
+    let mut copied = 0;
+    let mut in_string = false;
+    let mut is_escaped = false;
     for (at, c) in text.char_indices() {
         match c {
             _ if std::mem::take(&mut is_escaped) => {}
@@ -291,7 +293,8 @@ fn without_frame(text: &str) -> (&str, u32) {
                 .iter()
                 .any(|mark| line.starts_with(mark))
     };
-    let (mut rest, mut first_line) = (text, 1);
+    let mut rest = text;
+    let mut first_line = 1;
     while let Some((line, after)) = rest.split_once('\n')
         && is_frame(line)
     {

@@ -89,7 +89,8 @@ impl Table {
         let body = &text[self.start..];
         let mut reader = rows(body, self.separator);
         let mut row = StringRecord::new();
-        let (mut from, mut are_full) = (0, None);
+        let mut from = 0;
+        let mut are_full = None;
         while reader
             .read_record(&mut row)
             .map_err(|error| HistoryError::Json(error.to_string()))?

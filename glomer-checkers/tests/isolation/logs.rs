@@ -103,7 +103,8 @@ fn a_given_initial_value_is_the_only_one() {
 
 #[test]
 fn a_written_initial_value_hides_no_other_anomaly() {
-    let (mut given, mut unknown) = (Expected::default(), Expected::default());
+    let mut given = Expected::default();
+    let mut unknown = Expected::default();
     given.initial_value = 5.into();
     unknown.unknown_initial_values = true;
     let txns = "0 0 1 ok r 5; 0 2 3 ok w 5; 0 4 5 ok w y=0";

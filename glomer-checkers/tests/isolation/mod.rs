@@ -47,7 +47,8 @@ fn compare_with(
     check: fn(&[Txn], bool, &str) -> Verdict,
 ) {
     let count = history_count();
-    let (mut proved, mut refuted) = (0, 0);
+    let mut proved = 0;
+    let mut refuted = 0;
     for seed in 0..count {
         let txns = draw(&Rng::seeded(seed));
         let holds = oracle::holds(&txns, has_lists, model);
@@ -243,7 +244,9 @@ fn a_hard_part_hides_no_violation_on_other_keys() {
         [&[Op::Read(1000 + id / 2, vec![id as u64])], &others[..]].concat()
     });
     for (process, ops) in (100_000..).zip(writers.chain(readers)) {
-        let (start, end, outcome) = (2 * process, Some(2 * process + 1), Outcome::Ok(()));
+        let start = 2 * process;
+        let end = Some(2 * process + 1);
+        let outcome = Outcome::Ok(());
         txns.push(Txn {
             process,
             client: process,

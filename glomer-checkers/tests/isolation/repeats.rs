@@ -28,7 +28,8 @@ fn without_ambiguous_reads(txns: &[Txn]) -> Vec<Txn> {
 fn repeated_values_agree_with_the_oracle() {
     let count = history_count();
     for model in EXACT {
-        let (mut proved, mut refuted) = (0, 0);
+        let mut proved = 0;
+        let mut refuted = 0;
         for seed in 0..count {
             let rng = Rng::seeded(seed);
             let mut txns = store::small(&rng);
@@ -65,7 +66,8 @@ fn a_written_initial_value_is_not_blamed_if_the_oracle_accepts_it() {
     let object = Object::named("rw-register").unwrap();
     for seed in 0..history_count() {
         let rng = Rng::seeded(seed);
-        let (txns, initial) = (store::small(&rng), 1 + rng.below(4));
+        let txns = store::small(&rng);
+        let initial = 1 + rng.below(4);
         let log = store::log(&txns, false, Some(initial));
         let history = Reader::strict().read(&log).unwrap().history;
         for (model, is_known) in [

@@ -158,7 +158,8 @@ pub(super) fn small(rng: &Rng) -> Vec<Txn> {
     if rng.chance(0.3) {
         txns.sort_by_cached_key(|_| rng.next_u64());
     }
-    let (keys, bug) = (2 + rng.below(2), rng.below(8));
+    let keys = 2 + rng.below(2);
+    let bug = rng.below(8);
     let mut committed: Vec<Txn> = Vec::new();
     let mut next = 0;
     for (_, txn) in &mut txns {

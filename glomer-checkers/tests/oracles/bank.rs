@@ -24,7 +24,8 @@ impl Noted for Op {
 
 fn history(rng: &Rng) -> Vec<Call<Op>> {
     let (mut calls, last) = small(rng, [3, 3], |balances, turn| {
-        let (from, amount) = (rng.below(2) as usize, rng.range(1..5) as i64);
+        let from = rng.below(2) as usize;
+        let amount = rng.range(1..5) as i64;
         if !turn.is_buggy && (rng.chance(0.5) || balances[from] < amount) {
             return Op::Read(*balances);
         }

@@ -74,10 +74,8 @@ pub(super) fn text<Op: Noted>(calls: &[Call<Op>]) -> String {
             (End::Fail, _) => format!(":fail, :value {request}"),
             (End::Timeout, _) => format!(":info, :value {request}"),
         };
-        let (process, mark) = (
-            call.process,
-            if call.is_final { ", :final? true" } else { "" },
-        );
+        let process = call.process;
+        let mark = if call.is_final { ", :final? true" } else { "" };
         for (time, rest) in [
             (call.start, format!(":invoke, :value {request}")),
             (call.end, end),
@@ -173,7 +171,9 @@ pub(super) fn long<State: Default, Op>(
 fn timings(rng: &Rng, count: u64, clients: u64, trouble: f64) -> Vec<Call<()>> {
     let mut processes: Vec<u64> = (0..clients).collect();
     let mut starts = vec![None; processes.len()];
-    let (mut calls, mut begun, mut now) = (Vec::new(), 0, 0);
+    let mut calls = Vec::new();
+    let mut begun = 0;
+    let mut now = 0;
     while (calls.len() as u64) < count {
         now += 10;
         let client = rng.below(clients) as usize;

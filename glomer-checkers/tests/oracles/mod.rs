@@ -47,10 +47,12 @@ fn compare<Op: Noted>(
     generate: impl Fn(&Rng) -> Vec<Call<Op>>,
     oracle: impl Fn(&[Call<Op>]) -> Validity,
 ) {
-    let (mut valid, mut invalid) = (0, 0);
+    let mut valid = 0;
+    let mut invalid = 0;
     for seed in seeds() {
         let calls = generate(&Rng::seeded(seed));
-        let (verdict, truth) = (check(subject, &calls), oracle(&calls));
+        let verdict = check(subject, &calls);
+        let truth = oracle(&calls);
         assert_eq!(
             verdict.validity(),
             truth,

@@ -41,7 +41,8 @@ impl Noted for Op {
 
 impl Noted for Vec<Op> {
     fn note(&self) -> (&'static str, String, String) {
-        let (mut requests, mut replies) = (String::new(), String::new());
+        let mut requests = String::new();
+        let mut replies = String::new();
         for (f, request, reply) in self.iter().map(Op::note) {
             requests += &format!("[:{f} {}", &request[1..]);
             replies += &format!("[:{f} {}", &reply[1..]);
@@ -74,11 +75,9 @@ fn apply(registers: &mut Registers, op: Op) -> bool {
 }
 
 fn perform(rng: &Rng, registers: &mut Registers, is_buggy: bool, has_cas: bool) -> Op {
-    let (key, from, to) = (
-        usize::from(rng.chance(0.3)),
-        rng.range(1..3),
-        rng.range(1..4),
-    );
+    let key = usize::from(rng.chance(0.3));
+    let from = rng.range(1..3);
+    let to = rng.range(1..4);
     let seen = if is_buggy {
         rng.chance(0.7).then_some(to)
     } else {

@@ -50,7 +50,8 @@ fn oracle(calls: &[Call<Op>]) -> Validity {
             .iter()
             .filter(|call| call.is_ok() && matches!(call.op, Op::Read(_)))
     };
-    let (mut is_correct, mut is_any_kept) = (true, false);
+    let mut is_correct = true;
+    let mut is_any_kept = false;
     for element in 0..ELEMENTS {
         let adds = |call: &Call<Op>| matches!(call.op, Op::Add(_, added) if added == element);
         let has = |call: &Call<Op>| matches!(&call.op, Op::Read(set) if set.contains(&element));

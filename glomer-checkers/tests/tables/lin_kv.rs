@@ -354,7 +354,8 @@ fn failing(f: &str, value: &str, error: &str) -> History {
 
 #[test]
 fn errors_20_and_22_say_what_the_value_was_not() {
-    let (missing, mismatch) = ("key-does-not-exist", "precondition-failed");
+    let missing = "key-does-not-exist";
+    let mismatch = "precondition-failed";
     for (f, value, error, is_valid) in [
         ("read", "nil", missing, false),
         ("write", "1", missing, false),
@@ -440,7 +441,8 @@ fn a_hundred_concurrent_writers_are_checked_fast() {
 fn dozens_of_indeterminate_operations_are_checked_fast() {
     let mut lines = String::new();
     for process in 0..40 {
-        let (from, to) = (process % 5, (process * 3 + 1) % 5);
+        let from = process % 5;
+        let to = (process * 3 + 1) % 5;
         if process % 2 == 0 {
             lines += &format!("{process} invoke write [1 {to}]\n{process} info write [1 {to}]\n");
         } else {
@@ -494,10 +496,8 @@ fn the_verdict_matches_maelstroms() {
     let read = |value: &str| format!("9 invoke read [1 nil]\n9 ok read [1 {value}]\n");
     let written = |value: &str, seen: &str| write(value) + &read(seen);
     let after = |lines: &str, seen: &str| format!("{}{lines}\n{}", write("1"), read(seen));
-    let (wide, next) = (
-        "1267650600228229401496703205376",
-        "1267650600228229401496703205377",
-    );
+    let wide = "1267650600228229401496703205376";
+    let next = "1267650600228229401496703205377";
     assert_table(
         "lin-kv",
         &[

@@ -86,7 +86,8 @@ pub(crate) fn run(
                     continue;
                 }
                 let op = pending.swap_remove(at);
-                let (process, f) = (op.process, op.f);
+                let process = op.process;
+                let f = op.f;
                 if is_indeterminate {
                     record(rng, OpType::Info, process, f, op.value.clone(), false);
                     // The client continues as a new process.

@@ -375,10 +375,8 @@ fn the_verdict_matches_maelstroms() {
     let read = |value: &str| format!("1 invoke read\n1 ok read {value}\n");
     let after = |first: &str, value: &str| format!("{first}{}", read(value));
     // Integers of 101 bits.
-    let (wide, next) = (
-        "1267650600228229401496703205376",
-        "1267650600228229401496703205377",
-    );
+    let wide = "1267650600228229401496703205376";
+    let next = "1267650600228229401496703205377";
     let wide_ok = format!("0 invoke add {wide}\n0 ok add {wide}\n");
     assert_table(
         "g-set",

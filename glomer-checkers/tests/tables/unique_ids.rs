@@ -105,10 +105,8 @@ fn the_verdict_matches_maelstroms() {
         lines.collect::<String>()
     };
     // Integers of 105 bits that are equal as floating-point numbers.
-    let (wide, next) = (
-        "31691265005705735037417580545",
-        "31691265005705735037417580546",
-    );
+    let wide = "31691265005705735037417580545";
+    let next = "31691265005705735037417580546";
     assert_table(
         "unique-ids",
         &[

@@ -48,7 +48,8 @@ impl Tracer {
         let mut any = false;
         for index in 0..self.tasks.len() {
             let task = &self.tasks[index];
-            let (tid, begun) = (task.tid, task.begun);
+            let tid = task.tid;
+            let begun = task.begun;
             let Some((until, error)) = task.limit.filter(|_| task.is_blocked()) else {
                 continue;
             };

@@ -223,7 +223,8 @@ impl Tracer {
         if let Some(registers) = end.with_arguments_of(&begun) {
             ignore_killed(registers.set(tid))?;
         }
-        let (arguments, result) = (begun.arguments(), end.result());
+        let arguments = begun.arguments();
+        let result = end.result();
         match begun.call() {
             libc::SYS_openat | old::SYS_open => {
                 let step = self.task(tid).and_then(|task| task.opening.take());
@@ -297,10 +298,8 @@ impl Tracer {
         let Ok(registers) = Registers::read(tid) else {
             return Ok(());
         };
-        let (slept, others_wait) = (
-            self.beat.take_slept(),
-            self.tasks.iter().any(Task::is_ready),
-        );
+        let slept = self.beat.take_slept();
+        let others_wait = self.tasks.iter().any(Task::is_ready);
         let Some(task) = self.task(tid) else {
             return ignore_killed(ptrace::cont(tid, None));
         };

@@ -81,7 +81,9 @@ impl Tracer {
 
     /// Leaves a thread stopped until another one has run, or some time has passed.
     pub(super) fn wait_in_loop(&mut self, tid: Pid, registers: Registers) {
-        let (now, turn, resumed) = (self.now, self.began, self.resumed);
+        let now = self.now;
+        let turn = self.began;
+        let resumed = self.resumed;
         let Some(task) = self.task(tid) else { return };
         let time = (SHORTEST << task.loops.min(10)).min(LONGEST);
         task.state = State::Waits(Box::new(Wait {
@@ -110,7 +112,8 @@ impl Tracer {
         task.state = State::Runs;
         task.loops = task.loops.saturating_sub(1);
         (task.computed, task.look_after) = (None, LOOK_AFTER);
-        let (tid, process) = (task.tid, task.process);
+        let tid = task.tid;
+        let process = task.process;
         self.write_clock_page(process);
         if let (Some(task), Some(registers)) = (self.task(tid), registers)
             && task.polling.search_again(tid, registers)

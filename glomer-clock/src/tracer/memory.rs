@@ -103,7 +103,8 @@ pub(super) struct Mapping {
 pub(super) fn mappings(pid: Pid) -> io::Result<Vec<Mapping>> {
     let mapping = |line: &str| {
         let mut fields = line.split_ascii_whitespace();
-        let ((start, end), permissions) = (fields.next()?.split_once('-')?, fields.next()?);
+        let (start, end) = fields.next()?.split_once('-')?;
+        let permissions = fields.next()?;
         let address = |hex| u64::from_str_radix(hex, 16).ok();
         Some(Mapping {
             range: address(start)?..address(end)?,

@@ -227,7 +227,8 @@ impl Tracer {
         task.look_after = LOOK_AFTER;
         task.polling.search_anchor();
         self.resumed += 1;
-        let (tid, process) = (task.tid, task.process);
+        let tid = task.tid;
+        let process = task.process;
         self.last = Some(tid);
         self.write_clock_page(process);
         self.set_breakpoint(tid);
@@ -254,7 +255,8 @@ impl Tracer {
         let Some(task) = self.tasks.iter().find(|task| task.runs()) else {
             return Ok(());
         };
-        let (tid, process) = (task.tid, task.process);
+        let tid = task.tid;
+        let process = task.process;
         self.beat.begin_wait(tid);
         // All threads that can run now are in one process, or end anyway.
         let stop = match self.group(process) {

@@ -99,7 +99,8 @@ impl Output {
 
     /// Returns whether a file of the program is the other end of this pipe.
     pub(super) fn is_written_by(&self, file: &OwnedFd) -> io::Result<bool> {
-        let (ours, theirs) = (fstat(&self.pipe)?, fstat(file)?);
+        let ours = fstat(&self.pipe)?;
+        let theirs = fstat(file)?;
         Ok((ours.st_dev, ours.st_ino) == (theirs.st_dev, theirs.st_ino))
     }
 

@@ -100,7 +100,8 @@ impl Tracer {
         };
         task.interrupted = None;
         let info = ptrace::getsiginfo(tid)?;
-        let (signal, stand_in) = (info.si_signo, STAND_IN as i32);
+        let signal = info.si_signo;
+        let stand_in = STAND_IN as i32;
 
         let mut thread = Borrowed::new(tid)?;
         // Calls such as `sigsuspend` have a set of their own, which ends here.

@@ -53,7 +53,8 @@ impl Process {
         if now > shown + vdso::FARTHEST {
             return Some(shown);
         }
-        let (pid, page) = (self.pid, self.page);
+        let pid = self.pid;
+        let page = self.page;
         let shows = || shown + vdso::advanced(pid, page);
         Some(*self.looked.get_or_insert_with(shows))
     }

@@ -105,11 +105,13 @@ struct Symbol<'a> {
 fn symbols(image: &[u8]) -> Option<Vec<Symbol<'_>>> {
     let u64_at = |at: u64| number(image, at, 8);
     let headers = u64_at(32)?;
-    let (size, count) = (number(image, 54, 2)?, number(image, 56, 2)?);
+    let size = number(image, 54, 2)?;
+    let count = number(image, 56, 2)?;
     let dynamic = (0..count)
         .map(|index| headers + index * size)
         .find(|header| number(image, *header, 4) == Some(2))?;
-    let (mut strings, mut symbols) = (None, None);
+    let mut strings = None;
+    let mut symbols = None;
     let mut entry = u64_at(dynamic + 8)?;
     loop {
         match u64_at(entry)? {
@@ -120,7 +122,8 @@ fn symbols(image: &[u8]) -> Option<Vec<Symbol<'_>>> {
         }
         entry += 16;
     }
-    let (strings, symbols) = (strings?, symbols?);
+    let strings = strings?;
+    let symbols = symbols?;
     // The string table follows the symbol table.
     let entries = (symbols..strings).step_by(24);
     let found = entries.filter_map(|entry| {

@@ -82,7 +82,8 @@ impl Run {
 /// Runs a program to its end, or for this many seconds of virtual time.
 pub fn run(command: Command, seed: u64, seconds: u64) -> Run {
     let mut program = Program::spawn(command, seed).unwrap();
-    let (mut now, mut output) = (Duration::ZERO, String::new());
+    let mut now = Duration::ZERO;
+    let mut output = String::new();
     loop {
         let turn = program.turn(now, b"").unwrap();
         if !turn.output.is_empty() {

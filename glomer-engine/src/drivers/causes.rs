@@ -54,9 +54,12 @@ struct Unsent {
 impl Tracer {
     /// Reads the events of a turn whose timers have these indices in the journal. Returns the ignored replies.
     pub(super) fn read(&mut self, events: Vec<TraceEvent>, timers: Range<usize>) -> Vec<u64> {
-        let (mut line, mut timer, mut ignored) = (None, None, Vec::new());
+        let mut line = None;
+        let mut timer = None;
+        let mut ignored = Vec::new();
         // A node refuses an unknown request outside of any step.
-        let (mut is_in_step, mut before_step) = (false, self.unsent.len());
+        let mut is_in_step = false;
+        let mut before_step = self.unsent.len();
         for event in events {
             match event {
                 TraceEvent::Line(number) => {

@@ -47,7 +47,8 @@ pub fn run_with(
     let usual_disk = plan.disk_latency.mean();
     let names = plan.setting.nodes.iter().cloned().enumerate();
     // The engine uses the seed itself.
-    let (known, seed) = (plan.seed, !plan.seed);
+    let known = plan.seed;
+    let seed = !plan.seed;
     let mut host = Host::new(seed, names.map(|(number, name)| (name, program(number))));
     host.set_known_seed(known);
     host.set_log_level(Level::Error);

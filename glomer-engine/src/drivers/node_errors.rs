@@ -106,7 +106,8 @@ impl NodeErrors {
     /// If it cannot be read.
     #[doc(hidden)]
     pub fn take(&mut self, node: &str, mut stderr: impl BufRead) -> io::Result<()> {
-        let (mut line, mut skipped) = (Vec::new(), 0);
+        let mut line = Vec::new();
+        let mut skipped = 0;
         while next_line(&mut stderr, &mut line)? {
             self.add_line(node, &String::from_utf8_lossy(&line));
             skipped += skip_plain_lines(&mut stderr, TAIL_LINES).0;

@@ -156,7 +156,8 @@ impl Run {
     #[doc(hidden)]
     pub fn of(mut engine: Engine, node_errors: NodeErrors, timing: Timing) -> Run {
         let startup = engine.origin().unwrap_or_default();
-        let (hits, impact) = (engine.hits(), engine.take_impact());
+        let hits = engine.hits();
+        let impact = engine.take_impact();
         let mut warnings = engine.warnings().to_vec();
         let caught = node_errors.caught_panics.iter();
         warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));

@@ -138,7 +138,8 @@ fn difference(before: &str, now: &str) -> (usize, usize) {
     while !before.is_char_boundary(from) || !now.is_char_boundary(from) {
         from -= 1;
     }
-    let (one, other) = (&before[from..], &now[from..]);
+    let one = &before[from..];
+    let other = &now[from..];
     let pairs = one.bytes().rev().zip(other.bytes().rev());
     let mut same = pairs.take_while(|(one, other)| one == other).count();
     while !one.is_char_boundary(one.len() - same) || !other.is_char_boundary(other.len() - same) {

@@ -71,7 +71,8 @@ impl UnhandledErrors {
         mut log: impl BufRead,
         marks: &[(Duration, u64)],
     ) -> io::Result<()> {
-        let (mut line, mut end) = (Vec::new(), 0);
+        let mut line = Vec::new();
+        let mut end = 0;
         while log.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
             end += line.len() as u64;
             if let Some(error) = UnhandledError::of_line(&String::from_utf8_lossy(&line)) {
@@ -88,7 +89,8 @@ impl UnhandledErrors {
     pub fn finish(self, run: &mut Run) {
         for (node, errors) in self.0 {
             for (now, error) in errors {
-                let (time, node) = (now.map(|now| run.time_of(now)), node.clone());
+                let time = now.map(|now| run.time_of(now));
+                let node = node.clone();
                 run.unhandled.push(ErrorEvent { time, node, error });
             }
         }

@@ -66,7 +66,8 @@ pub struct Mismatch {
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A late reply is no mismatch, so an earlier request has had its reply.
-        let (id, replied) = (self.msg_id, self.body.get("in_reply_to"));
+        let id = self.msg_id;
+        let replied = self.body.get("in_reply_to");
         if let Some(earlier) = replied.and_then(Edn::as_int)
             && (1..id as i64).contains(&earlier)
         {

@@ -226,7 +226,8 @@ impl Engine {
 
     /// Changes the fate of the next message of a type from one node to another.
     fn change_next_message(&mut self, from: usize, to: usize, kind: &str, how: Handling) {
-        let (src, dest) = (self.address(from), self.address(to));
+        let src = self.address(from);
+        let dest = self.address(to);
         let held = self.network.arrange(src, dest, kind, how);
         self.single_messages.push(held);
     }
@@ -242,7 +243,8 @@ impl Engine {
             Effect::Partition(grudge) => {
                 for (node, others) in &grudge {
                     for other in others {
-                        let (src, dest) = (self.address(*other), self.address(*node));
+                        let src = self.address(*other);
+                        let dest = self.address(*node);
                         self.network.block(src, dest);
                     }
                 }

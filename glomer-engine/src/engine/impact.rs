@@ -299,7 +299,8 @@ impl Engine {
     ) {
         let time = nanos(now) - nanos(self.origin.unwrap_or_default());
         let last = self.single_messages.last().copied();
-        let (plan, impact) = (&self.plan, &mut self.impact);
+        let plan = &self.plan;
+        let impact = &mut self.impact;
         // The network has one value for each of these, which the last effect sets.
         let mut replace = |kind: TrapKind, is_harmful: bool| {
             let same = std::mem::discriminant(&kind);
@@ -365,8 +366,10 @@ impl Engine {
         let [src, dest] = [src, dest].map(|end| self.network.site(end));
         let roles = [src, dest].map(|end| self.network.role(end));
         // Nodes were the first on the network, in their order.
-        let (src, dest) = (src.index(), dest.index());
-        let (impact, hits) = (&mut self.impact, &mut self.hits);
+        let src = src.index();
+        let dest = dest.index();
+        let impact = &mut self.impact;
+        let hits = &mut self.hits;
         match kind {
             EventKind::Send if !roles.contains(&Role::Client) => {
                 impact.nodes_talked |= roles == [Role::Server; 2] && !is_loop;
@@ -414,7 +417,8 @@ impl Run {
             let is_copy = event.kind == EventKind::Recv && !arrived.insert(event.id);
             let is_credited = self.impact.credit_later(|trap| {
                 // A message that the network loses or copies may be due after the fault.
-                let (has_begun, lasts) = (trap.since <= event.time, event.time <= trap.until);
+                let has_begun = trap.since <= event.time;
+                let lasts = event.time <= trap.until;
                 let is_affected = match (&trap.kind, event.kind) {
                     (TrapKind::Partition(partition), EventKind::Drop(Dropped::Partition)) => {
                         lasts && link.is_some_and(|(src, dest)| has_link(partition, src, dest))
@@ -456,7 +460,9 @@ mod tests {
         run.impact.set(2, TrapKind::Duplicate, 10);
         run.impact.end(20, |_| true);
         let mut observe = |time: i64, kind: EventKind, id: u64, count: usize| {
-            let (src, dest, body) = ("n0".into(), "n1".into(), "{}".into());
+            let src = "n0".into();
+            let dest = "n1".into();
+            let body = "{}".into();
             let event = NetEvent {
                 time,
                 kind,

@@ -133,7 +133,8 @@ impl Engine {
         };
         let link = delay.links.entry((sender, node)).or_insert_with(|| {
             // These names stay the same when shrinking removes other parts of the run.
-            let (names, count) = (&self.names, self.client_nodes.len());
+            let names = &self.names;
+            let count = self.client_nodes.len();
             let name = match sender {
                 Sender::Thread(thread) => {
                     format!(

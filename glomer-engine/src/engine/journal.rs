@@ -583,7 +583,8 @@ mod tests {
     #[test]
     fn keeps_bodies_whole_up_to_a_bound_and_then_their_beginnings() {
         let mut journal = Journal::default();
-        let (n1, n2): (Arc<str>, Arc<str>) = ("n1".into(), "n2".into());
+        let n1: Arc<str> = "n1".into();
+        let n2: Arc<str> = "n2".into();
         let long: Arc<str> = "é".repeat(Journal::WHOLE_BYTES / 8).into();
         let short: Arc<str> = "é".repeat(Journal::EXCERPT_BYTES / 2).into();
         for id in 0..8 {

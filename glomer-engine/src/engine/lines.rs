@@ -26,7 +26,8 @@ impl Engine {
         let problem = match parsed {
             Ok(message) => {
                 let found = |name: &str| self.network.lookup(name);
-                let (src, dest) = (found(&message.src), found(&message.dest));
+                let src = found(&message.src);
+                let dest = found(&message.dest);
                 let unknown = |field, name: &str| ProblemKind::Stranger {
                     line: excerpt(line),
                     field,

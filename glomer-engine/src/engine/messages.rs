@@ -187,7 +187,8 @@ impl Engine {
         if self.epilogue.cut.is_none() {
             self.count_message(kind, src, dest);
         }
-        let (src, dest) = (&self.names[src.index()], &self.names[dest.index()]);
+        let src = &self.names[src.index()];
+        let dest = &self.names[dest.index()];
         let label = match kind {
             EventKind::Send if self.plan.log_net_send => Some("send"),
             EventKind::Recv if self.plan.log_net_recv => Some("recv"),
@@ -231,7 +232,8 @@ impl Engine {
             }
             return self.record_end(now, EventKind::Drop(why), &passage);
         }
-        let (src, dest) = (passage.src, passage.dest);
+        let src = passage.src;
+        let dest = passage.dest;
         match self.network.role(dest) {
             Role::Server => {
                 if src != dest && self.network.role(src) == Role::Server {

@@ -72,7 +72,8 @@ impl Engine {
         kind: String,
         reply: ReceivedReply,
     ) {
-        let (node, has_failed) = (reply.from.clone(), is_error(&reply.body));
+        let node = reply.from.clone();
+        let has_failed = is_error(&reply.body);
         // A custom workload may provoke these errors on purpose.
         let mut is_rejected =
             has_failed && is_rejection(&reply.body) && !self.plan.workload.is_own();

@@ -93,7 +93,8 @@ impl Engine {
     /// Returns the phase of a step that begins now.
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
         self.prepare_step(now, step);
-        let (threads, nodes) = (self.threads.count(), self.client_nodes.len());
+        let threads = self.threads.count();
+        let nodes = self.client_nodes.len();
         let (count, wait) = match step {
             Step::Reread => (threads, TICK),
             Step::ReadBack => (threads.min(nodes), PAUSE.0),
@@ -197,12 +198,14 @@ impl Engine {
         index: usize,
         answer: Answer,
     ) {
-        let (patience, time) = (self.patience(), self.history_time(now));
+        let patience = self.patience();
+        let time = self.history_time(now);
         let node = &self.plan.setting.nodes[self.node_of_thread(thread)];
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
-        let (prober, epilogue) = (&mut probing.threads[thread], &mut self.epilogue);
+        let prober = &mut probing.threads[thread];
+        let epilogue = &mut self.epilogue;
         if prober.has_given_up {
             return;
         }

@@ -79,7 +79,8 @@ impl Engine {
         if std::mem::replace(&mut self.unread_nodes.has_warned_of_late, true) {
             return;
         }
-        let (node, client) = (&self.names[node], &self.names[dest.index()]);
+        let node = &self.names[node];
+        let client = &self.names[dest.index()];
         self.warn(format!(
             "{node} sent {} to {client} after the timeout of its request. The real Maelstrom stops \
              reading a node after such a message. Reply within the timeout, or not at all",

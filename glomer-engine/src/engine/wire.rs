@@ -146,7 +146,8 @@ fn any(line: &str) -> Result<WrittenMessage<'_>, LineError> {
         let reason = text.split(" at line ").next().unwrap_or(&text);
         LineError::Malformed(shortened(reason, 200))
     })?;
-    let (src, dest) = (name("src", message.src)?, name("dest", message.dest)?);
+    let src = name("src", message.src)?;
+    let dest = name("dest", message.dest)?;
     if let Some(id) = message.id
         && !is_integer(id.get())
     {
@@ -257,7 +258,8 @@ fn replace_half_pairs(text: &str) -> Option<String> {
         u32::from_str_radix(digits, 16).ok()
     };
     let mut repaired = String::new();
-    let (mut copied, mut index) = (0, 0);
+    let mut copied = 0;
+    let mut index = 0;
     while let Some(found) = text[index..].find('\\') {
         index += found;
         match code(index) {
@@ -445,7 +447,8 @@ mod tests {
             let body = parse(text.as_bytes()).unwrap().body.to_owned();
             (body, deviation)
         };
-        let (start, end) = (r#"{"src":"n1","dest":"c2","body":{"id":""#, r#""}}"#);
+        let start = r#"{"src":"n1","dest":"c2","body":{"id":""#;
+        let end = r#""}}"#;
         let with = |id: &str| format!("{start}{id}{end}");
         let body = |id: &str| format!(r#"{{"id":"{id}"}}"#);
         let trailing = with("a") + " done";

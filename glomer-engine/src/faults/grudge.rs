@@ -89,7 +89,8 @@ pub(super) fn split(order: &[usize], at: usize) -> Grudge {
 
 /// Arranges the nodes in a ring, in which each node hears the majority around it.
 fn exact_ring(order: &[usize]) -> Grudge {
-    let (nodes, seen) = (order.len(), majority(order.len()));
+    let nodes = order.len();
+    let seen = majority(order.len());
     (0..nodes)
         .map(|start| {
             let window = order.iter().copied().cycle().skip(start).take(seen);

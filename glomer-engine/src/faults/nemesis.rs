@@ -111,7 +111,8 @@ impl Nemesis {
         let with_timer = |faults: Vec<Arc<dyn Fault>>| {
             // Every timer draws its own seeds, so that the times of a fault do not depend on the
             // other faults of the run.
-            let (pace, rng) = (rng.fork(), rng.fork());
+            let pace = rng.fork();
+            let rng = rng.fork();
             FaultGroup {
                 faults: faults.into_iter().map(|fault| (fault, false)).collect(),
                 pace: Pace::new(interval, Duration::ZERO, pace),
@@ -282,7 +283,8 @@ pub fn separates(grudge: &super::grudge::Grudge, nodes: usize) -> bool {
             .is_some_and(|senders| senders.contains(&src))
     };
     (0..nodes).any(|origin| {
-        let (mut reached, mut next) = (BTreeSet::from([origin]), vec![origin]);
+        let mut reached = BTreeSet::from([origin]);
+        let mut next = vec![origin];
         while let Some(src) = next.pop() {
             next.extend((0..nodes).filter(|dest| !drops(*dest, src) && reached.insert(*dest)));
         }
@@ -366,7 +368,8 @@ mod tests {
         plan.nemesis_interval = Duration::from_secs(1);
         let mut nemesis = Nemesis::new(&plan, Rng::seeded(1));
         let mut first: BTreeMap<String, f64> = BTreeMap::new();
-        let (mut count, mut active) = (0, 0.0);
+        let mut count = 0;
+        let mut active = 0.0;
         let mut add = |at: Duration, operation: NemesisOp| {
             let at = at.as_secs_f64();
             first.entry(operation.fault.name().to_owned()).or_insert(at);
@@ -402,7 +405,8 @@ mod tests {
                     _ => None,
                 })
                 .collect();
-            let (at, targets) = (at.as_millis(), targets.join(" "));
+            let at = at.as_millis();
+            let targets = targets.join(" ");
             format!("{at} {f} {} {targets}", strike.value)
         };
         let strikes = strikes((Partition, Kill, Pause, Slow), 42, 9);
@@ -479,7 +483,9 @@ mod tests {
 
     #[test]
     fn skewed_clocks_never_stop_or_go_back() {
-        let (mut fast, mut slow, mut leaps) = (0, 0, 0);
+        let mut fast = 0;
+        let mut slow = 0;
+        let mut leaps = 0;
         for (_, f, strike) in strikes(Skew, 9, 300) {
             for effect in &strike.effects {
                 match effect {

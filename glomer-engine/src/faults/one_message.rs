@@ -79,7 +79,8 @@ impl OneMessage {
         let [from, to, kind, rest @ ..] = link else {
             return None;
         };
-        let (from, to) = (index(from.name()?)?, index(to.name()?)?);
+        let from = index(from.name()?)?;
+        let to = index(to.name()?)?;
         let kind = kind.name()?.to_owned();
         Some(match how {
             DROP => Effect::DropNext(from, to, kind),

@@ -181,7 +181,8 @@ impl Plan {
     /// # Errors
     /// If the run has no probes, a node has no client, or failover has no second node.
     pub fn check_progress(&self) -> Result<(), String> {
-        let (workload, nodes) = (&self.workload, self.setting.nodes.len());
+        let workload = &self.workload;
+        let nodes = self.setting.nodes.len();
         let goal = if self.setting.requires_failover {
             "failover"
         } else {

@@ -48,7 +48,8 @@ impl ScheduleError {
         };
         let before = &text[..part.as_ptr().addr() - text.as_ptr().addr()];
         let line = 1 + before.matches('\n').count();
-        let (location, problem) = (self.location(), &self.problem);
+        let location = self.location();
+        let problem = &self.problem;
         serde_json::Error::custom(format!("{location} in line {line}: {problem}"))
     }
 

@@ -42,8 +42,10 @@ fn reason(
     operation: &Operation<EchoOp, Edn>,
     received: &Edn,
 ) -> Reason {
-    let (node, index) = (history.who(operation.process), operation.invoked.index);
-    let (sent, at) = (Excerpt(&operation.op.0), operation.invoked);
+    let node = history.who(operation.process);
+    let index = operation.invoked.index;
+    let sent = Excerpt(&operation.op.0);
+    let at = operation.invoked;
     let reply = match (&operation.outcome, operation.completed) {
         (Outcome::Ok(_), Some(at)) => format!("replied with {} at {at}", Excerpt(received)),
         _ => match &operation.error {

@@ -202,7 +202,8 @@ impl Workload for Kafka {
     }
 
     fn completed(&mut self, operation: &Operation<Op, Output>) {
-        let (process, has_result) = (operation.process, operation.output().is_some());
+        let process = operation.process;
+        let has_result = operation.output().is_some();
         if let Some((key, message)) = sent(&operation.op) {
             self.probes
                 .note(process, (key, Access::Send), Some(message), has_result);
@@ -220,7 +221,8 @@ impl Workload for Kafka {
             }
             return;
         };
-        let (sent, polled) = (sent_offset(value), polled_offsets(value));
+        let sent = sent_offset(value);
+        let polled = polled_offsets(value);
         if let Some(finale) = &mut self.finale {
             finale.threads[thread].polled(&polled);
             return;
@@ -654,7 +656,8 @@ impl KafkaConsumer {
         let body = json!({"type": "poll", "offsets": self.next});
         let mut reply = client.ask(body, &POLL_OK).await?;
         let messages = take(&mut reply, "msgs");
-        let (mut commit, mut moved) = (BTreeMap::new(), self.next.clone());
+        let mut commit = BTreeMap::new();
+        let mut moved = self.next.clone();
         for (key, pairs) in messages.as_map().unwrap_or(&[]) {
             let key = key.name().unwrap_or_default();
             let pairs = pairs.as_seq().unwrap_or(&[]).iter();

@@ -122,8 +122,9 @@ impl Workload for LinKv {
     type Session = ();
 
     fn can_run(setting: &Setting) -> Result<(), String> {
-        let (concurrency, size) = (setting.concurrency, 2 * setting.client_nodes().len());
-        if concurrency % size == 0 {
+        let concurrency = setting.concurrency;
+        let size = 2 * setting.client_nodes().len();
+        if concurrency.is_multiple_of(size) {
             return Ok(());
         }
         Err(format!(
@@ -161,7 +162,8 @@ impl Workload for LinKv {
         if let Some(few_writes) = &mut self.few_writes {
             return Some(few_writes.next(cx.rng));
         }
-        let (group, is_short) = (cx.thread / self.size, cx.rng.chance(0.5));
+        let group = cx.thread / self.size;
+        let is_short = cx.rng.chance(0.5);
         let slot = usize::from(is_short);
         let key = &mut self.groups[group][slot];
         key.processes.insert(cx.process);
@@ -240,7 +242,8 @@ impl Workload for LinKv {
                 value.clone()
             }
             Function::Cas(from, to) => {
-                let (from_json, to_json) = (from.to_json(), to.to_json());
+                let from_json = from.to_json();
+                let to_json = to.to_json();
                 let body = json!({"type": "cas", "key": key, "from": from_json, "to": to_json});
                 client.ask(body, &CAS_OK).await?;
                 Edn::vector([from.clone(), to.clone()])

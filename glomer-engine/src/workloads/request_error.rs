@@ -193,7 +193,8 @@ mod tests {
             let (kind, error) = failure.outcome(errors, before);
             (kind, error.to_string())
         };
-        let (definite, harmless) = (Errors::Definite, Errors::Harmless);
+        let definite = Errors::Definite;
+        let harmless = Errors::Harmless;
         assert_eq!(
             outcome(RequestError::Timeout, definite, 0),
             (OpType::Info, ":net-timeout".into())

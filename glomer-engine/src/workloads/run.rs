@@ -430,7 +430,8 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         };
         self.checking
             .begins(&operation.op, at, operation.stage == Stage::Main);
-        let (task_client, op) = (client.clone(), operation.op.clone());
+        let task_client = client.clone();
+        let op = operation.op.clone();
         #[expect(
             clippy::await_holding_refcell_ref,
             reason = "only one operation at a time uses the session"

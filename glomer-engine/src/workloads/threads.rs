@@ -53,7 +53,8 @@ impl Threads {
     /// Returns the next free thread of a range; see [`next_free`](Threads::next_free).
     pub fn next_free_in(&self, range: Range<usize>) -> Option<usize> {
         let from = self.next.clamp(range.start, range.end);
-        let (later, earlier) = (from..range.end, range.start..from);
+        let later = from..range.end;
+        let earlier = range.start..from;
         let mut later = self.free.range(later);
         later
             .next()

@@ -53,7 +53,8 @@ impl Topology {
                 .collect(),
             Topology::Grid => {
                 let side = (count as f64).sqrt().ceil() as usize;
-                let (row, column) = (node / side, node % side);
+                let row = node / side;
+                let column = node % side;
                 [
                     Some(node + side),
                     node.checked_sub(side),

@@ -375,7 +375,8 @@ mod tests {
         let rng = Rng::seeded(1);
         let mut generator = generator(4);
         let mut last: BTreeMap<u64, u64> = BTreeMap::new();
-        let (mut reads, mut writes) = (0, 0);
+        let mut reads = 0;
+        let mut writes = 0;
         for _ in 0..5_000 {
             let transaction = generator.transaction(&rng);
             assert!((1..=4).contains(&transaction.len()));

@@ -167,7 +167,9 @@ pub(crate) fn every_fields(every: &Every) -> TokenStream {
     } else {
         method
     };
-    let (location, period, show) = (location(callee), period(every), show(callee));
+    let location = location(callee);
+    let period = period(every);
+    let show = show(callee);
     quote! {
         name: #name,
         #location
@@ -240,9 +242,10 @@ fn field_check(runtime: &TokenStream, message: &Message) -> Option<TokenStream> 
 
 /// Generates the declarations of the named fields of a message.
 fn fields(message: &Message) -> Vec<TokenStream> {
-    let (Body::Fields(fields), vis) = (&message.body, &message.vis) else {
+    let Body::Fields(fields) = &message.body else {
         return Vec::new();
     };
+    let vis = &message.vis;
     let declare = |field: &Field| {
         let Field {
             name, ty, serde, ..
@@ -395,7 +398,8 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         .iter()
         .any(|parameter| matches!(parameter, Parameter::Field(_) | Parameter::Body));
     let message_local = local(takes_message, "message");
-    let (location, show) = (location(callee), show(callee));
+    let location = location(callee);
+    let show = show(callee);
     let from = Ident::new(handler.from, Span::call_site());
     quote! {
         message: #wire_type,

@@ -130,10 +130,8 @@ pub(crate) fn message(
         let declared = bounds.iter().flat_map(|clause| &clause.predicates);
         quote!(where #(#declared,)* #(for<'any> #types: #bound,)*)
     };
-    let (clone, debug) = (
-        bounds_with(quote!(__private::Clone)),
-        bounds_with(quote!(__private::Debug)),
-    );
+    let clone = bounds_with(quote!(__private::Clone));
+    let debug = bounds_with(quote!(__private::Debug));
     let locals: Vec<Ident> = match body {
         Body::Fields(fields) => fields.iter().map(|field| field.name.clone()).collect(),
         Body::Whole(_) => vec![syn::parse_quote!(body)],

@@ -36,7 +36,8 @@ impl MethodAttribute {
     fn take(attributes: &mut Vec<syn::Attribute>, runtime: &TokenStream) -> Option<Self> {
         for (at, attribute) in attributes.iter_mut().enumerate() {
             if let Some(kind) = parse::ours(attribute.path(), Some(runtime)) {
-                let (meta, gate) = (attributes.remove(at).meta, None);
+                let meta = attributes.remove(at).meta;
+                let gate = None;
                 return Some(Self { kind, meta, gate });
             }
             if let Meta::List(list) = &mut attribute.meta
@@ -113,7 +114,8 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     // After an error, the type is still a part, so that its owners cause no further errors.
     let rows = if errors.is_empty() { &rows[..] } else { &[] };
     let table = can_be_part.then(|| table(&owner, rows, &messages, is_sealed));
-    let (runtime, errors) = (&owner.runtime, errors.into_tokens());
+    let runtime = &owner.runtime;
+    let errors = errors.into_tokens();
     quote! {
         #block
         #public

@@ -191,7 +191,8 @@ impl Reader<'_> {
         &mut self,
         parameter: &mut PatType,
     ) -> (Vec<syn::Attribute>, Vec<syn::Attribute>) {
-        let (mut docs, mut serde) = (Vec::new(), Vec::new());
+        let mut docs = Vec::new();
+        let mut serde = Vec::new();
         for attribute in std::mem::take(&mut parameter.attrs) {
             let path = attribute.path();
             if path.is_ident("doc") {
@@ -227,7 +228,8 @@ impl Reader<'_> {
         let Pat::TupleStruct(pattern) = &*parameter.pat else {
             return None;
         };
-        let (name, ty) = (show(&pattern.elems), types::bare(&parameter.ty));
+        let name = show(&pattern.elems);
+        let ty = types::bare(&parameter.ty);
         if let Some(body) = types::argument_of(ty, "Json") {
             return Some(format!(
                 "to take the whole body, write `Body({name}): Body<{}>`; or write a parameter for each field",

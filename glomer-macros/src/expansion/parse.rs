@@ -79,11 +79,9 @@ impl Function {
 
 impl Parse for Function {
     fn parse(input: ParseStream<'_>) -> syn::Result<Self> {
-        let (attrs, vis, sig) = (
-            input.call(syn::Attribute::parse_outer)?,
-            input.parse()?,
-            input.parse()?,
-        );
+        let attrs = input.call(syn::Attribute::parse_outer)?;
+        let vis = input.parse()?;
+        let sig = input.parse()?;
         if input.peek(Token![;]) {
             return Err(input.error("the runtime calls this function: give it a body"));
         }

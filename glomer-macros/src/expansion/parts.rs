@@ -37,10 +37,8 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         [None] => quote!(::glomer_runtime),
     };
     let parts = fields(&input, &mut errors);
-    let (types, rows) = (
-        parts.iter().map(|part| part.ty),
-        parts.iter().map(|part| &part.row),
-    );
+    let types = parts.iter().map(|part| part.ty);
+    let rows = parts.iter().map(|part| &part.row);
     if !errors.is_empty() {
         return errors.into_tokens();
     }
@@ -122,7 +120,8 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
             }
             quote!(.on_change::<Self>(#function))
         });
-        let (name, ty) = (member.to_token_stream().to_string(), &field.ty);
+        let name = member.to_token_stream().to_string();
+        let ty = &field.ty;
         let row = quote! {
             __private::PartField::new::<Self, #ty>(#name, |state| &state.#member, |state| &mut state.#member)
             #prefix

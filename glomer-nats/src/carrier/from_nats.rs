@@ -127,7 +127,8 @@ impl Carrier {
             if msg_id.is_some()
                 && let Ok(subject) = self.subject(src)
             {
-                let (code, text) = (error.code(), error.text());
+                let code = error.code();
+                let text = error.text();
                 let body =
                     json!({"type": "error", "in_reply_to": msg_id, "code": code, "text": text});
                 let reply = json!({"src": dest, "dest": src, "body": body});

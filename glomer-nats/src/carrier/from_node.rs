@@ -85,7 +85,8 @@ impl Carrier {
 
     /// Handles a line that is too long to read. `start` is its beginning.
     pub(crate) fn send_too_long(&mut self, now: Duration, start: &[u8], limit: usize) {
-        let (id, limit) = (&self.identity.id, limit >> 20);
+        let id = &self.identity.id;
+        let limit = limit >> 20;
         let text =
             format!("a line from {id} exceeds the limit of {limit} MiB: send shorter messages");
         self.drop_long_line(now, start, &text);

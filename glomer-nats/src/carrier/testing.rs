@@ -104,7 +104,8 @@ impl SharedDiagnostics {
         let Some(mark) = marks.find(|mark| line.starts_with(mark.as_bytes())) else {
             return;
         };
-        let (logged, mut line) = (&mut self.lock().logged, shortened(line));
+        let logged = &mut self.lock().logged;
+        let mut line = shortened(line);
         let others = logged.iter().filter(|(seen, _)| seen.starts_with(mark));
         if others.clone().count() >= MAX_LINES && others.clone().all(|(seen, _)| *seen != line) {
             line = format!("{mark}further ones, which only the log of the carrier has");

@@ -283,7 +283,9 @@ impl Services {
         let connects = self.nats.connects();
         // The services may have ended with the connection.
         let _ = self.stop.send(true);
-        let (mut done, mut remaining, mut is_confirmed) = (Ok(()), 0, true);
+        let mut done = Ok(());
+        let mut remaining = 0;
+        let mut is_confirmed = true;
         while let Some(served) = self.serving.join_next().await {
             match served.map_err(Into::into).flatten() {
                 Ok(stopped) => {
@@ -409,7 +411,8 @@ impl RunningService {
                     }
                 };
                 let body = self.answer(message.body.get()).await;
-                let (name, dest) = (self.name, json!(message.src));
+                let name = self.name;
+                let dest = json!(message.src);
                 let line = format!(r#"{{"src":"{name}","dest":{dest},"body":{body}}}"#);
                 self.client.publish(subject, line.into()).await
             }

@@ -106,7 +106,9 @@ impl Log for Unreliable {
         if unknown && self.chance(0.5) {
             // The append is in flight, and may arrive after all clients have given up.
             if self.chance(0.7) {
-                let (log, key, record) = (Arc::clone(&self.log), key.to_owned(), record.clone());
+                let log = Arc::clone(&self.log);
+                let key = key.to_owned();
+                let record = record.clone();
                 let on_its_way = Duration::from_millis(self.below(300));
                 tokio::spawn(async move {
                     sleep(on_its_way).await;

@@ -20,7 +20,8 @@ fn is_at_least(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool 
 /// Refuses a server that violates the services' guarantees, and warns of one that may lose data.
 pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
     let server = client.server_info();
-    let (version, is_alone) = (&server.version, server.cluster.is_none());
+    let version = &server.version;
+    let is_alone = server.cluster.is_none();
     if !is_alone && options.replicas != Some(1) && !is_at_least(client, CONDITIONS) {
         return Err(format!(
             "the server is nats-server {version}, and lin-kv needs 2.11.0 in a cluster of servers: \

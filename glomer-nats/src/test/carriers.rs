@@ -52,7 +52,8 @@ impl Carriers {
     pub(super) fn new(nats: Nats, cluster: Cluster) -> Carriers {
         let host = nix::unistd::gethostname().unwrap_or_default();
         // Containers may have the same name and the same numbers of processes.
-        let (process, client) = (std::process::id(), nats.client.server_info().client_id);
+        let process = std::process::id();
+        let client = nats.client.server_info().client_id;
         let test = format!(
             "process {process} on {}, client {client} of its server",
             host.display()
@@ -82,7 +83,8 @@ impl Carriers {
     pub(super) async fn nodes(&self) -> Result<Vec<String>> {
         let answer = self.request(self.cluster.presence(), Ask::new()).await?;
         let answer = answer.map_err(|error| {
-            let (name, error) = (self.cluster.name(), error.kind());
+            let name = self.cluster.name();
+            let error = error.kind();
             format!(
                 "no node of the cluster {name} runs ({error}): start its nodes with \
                  `glomer-nats node --cluster {name} …`, or select another cluster with --cluster"
@@ -165,7 +167,8 @@ impl Carriers {
             for_ms: LEASE,
             step: Step::Watch,
         };
-        let (subject, request) = (self.cluster.control(node), serde_json::to_vec(&request)?);
+        let subject = self.cluster.control(node);
+        let request = serde_json::to_vec(&request)?;
         Ok(self
             .nats
             .client
@@ -213,8 +216,11 @@ impl Carriers {
 
     /// Returns the journal of one of so many nodes, and the number of missing entries.
     pub(super) async fn journal(&self, node: &Name, nodes: usize) -> Result<(Vec<Entry>, u64)> {
-        let (mut entries, mut lost, mut from) = (Vec::new(), 0, 0);
-        let (mut room, mut kept): (usize, usize) = (WHOLE_BYTES / nodes, 0);
+        let mut entries = Vec::new();
+        let mut lost = 0;
+        let mut from = 0;
+        let mut room: usize = WHOLE_BYTES / nodes;
+        let mut kept: usize = 0;
         loop {
             let reply = self.ask(node, &Request::ReadJournal { from }).await?;
             let Reply::Journal(page) = reply else {

@@ -222,7 +222,9 @@ impl LiveCluster {
         let mut outage =
             (self.nats.connects() != connects).then(|| Outage::lost_connection("the test"));
         let known = KnownNames::new(names, &journals);
-        let (mut errors, mut caveats, mut violation) = (NodeErrors::default(), Vec::new(), None);
+        let mut errors = NodeErrors::default();
+        let mut caveats = Vec::new();
+        let mut violation = None;
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
             let NodeRecord {
                 restarts,
@@ -365,7 +367,8 @@ impl LiveDriver {
                 } => {
                     let request: RequestHeader = serde_json::from_str(&body)?;
                     if request.kind == "init" {
-                        let (client, msg_id) = (src.to_string(), request.msg_id);
+                        let client = src.to_string();
+                        let msg_id = request.msg_id;
                         self.order(
                             node,
                             Order::Start {
@@ -494,7 +497,8 @@ impl LiveDriver {
     /// Handles a message to a client, or a carrier's failure report.
     fn handle_reply(&mut self, answer: &Message) {
         let mut names = answer.subject.rsplit('.');
-        let (client, node) = (names.next(), names.next());
+        let client = names.next();
+        let node = names.next();
         let node = node.and_then(|node| node.parse().ok());
         // Without a subscriber, NATS itself answers with a status. Checkers would blame the node for the error
         // of its carrier, so the client times out, as under `glomer test`.

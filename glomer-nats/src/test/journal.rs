@@ -77,7 +77,8 @@ struct Ids {
 
 impl Exchanges {
     pub(super) fn from_events(events: &[NetEvent]) -> Exchanges {
-        let (mut sent, mut answered) = (HashMap::new(), HashMap::new());
+        let mut sent = HashMap::new();
+        let mut answered = HashMap::new();
         for event in events {
             if !involves_client(&event.src, &event.dest) {
                 continue;
@@ -101,7 +102,8 @@ impl Exchanges {
     /// Returns how far the clock of a carrier is ahead of the clock of the run. Returns 0, unless a
     /// request would arrive before it was sent, or an answer would arrive before the node gave it.
     fn ahead(&self, journal: &[Entry], zero: i64) -> i64 {
-        let (mut lower, mut upper) = (i64::MIN, i64::MAX);
+        let mut lower = i64::MIN;
+        let mut upper = i64::MAX;
         for entry in journal {
             let Ok(message) = serde_json::from_str::<Message<'_>>(entry.message.get()) else {
                 continue;
@@ -164,7 +166,8 @@ impl MergedJournal {
         if involves_client(&message.src, &message.dest) {
             return;
         }
-        let (src, dest) = (self.name(&message.src), self.name(&message.dest));
+        let src = self.name(&message.src);
+        let dest = self.name(&message.dest);
         let body: Arc<str> = message.body.get().into();
         let latest = self.latest.get(&node).copied().unwrap_or(i64::MIN);
         let time = time.max(latest);

@@ -22,10 +22,8 @@ pub(super) fn check(
             .map(|(name, _)| format!("the disk of {name}"))
             .collect()
     };
-    let (mut locations, mut advice) = (
-        with_data(false),
-        "End the nodes, and start them with empty folders in GLOMER_DISK",
-    );
+    let mut locations = with_data(false);
+    let mut advice = "End the nodes, and start them with empty folders in GLOMER_DISK";
     if locations.is_empty() && !may_delete {
         locations = with_data(true);
         if is_used || !records.iter().all(|record| record.services_are_new) {

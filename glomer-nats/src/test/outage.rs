@@ -76,7 +76,8 @@ impl Outage {
     pub(super) fn add_to(self, run: Run, case: &Case, plan: Plan) -> Run {
         let undisturbed = Tested::of(case.clone(), plan, run);
         let has_coped = undisturbed.validity() == Validity::True;
-        let (mut run, Outage { what, remedy }) = (undisturbed.run, self);
+        let mut run = undisturbed.run;
+        let Outage { what, remedy } = self;
         run.lacks_final_phase |= !has_coped;
         match run.problem {
             None if has_coped => run.doubts.push(what),

@@ -174,8 +174,10 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
 
 /// Prints the commands to use the cluster.
 fn print_usage(target: &ClusterArgs, names: &[Name]) {
-    let (first, cluster) = (&names[0], &target.cluster);
-    let (count, url) = (names.len(), target.server.urls());
+    let first = &names[0];
+    let cluster = &target.cluster;
+    let count = names.len();
+    let url = target.server.urls();
     // Use the name by which the user called the command.
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");

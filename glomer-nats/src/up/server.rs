@@ -58,7 +58,8 @@ impl Server {
 
     /// Waits until the server ends by itself, and returns that as an error.
     pub(super) async fn failed(&mut self) -> Result<()> {
-        let (status, url) = (self.process.wait().await?, &self.url);
+        let status = self.process.wait().await?;
+        let url = &self.url;
         Err(
             format!("the server at {url} ended ({status}), so the nodes end, too: run `up` again")
                 .into(),

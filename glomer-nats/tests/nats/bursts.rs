@@ -12,7 +12,8 @@ use crate::cluster::{PLAIN, TestClient, carrier};
 
 /// Returns the numbers of messages that a carrier has passed to its node, and has dropped.
 fn counts(address: &str) -> [u64; 2] {
-    let (mut metrics, mut page) = (TcpStream::connect(address).unwrap(), String::new());
+    let mut metrics = TcpStream::connect(address).unwrap();
+    let mut page = String::new();
     metrics.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
     metrics.read_to_string(&mut page).unwrap();
     ["glomer_messages_received", "glomer_messages_dropped"].map(|name| {

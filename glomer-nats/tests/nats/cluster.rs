@@ -88,7 +88,8 @@ impl TestClient {
         self.runtime.block_on(async {
             let mut answers = self.client.subscribe(inbox.clone()).await.unwrap();
             for _ in 0..times {
-                let (subject, inbox) = (subject.clone(), inbox.clone());
+                let subject = subject.clone();
+                let inbox = inbox.clone();
                 let request = self.client.publish_with_reply(subject, inbox, body.clone());
                 request.await.unwrap();
             }

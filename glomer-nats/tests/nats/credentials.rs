@@ -31,7 +31,8 @@ fn base64(bytes: &[u8]) -> String {
 /// Returns a JWT in which one key describes another.
 fn jwt(issuer: &KeyPair, subject: &KeyPair, nats: Value) -> String {
     let header = json!({"typ": "JWT", "alg": "ed25519-nkey"});
-    let (iss, sub) = (issuer.public_key(), subject.public_key());
+    let iss = issuer.public_key();
+    let sub = subject.public_key();
     let claims =
         json!({"jti": "test", "iat": 0, "iss": iss, "sub": sub, "name": "test", "nats": nats});
     let text = [header, claims].map(|part| base64(part.to_string().as_bytes()));

@@ -57,7 +57,8 @@ async fn purging_a_key_does_not_block_its_requests() {
     let is_over = Arc::new(AtomicBool::new(false));
     let mut writers = JoinSet::new();
     for value in 0..8 {
-        let (client, is_over) = (client.clone(), is_over.clone());
+        let client = client.clone();
+        let is_over = is_over.clone();
         writers.spawn(async move {
             while !is_over.load(Ordering::Relaxed) {
                 let body = json!({"type": "write", "key": "x", "value": value});

@@ -19,7 +19,8 @@ fn start(server: &Server, arguments: &[&str]) -> Vec<Running> {
 /// Runs a workload. Returns the output, the stored files and the results.
 fn tested(server: &Server, workload: &str, more: &[&str]) -> (Output, TempDir, Value) {
     let store = TempDir::new().unwrap();
-    let (dir, url) = (store.path().to_str().unwrap(), server.url());
+    let dir = store.path().to_str().unwrap();
+    let url = server.url();
     let target = [
         "test",
         "--server",
@@ -307,7 +308,8 @@ fn a_test_rejects_nodes_with_no_faults() {
     let node = carrier(&server, "n1", "n1", &["--no-faults"], &PLAIN);
     node.prints("n1 is ready");
     let store = TempDir::new().unwrap();
-    let (dir, url) = (store.path().to_str().unwrap(), server.url());
+    let dir = store.path().to_str().unwrap();
+    let url = server.url();
     let target = ["--server", &url, "--cluster", "test", "--store", dir];
     let output = Output::run(&[&["test", "-w", "echo"][..], &target].concat());
     assert_eq!(output.code, 255, "{output:?}");

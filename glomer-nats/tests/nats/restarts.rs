@@ -27,9 +27,11 @@ async fn under_load<T: Send + 'static>(
     let is_over = Arc::new(AtomicBool::new(false));
     let mut clients = JoinSet::new();
     for number in 0..count {
-        let (client, is_over) = (client.clone(), is_over.clone());
+        let client = client.clone();
+        let is_over = is_over.clone();
         clients.spawn(async move {
-            let (mut requests, mut lost) = (0, 0);
+            let mut requests = 0;
+            let mut lost = 0;
             while !is_over.load(Ordering::Relaxed) {
                 let body = json!({"type": "read", "key": number});
                 requests += 1;
@@ -40,7 +42,8 @@ async fn under_load<T: Send + 'static>(
     }
     let _running = spawn_blocking(change).await.unwrap();
     is_over.store(true, Ordering::Relaxed);
-    let (mut requests, mut lost) = (0, 0);
+    let mut requests = 0;
+    let mut lost = 0;
     while let Some(client) = clients.join_next().await {
         let (a, l) = client.unwrap();
         (requests, lost) = (requests + a, lost + l);
@@ -185,7 +188,8 @@ fn publish_with_carriage_return(server: &Server, subject: &str) {
     let mut stream = TcpStream::connect(address.trim_start_matches("nats://")).unwrap();
     let headers = "NATS/1.0\r\nNote: a\rb\r\n\r\n";
     let body = r#"{"type": "read", "key": 1}"#;
-    let (length, total) = (headers.len(), headers.len() + body.len());
+    let length = headers.len();
+    let total = headers.len() + body.len();
     write!(
         stream,
         "CONNECT {{\"verbose\": false, \"headers\": true}}\r\n\

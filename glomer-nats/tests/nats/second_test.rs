@@ -9,7 +9,8 @@ use crate::cluster::{PLAIN, TestClient, carriers, scripted};
 
 /// Runs a short test with these options.
 pub(crate) fn test(server: &Server, options: &str) -> Output {
-    let (store, url) = (TempDir::new().unwrap(), server.url());
+    let store = TempDir::new().unwrap();
+    let url = server.url();
     let words =
         format!("test --server {url} --cluster test --time-limit 1 --rate 30 {options} --store");
     let output = Output::run(&Vec::from_iter(
@@ -34,7 +35,8 @@ fn later_runs_and_fresh_empty_the_disks_of_up() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (url, node) = (server.url(), example("broadcast-node"));
+    let url = server.url();
+    let node = example("broadcast-node");
     let mut up = Running::start(&[
         "up",
         "--server",
@@ -62,7 +64,8 @@ fn no_test_deletes_a_folder_of_the_user() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (url, disk) = (server.url(), TempDir::new().unwrap());
+    let url = server.url();
+    let disk = TempDir::new().unwrap();
     let file = disk.path().join("data");
     std::fs::write(&file, "7").unwrap();
     let mut command = glomer_nats(&["node", "--server", &url, "--cluster", "test"]);
@@ -88,7 +91,8 @@ fn a_test_is_refused_while_another_one_runs() {
         return;
     };
     let nodes = carriers(&server, &["n1", "n2"], &PLAIN);
-    let (url, store) = (server.url(), TempDir::new().unwrap());
+    let url = server.url();
+    let store = TempDir::new().unwrap();
     let mut command = glomer_nats(&["test", "--server", &url, "--cluster", "test"]);
     command
         .args(["-w", "echo", "--time-limit", "600"])
@@ -151,7 +155,8 @@ fn printed_commands_are_not_refused() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (up, store) = (up_with_a_write(&server), TempDir::new().unwrap());
+    let up = up_with_a_write(&server);
+    let store = TempDir::new().unwrap();
     let run = |printed: &str| {
         let line: &str = printed
             .lines()
@@ -205,11 +210,9 @@ fn after_a_killed_test_no_client_is_served_from_a_temporary_disk() {
     let Some(server) = Server::start() else {
         return;
     };
-    let (url, disk, store) = (
-        server.url(),
-        TempDir::new().unwrap(),
-        TempDir::new().unwrap(),
-    );
+    let url = server.url();
+    let disk = TempDir::new().unwrap();
+    let store = TempDir::new().unwrap();
     let mut command = glomer_nats(&["node", "--server", &url, "--cluster", "test"]);
     let program = scripted(
         "disk = os.environ['GLOMER_DISK']; print('has', os.listdir(disk), file=sys.stderr)",

@@ -152,10 +152,12 @@ async fn killed(times: usize) {
     let answers = Arc::new(Replies::default());
     let enough = Arc::new(AtomicBool::new(false));
     let clients = {
-        let (client, answers) = (client.clone(), Arc::clone(&answers));
+        let client = client.clone();
+        let answers = Arc::clone(&answers);
         let enough = Arc::clone(&enough);
         let ask = move |_, body: String| {
-            let (client, answers) = (client.clone(), Arc::clone(&answers));
+            let client = client.clone();
+            let answers = Arc::clone(&answers);
             async move {
                 let reply = ask_text(&client, "lin-kv", body).await?;
                 // An error with an unknown outcome, or for a request that was not done, is not
@@ -210,7 +212,8 @@ impl Replies {
     /// Waits for this many further replies.
     async fn more(&self, more: u64) {
         let answers = || self.answers.load(Ordering::SeqCst);
-        let (until, start) = (answers() + more, Instant::now());
+        let until = answers() + more;
+        let start = Instant::now();
         while answers() < until {
             assert!(
                 start.elapsed() < Duration::from_secs(120),

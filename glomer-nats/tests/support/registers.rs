@@ -170,7 +170,9 @@ impl<M: Fn(u64) -> bool + Clone + Send + 'static> Clients<M> {
         });
         let mut clients = JoinSet::new();
         for client in 0..self.count {
-            let (rng, ask, clock) = (rng.fork(), ask.clone(), Arc::clone(&clock));
+            let rng = rng.fork();
+            let ask = ask.clone();
+            let clock = Arc::clone(&clock);
             let Clients {
                 count,
                 keys,

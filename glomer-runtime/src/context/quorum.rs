@@ -68,7 +68,8 @@ where
 {
     let mut calls: Vec<_> = calls.into_iter().map(Box::pin).collect();
     let total = calls.len();
-    let (mut replies, mut errors) = (Vec::new(), Vec::new());
+    let mut replies = Vec::new();
+    let mut errors = Vec::new();
     poll_fn(|cx| {
         calls.retain_mut(|call| {
             if replies.len() >= count {

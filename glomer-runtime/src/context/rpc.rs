@@ -82,7 +82,8 @@ impl<M> Rpc<M> {
 impl<M: Message<Reply: ReadReply>> Rpc<M> {
     /// Reads a reply that is not an `error`, by the rules of [`Message::REPLY_TYPES`].
     fn decode(&self, reply: &KeptReply) -> Result<M::Reply, Error> {
-        let (kind, found) = (&*self.kind, &*reply.kind);
+        let kind = &*self.kind;
+        let found = &*reply.kind;
         if found.strip_suffix("_ok") == Some(kind) || self.reply_types.contains(&found) {
             return decode_reply::<M>(&reply.body());
         }

@@ -158,7 +158,8 @@ impl<S> Shared<S> {
         let state = match &*self.0 {
             Inner::Whole(state, _) => state,
             Inner::Part(owner) => {
-                let (mut f, mut output) = (Some(f), None);
+                let mut f = Some(f);
+                let mut output = None;
                 owner.read(&mut |part| output = f.take().map(|f| f(part)));
                 return output.expect("the owner lends its part once");
             }
@@ -264,7 +265,8 @@ impl<S> Inner<S> {
         let state = match self {
             Inner::Whole(state, _) => state,
             Inner::Part(owner) => {
-                let (mut f, mut output) = (Some(f), None);
+                let mut f = Some(f);
+                let mut output = None;
                 owner.with(&mut |part| output = f.take().map(|f| f(part)));
                 return output.expect("the owner lends its part once");
             }

@@ -225,7 +225,8 @@ fn explain(
 ) -> String {
     let [old, new] = accesses.map(|access| {
         let verb = if access.is_write { "writes" } else { "reads" };
-        let (file, line) = (access.call.file(), access.call.line());
+        let file = access.call.file();
+        let line = access.call.line();
         format!(
             "{} {verb} it at {file}:{line}",
             scopes.describe(access.scope)

@@ -110,7 +110,8 @@ impl Contents {
             Write::Cut { log, keep } => {
                 let (log, is_new) = self.log(log);
                 let start = log.start;
-                let (mut first, mut last) = (Vec::new(), Vec::new());
+                let mut first = Vec::new();
+                let mut last = Vec::new();
                 while log.range().end > keep.end
                     && let Some(entry) = log.entries.pop_back()
                 {

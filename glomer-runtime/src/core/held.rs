@@ -41,7 +41,8 @@ impl HeldMessages {
         now: Duration,
         timers: &Timers,
     ) -> Option<&mut Output> {
-        let (me, nodes) = (&identity.node_id, &identity.node_ids);
+        let me = &identity.node_id;
+        let nodes = &identity.node_ids;
         if dest != me && nodes.iter().any(|node| node == dest) {
             return Some(&mut self.to_nodes);
         }

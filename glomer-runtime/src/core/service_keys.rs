@@ -31,7 +31,8 @@ impl ServiceKeys {
         }
         let hash = BuildHasherDefault::<DefaultHasher>::new().hash_one((service, key));
         let other = self.writers.insert(hash, scope)?;
-        let (first, second) = (scope.min(other), scope.max(other));
+        let first = scope.min(other);
+        let second = scope.max(other);
         (first != second && self.reported.insert((first, second))).then(|| {
             format!(
                 "{} and {} both write the key {key} of {service}; a prefix does not apply to \

@@ -187,7 +187,8 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
     let mut is_sealed = false;
     let mut has_marks = true;
     while offset < bytes.len() {
-        let (start, rest) = (offset, &bytes[offset..]);
+        let start = offset;
+        let rest = &bytes[offset..];
         let damage = |what| Damage { start, what };
         let json = match record(rest) {
             Ok(json) => json,

@@ -42,7 +42,8 @@ impl Disk<'_> {
             self.claim(kind, &name, false);
         }
         if core.scopes.has_prefixes() {
-            let (mut claims, contents) = (core.claims.borrow_mut(), core.disk_contents());
+            let mut claims = core.claims.borrow_mut();
+            let contents = core.disk_contents();
             claims.note_load(&core.scopes, &contents, (kind, &name), self.actor.scope);
         }
         name
@@ -50,8 +51,10 @@ impl Disk<'_> {
 
     /// Returns the keys of this scope that begin with `start`, without the prefix of the scope.
     pub(super) fn keys_to_read(&self, start: &str) -> Vec<String> {
-        let (core, scope) = (self.core, self.actor.scope);
-        let (prefix, start) = (core.scopes.prefix(scope), self.name(start));
+        let core = self.core;
+        let scope = self.actor.scope;
+        let prefix = core.scopes.prefix(scope);
+        let start = self.name(start);
         let keys: Vec<_> = core
             .disk_contents()
             .keys_starting_with(&start)

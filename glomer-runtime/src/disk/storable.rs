@@ -32,7 +32,9 @@ pub(super) fn json<T: Serialize + ?Sized>(value: &T) -> Result<String> {
 
 /// Returns the deepest nesting of arrays and objects in a JSON text.
 fn depth(json: &str) -> usize {
-    let (mut depth, mut deepest, mut is_in_string) = (0, 0, false);
+    let mut depth = 0;
+    let mut deepest = 0;
+    let mut is_in_string = false;
     let mut bytes = json.bytes();
     while let Some(byte) = bytes.next() {
         match (byte, is_in_string) {

@@ -177,7 +177,8 @@ impl<'de> Visitor<'de> for Fill<'de, '_, Envelope<'de>> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let Envelope { src, body, .. } = self.1;
-        let (mut has_src, mut has_body) = (false, false);
+        let mut has_src = false;
+        let mut has_body = false;
         while let Some(part) = map.next_key()? {
             match part {
                 Part::Src => {
@@ -212,7 +213,9 @@ impl<'de> Visitor<'de> for Fill<'de, '_, RawBody<'de>> {
         let Fill(text, body) = self;
         body.fields.clear();
         body.fields.reserve(FEW);
-        let (mut kind, mut msg_id, mut in_reply_to) = (None, None, None);
+        let mut kind = None;
+        let mut msg_id = None;
+        let mut in_reply_to = None;
         while let Some(Text(name)) = map.next_key()? {
             let plain = match name {
                 Cow::Borrowed(name) => plain_value(text, name),

@@ -61,7 +61,8 @@ impl<S: 'static> Node<S> {
     /// Runs the `init` handlers that have not succeeded yet, until one fails or waits. Replies to
     /// `init` if the node has no such handler.
     fn run_init_handlers(&mut self, envelope: &Envelope<'_>) {
-        let (inits, life) = (&self.registry.inits, &self.core.life);
+        let inits = &self.registry.inits;
+        let life = &self.core.life;
         let Some(last) = inits.len().checked_sub(1) else {
             self.core.reply::<Init>(&self.context.request, Ok(()));
             return self.after_init();

@@ -27,7 +27,8 @@ impl<S: 'static> Node<S> {
             Ok(Target::Init) => self.init(envelope),
             Ok(Target::Handler(handler)) => {
                 self.context.enter(handler.scope);
-                let (context, function) = (&self.context, handler.function);
+                let context = &self.context;
+                let function = handler.function;
                 self.run_step(function, Some(&context.request), || {
                     function.call(context, &*self.states[handler.scope], body);
                     self.registry.react(context, &self.states);

@@ -132,7 +132,8 @@ impl Registry {
         let index = scopes.len() - 1;
         self.types.push(id);
         for field in table.iter().flat_map(|table| (table.parts)()) {
-            let (owner, state) = (&scopes[index], (field.table.state)());
+            let owner = &scopes[index];
+            let state = (field.table.state)();
             let path = match index {
                 WHOLE => field.name.to_owned(),
                 _ => format!("{}.{}", owner.path, field.name),

@@ -161,7 +161,8 @@ impl Kv {
 
     /// Warns if another part of the node has written this key.
     fn note_write(&self, key: &impl Serialize) {
-        let (core, scope) = (&self.context.core, self.context.actor.scope);
+        let core = &self.context.core;
+        let scope = self.context.actor.scope;
         if core.scopes.has_parts()
             && let Ok(key) = serde_json::to_string(key)
         {

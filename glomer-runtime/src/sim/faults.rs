@@ -43,10 +43,8 @@ impl<S> Cluster<S> {
         A: IntoIterator<Item: AsRef<str>>,
         B: IntoIterator<Item: AsRef<str>>,
     {
-        let (from, to) = (
-            self.simulation.addresses(from),
-            self.simulation.addresses(to),
-        );
+        let from = self.simulation.addresses(from);
+        let to = self.simulation.addresses(to);
         for src in &from {
             for dest in &to {
                 self.simulation.network.block(*src, *dest);
@@ -56,7 +54,8 @@ impl<S> Cluster<S> {
             .watch("partition_one_way", Awaited::Drop(Dropped::Partition), true);
         self.simulation
             .note_partition(OutageKind::OneWay, [&from, &to]);
-        let (from, to) = (self.simulation.names(&from), self.simulation.names(&to));
+        let from = self.simulation.names(&from);
+        let to = self.simulation.names(&to);
         self.simulation
             .fault(format!("partition, one way: {from} → {to}"));
     }
@@ -113,7 +112,8 @@ impl<S> Cluster<S> {
     /// links.
     #[track_caller]
     pub fn set_link_latency(&mut self, from: &str, to: &str, latency: impl Into<Option<Latency>>) {
-        let (src, dest) = (self.simulation.address(from), self.simulation.address(to));
+        let src = self.simulation.address(from);
+        let dest = self.simulation.address(to);
         let latency = latency.into();
         self.simulation.network.set_link_latency(src, dest, latency);
         self.simulation.watch(
@@ -191,7 +191,8 @@ impl<S> Cluster<S> {
 
     #[track_caller]
     fn arrange(&mut self, from: &str, to: &str, kind: &str, how: Handling) -> Held {
-        let (src, dest) = (self.simulation.address(from), self.simulation.address(to));
+        let src = self.simulation.address(from);
+        let dest = self.simulation.address(to);
         let held = self.simulation.network.arrange(src, dest, kind, how);
         self.simulation
             .fault(format!("the next {kind} from {from} to {to}: {how}"));

@@ -543,7 +543,9 @@ impl Host {
     /// If the node has another state type.
     #[track_caller]
     pub fn state<S: 'static, R>(&self, node: usize, look: impl FnOnce(&S) -> R) -> Option<R> {
-        let (mut look, mut seen, mut other) = (Some(look), None, false);
+        let mut look = Some(look);
+        let mut seen = None;
+        let mut other = false;
         self.members[node]
             .node
             .as_ref()?

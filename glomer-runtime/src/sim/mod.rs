@@ -103,7 +103,8 @@
 //! }
 //!
 //! let mut cluster = Cluster::<Adder>::new(2).latency(Latency::uniform(ms(10))).start();
-//! let (one, other) = (cluster.invoke("n0", Add { delta: 1 }), cluster.invoke("n1", Add { delta: 1 }));
+//! let one = cluster.invoke("n0", Add { delta: 1 });
+//! let other = cluster.invoke("n1", Add { delta: 1 });
 //! let sums = [cluster.wait(one).unwrap(), cluster.wait(other).unwrap()];
 //! assert!(sums == [1, 2] || sums == [2, 1], "no update is lost");
 //!

@@ -421,7 +421,8 @@ impl<T> Network<T> {
                 Handling::Delay(_) => "delay_next",
                 Handling::Hold | Handling::Usual => "hold_next",
             };
-            let (src, dest) = (self.name(link.0), self.name(link.1));
+            let src = self.name(link.0);
+            let dest = self.name(link.1);
             format!(
                 "`{method}` matched no message: after the call, {src} sent no message of the type \
                  {kind:?} to {dest}"
@@ -576,7 +577,8 @@ impl<T> Network<T> {
 
     /// Returns when the last delayed message arrives that is in front of this one on a connection.
     fn delay_in_front_of(&self, passage: &Passage<T>) -> Option<Duration> {
-        let (connections, link) = (self.connections.as_ref()?, (passage.src, passage.dest));
+        let connections = self.connections.as_ref()?;
+        let link = (passage.src, passage.dest);
         self.changes.last_due(|delayed| {
             (delayed.src, delayed.dest) == link
                 && self.is_between_servers(link.0, link.1)
@@ -624,7 +626,8 @@ impl<T> Network<T> {
     /// intact.
     pub fn block(&mut self, src: Address, dest: Address) {
         let blocked = &mut self.endpoints[dest.index()].blocked;
-        let (word, bit) = (src.index() / 64, src.index() % 64);
+        let word = src.index() / 64;
+        let bit = src.index() % 64;
         if blocked.len() <= word {
             blocked.resize(word + 1, 0);
         }
@@ -643,7 +646,8 @@ impl<T> Network<T> {
 
     /// Returns whether `dest` drops messages from `src`.
     pub fn is_blocked(&self, src: Address, dest: Address) -> bool {
-        let (src, dest) = (self.site(src), self.site(dest));
+        let src = self.site(src);
+        let dest = self.site(dest);
         let blocked = &self.endpoints[dest.index()].blocked;
         blocked
             .get(src.index() / 64)
@@ -791,8 +795,10 @@ impl<T> Network<T> {
 
     /// Draws the random properties of the next message on a link.
     fn draw(&mut self, src: Address, dest: Address) -> Draws {
-        let (latency, stretch) = (self.latency, self.stretch);
-        let (loss, duplicate) = (self.loss, self.duplicate);
+        let latency = self.latency;
+        let stretch = self.stretch;
+        let loss = self.loss;
+        let duplicate = self.duplicate;
         let client = self.is_client_link(src, dest);
         if client && !self.links.contains_key(&(src, dest)) {
             return Draws::default();
@@ -811,7 +817,8 @@ impl<T> Network<T> {
             };
         }
         // The order of the draws does not depend on the current faults.
-        let (lost, twice) = (rng.chance(loss), rng.chance(duplicate));
+        let lost = rng.chance(loss);
+        let twice = rng.chance(duplicate);
         let mut take = || latency.sample_nanos(&mut rng, stretch);
         Draws {
             lost: lost && !client,

@@ -493,10 +493,8 @@ impl Simulation {
             return;
         };
         if crash.undid_something() {
-            let (node, record) = (
-                self.members[index],
-                Record::new(Level::Warn, crash.to_string()),
-            );
+            let node = self.members[index];
+            let record = Record::new(Level::Warn, crash.to_string());
             self.record(RecordedEvent::Logged { node, record });
         }
         if self.crashes.len() == KEPT_STATES {
@@ -641,7 +639,8 @@ impl Simulation {
         let Attached { service, rng, .. } =
             &mut self.services[address.index() - self.members.len()];
         let body = packet.body_text();
-        let (me, caller) = (self.network.name(address), self.network.name(src));
+        let me = self.network.name(address);
+        let caller = self.network.name(src);
         if let Some(body) = service.answer(self.now, caller, body, rng) {
             let line = format!(
                 r#"{{"src":{},"dest":{},"body":{body}}}"#,

@@ -22,7 +22,8 @@ pub trait World {
 
     /// Continues with what happens next, if that is not after `until`. Returns whether anything did.
     fn step(&mut self, until: Duration) -> bool {
-        let (event, timeout) = (self.next_event(), self.next_timeout());
+        let event = self.next_event();
+        let timeout = self.next_timeout();
         let Some(next) = event.into_iter().chain(timeout).min() else {
             return false;
         };

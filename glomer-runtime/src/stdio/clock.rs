@@ -177,7 +177,8 @@ pub(super) fn serve(
         stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
         let mut chosen = choices.made();
         chosen.retain(|name, _| reported.insert(name.clone()));
-        let (mut timers, mut timeouts) = (Vec::new(), Vec::new());
+        let mut timers = Vec::new();
+        let mut timeouts = Vec::new();
         for timer in node.take_timers() {
             match timer {
                 FiredTimer::Timeout(msg_id) => timeouts.push(msg_id),

@@ -169,7 +169,8 @@ impl Input {
         let Some(length) = memchr(b'\n', &self.buffer[self.searched..self.filled]) else {
             return self.unfinished_line();
         };
-        let (start, end) = (self.taken, self.searched + length);
+        let start = self.taken;
+        let end = self.searched + length;
         self.taken = end + 1;
         self.searched = self.taken;
         if let Some(start) = self.refused.take() {

@@ -272,7 +272,8 @@ fn peers(text: &str) -> Result<(), String> {
 /// Sleeps until there is something to do, or until `timeout` has passed. Returns true if there is
 /// input to read.
 fn sleep(timeout: Option<Duration>, bell: &Bell, stderr: &Stderr) -> io::Result<bool> {
-    let (stdin, stderr_fd) = (rustix::stdio::stdin(), rustix::stdio::stderr());
+    let stdin = rustix::stdio::stdin();
+    let stderr_fd = rustix::stdio::stderr();
     let mut fds = [
         PollFd::new(&stdin, PollFlags::IN),
         PollFd::new(bell, PollFlags::IN),

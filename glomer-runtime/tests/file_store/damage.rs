@@ -57,7 +57,8 @@ impl Written {
 
     /// Returns whether a crash in the write after this sync could have left the damaged file.
     fn may_be_torn(&self, sync: usize, damaged: &[u8]) -> bool {
-        let (start, end) = (self.synced[sync].0, self.synced[sync + 1].0);
+        let start = self.synced[sync].0;
+        let end = self.synced[sync + 1].0;
         let is_zero = |region: Range<usize>| damaged[region].iter().all(|byte| *byte == 0);
         let is_kept_or_unwritten = |at: usize| {
             let sector = at / SECTOR * SECTOR;
@@ -147,7 +148,8 @@ fn no_record_of_a_long_compaction_counts_as_torn() {
 fn a_torn_write_opens_wherever_it_begins_in_its_sector() {
     for padding in 0..SECTOR {
         let written = Written::new(&[], &[padding, 600]);
-        let (start, len) = (written.synced[0].0, written.bytes.len());
+        let start = written.synced[0].0;
+        let len = written.bytes.len();
         let boundary = (start + 1).next_multiple_of(SECTOR);
         for lost in [start..boundary, boundary..len.min(boundary + SECTOR)] {
             let machine = holding(&written.zeroed(lost));

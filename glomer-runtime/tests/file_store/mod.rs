@@ -340,7 +340,8 @@ fn crash_everywhere(
     }
     let mut states = 0;
     for number in 0..bodies.len() {
-        let ((start, before), (end, after)) = (&kept[number], &kept[number + 1]);
+        let (start, before) = &kept[number];
+        let (end, after) = &kept[number + 1];
         for crashed in *start..=*end {
             for files in machine.crash(crashed, torn) {
                 states += 1;

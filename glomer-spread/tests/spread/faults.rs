@@ -132,7 +132,8 @@ impl FaultyCluster {
                 self.cluster.slow(factor);
             }
             9 => {
-                let (node, other) = (self.node(), self.node());
+                let node = self.node();
+                let other = self.node();
                 if other != node {
                     self.cluster
                         .set_link_latency(&node, &other, Latency::constant(ms(700)));

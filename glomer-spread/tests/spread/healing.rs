@@ -239,7 +239,8 @@ fn slow_a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
                 sizes.push(line.len());
             }
         }
-        let (count, longest) = (sizes.len(), sizes.iter().max().unwrap());
+        let count = sizes.len();
+        let longest = sizes.iter().max().unwrap();
         println!("seed {seed}: {count} messages, the longest has {longest} bytes");
         assert!(count <= 12 * NODES, "{count} messages");
         assert!(*longest <= 32 * 1024, "{longest} bytes");

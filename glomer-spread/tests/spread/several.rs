@@ -55,7 +55,8 @@ fn assert_sets_survive(mut cluster: Cluster<State>) {
 #[test]
 fn each_set_has_its_own_messages_and_its_own_log() {
     let mut cluster = Cluster::<State>::new(3).start();
-    let (value, panics) = (7, false);
+    let value = 7;
+    let panics = false;
     cluster.call("n1", Add { value, panics }).unwrap();
     for log in ["spread", "tags.spread", "doubles.spread", "squares"] {
         assert!(!cluster.disk("n1").range(log).is_empty(), "{log}");

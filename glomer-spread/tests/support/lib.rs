@@ -147,7 +147,8 @@ impl Load {
     ) -> (Duration, Vec<(usize, u64)>) {
         let arrivals = arrivals_everywhere(cluster);
         let sent = self.broadcasts.partition_point(|sent| *sent < time);
-        let (mut last, mut lost) = (0, Vec::new());
+        let mut last = 0;
+        let mut lost = Vec::new();
         for (value, (node, request)) in self.requests[..sent].iter().enumerate() {
             let value = value as u64;
             let got = arrivals.iter().filter_map(|times| times.get(&value));
@@ -170,7 +171,8 @@ impl Load {
     /// the time until the last read that lacked it, which the `set-full` checker reports.
     pub fn latencies(&self, cluster: &mut Cluster<State>) -> (Vec<f64>, Vec<f64>) {
         let arrivals = arrivals_everywhere(cluster);
-        let (mut everywhere, mut stable) = (Vec::new(), Vec::new());
+        let mut everywhere = Vec::new();
+        let mut stable = Vec::new();
         for (value, sent) in self.broadcasts.iter().enumerate() {
             let value = value as u64;
             let arrived = |node: usize| {

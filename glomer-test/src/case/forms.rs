@@ -226,7 +226,8 @@ fn duration_code(time: Duration) -> String {
 }
 
 fn latency_code(latency: Latency) -> String {
-    let (mean, shape) = (millis(latency.mean()), latency.shape());
+    let mean = millis(latency.mean());
+    let shape = latency.shape();
     if mean.fract() == 0.0 {
         format!("Latency::{shape}(ms({mean}))")
     } else {

@@ -34,7 +34,8 @@ fn warnings(rules: impl IntoIterator<Item = Rule>, style: Style) -> Vec<String> 
 impl Case {
     /// Returns a warning for each setting that the run of this plan ignores.
     pub fn ignored(&self, plan: &Plan, style: Style) -> Vec<String> {
-        let (workload, is_replay) = (plan.workload.name(), plan.schedule.is_some());
+        let workload = plan.workload.name();
+        let is_replay = plan.schedule.is_some();
         let has_faults = self.faults().next().is_some();
         let without = |field: &str| format!("without {}", style.name(field));
         let on_workload = || format!("on the workload {workload}");
@@ -258,7 +259,8 @@ impl Case {
             ),
         ];
         let warning = |(field, value, has_it): (&str, Option<String>, bool)| {
-            let (option, name) = (Style::Options.name(field), style.name(field));
+            let option = Style::Options.name(field);
+            let name = style.name(field);
             let value = value.filter(|_| !has_it)?;
             Some(format!(
                 "the schedule was recorded with {option} {value}; without {name}, the replay may pass although \

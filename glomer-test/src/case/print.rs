@@ -31,7 +31,8 @@ impl Style {
 
 /// Returns the words of an option with its value.
 pub fn option(field: &str, value: impl ToString) -> Vec<String> {
-    let (name, value) = (Style::Options.name(field), value.to_string());
+    let name = Style::Options.name(field);
+    let value = value.to_string();
     if value.starts_with('-') {
         vec![format!("{name}={value}")]
     } else {
@@ -77,7 +78,8 @@ impl Case {
 
     /// Returns the options that change a replay, and that this case has and the `given` one lacks.
     pub fn added_to(&self, given: &Case) -> Vec<String> {
-        let (all, given) = (self.entries().into_iter(), given.entries());
+        let all = self.entries().into_iter();
+        let given = given.entries();
         let added =
             all.filter(|entry| entry.in_replay == InReplay::Applies && !given.contains(entry));
         added
@@ -164,7 +166,8 @@ impl Case {
                     .unwrap_or(0.0)
             ),
         );
-        let (latency, shape) = (millis(plan.latency.mean()), plan.latency.shape());
+        let latency = millis(plan.latency.mean());
+        let shape = plan.latency.shape();
         add("latency", format!("{latency} ms {shape}"));
         if latency > 0.0 {
             let delivery = match plan.delivery {

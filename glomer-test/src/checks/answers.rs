@@ -96,7 +96,8 @@ impl Answers {
             .filter(|op| op.kind == OpType::Ok);
         let later: BTreeSet<&str> = later.map(|op| &*op.f).collect();
         answers.is_refuted_by_probes = run.epilogue.refuted.is_some() && !later.is_empty();
-        let (mut succeeded, mut in_the_end) = (BTreeSet::<&str>::new(), later.clone());
+        let mut succeeded = BTreeSet::<&str>::new();
+        let mut in_the_end = later.clone();
         for (invoked, completed) in run.history.pairs() {
             let answer = plan.workload.answer(invoked, completed);
             answers.operations += u64::from(completed.is_some());

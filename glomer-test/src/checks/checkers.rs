@@ -96,7 +96,9 @@ fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<
             "final reads failed at the end of the recovery time, and succeeded only later",
         ));
     };
-    let (node, time, limit) = (&late.node, late.time as f64 / 1e9, limit.as_secs_f64());
+    let node = &late.node;
+    let time = late.time as f64 / 1e9;
+    let limit = limit.as_secs_f64();
     let text = format!(
         "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
     );

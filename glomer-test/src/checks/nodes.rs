@@ -59,7 +59,8 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
 
 /// Finds nodes without a client. Only the clients of a custom workload ask other nodes.
 fn unasked(plan: &Plan) -> Option<Finding> {
-    let (nodes, clients) = (plan.setting.client_nodes(), plan.setting.concurrency);
+    let nodes = plan.setting.client_nodes();
+    let clients = plan.setting.concurrency;
     // A history of another tool may not say how many clients it had.
     let lacks_clients = (1..nodes.len()).contains(&clients) && !plan.workload.is_own();
     lacks_clients.then(|| Finding::Unasked(nodes[clients..].to_vec()))

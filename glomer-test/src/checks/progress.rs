@@ -110,7 +110,8 @@ impl Symptom {
     }
 
     fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
-        let (cast, tries) = (plan.setting.cast(), &stuck.tries);
+        let cast = plan.setting.cast();
+        let tries = &stuck.tries;
         let mut requests = requests(run, plan, &stuck.node);
         let last_try = requests
             .iter()
@@ -126,8 +127,10 @@ impl Symptom {
                 .iter()
                 .find(|request| request.invoked.index == *index)
         };
-        let (begun, end) = (find(tries.first()?)?.invoked, find(tries.last()?)?);
-        let (last, f) = (end.invoked, &end.invoked.f);
+        let begun = find(tries.first()?)?.invoked;
+        let end = find(tries.last()?)?;
+        let last = end.invoked;
+        let f = &end.invoked.f;
         let keys = plan.workload.keys_of(last);
         let has_key = |op: &Op| {
             op.f == *f
@@ -152,7 +155,8 @@ impl Symptom {
                 .iter()
                 .any(|request| request.is_served && is_meant(request.invoked))
         };
-        let (of_function, of_key) = (since(&|op| op.f == *f), since(&has_key));
+        let of_function = since(&|op| op.f == *f);
+        let of_key = since(&has_key);
         let (scope, first) = match keys.first() {
             _ if stuck.lacks.is_some() => (Scope::Write, begun),
             Some(key) if !is_probe(of_key) && serves(&|op| op.f == *f && is_probe(op)) => {

@@ -29,7 +29,9 @@ impl log::Log for ToNode {
     }
 
     fn log(&self, record: &log::Record<'_>) {
-        let (level, target, text) = (record.level(), record.target(), record.args());
+        let level = record.level();
+        let target = record.target();
+        let text = record.args();
         log_to_running_node(&format_args!("{level} {target}: {text}"));
     }
 

@@ -61,7 +61,8 @@ impl CopiedRequest {
 
     /// Returns whether the request succeeded, but the node first got the error of its copy.
     fn hides_success(&self, journal: &Journal) -> bool {
-        let (success, error) = (&self.first.replied, &self.second.replied);
+        let success = &self.first.replied;
+        let error = &self.second.replied;
         let is_reply = |id: u64| id == success.id || id == error.id;
         stored(&self.first).is_some()
             && self.second.reply.kind == "error"
@@ -78,7 +79,8 @@ impl CopiedRequest {
 
     /// Describes both deliveries. The node may cope with copies, so the text names no certain cause.
     pub(super) fn describe(&self) -> String {
-        let (node, service) = (&self.first.replied.dest, &self.first.replied.src);
+        let node = &self.first.replied.dest;
+        let service = &self.first.replied.src;
         let key = self.first.request.field("key").cloned().unwrap_or_default();
         let effect = match (stored(&self.first), stored(&self.second)) {
             (_, None) => {

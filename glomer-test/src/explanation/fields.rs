@@ -87,7 +87,8 @@ impl ValueFields {
             });
         }
         asking.retain(|kind| !adding.contains(kind));
-        let (mut sent_by_clients, mut asked) = (HashSet::new(), HashSet::new());
+        let mut sent_by_clients = HashSet::new();
+        let mut asked = HashSet::new();
         // The types of messages between nodes that have values, and whether all of these were asked
         // for.
         let mut replying: BTreeMap<&str, bool> = BTreeMap::new();

@@ -90,7 +90,8 @@ impl Finding {
                 failed(requests, "failed as malformed or not supported")
             }
             Finding::RefusedMessage(index) => {
-                let (node, error) = (&run.unhandled[*index].node, &run.unhandled[*index].error);
+                let node = &run.unhandled[*index].node;
+                let error = &run.unhandled[*index].error;
                 let sender = error.sender.as_deref().unwrap_or_default();
                 let how = match error.code {
                     Error::NOT_SUPPORTED => "not supported",
@@ -168,7 +169,8 @@ fn failed(requests: &Requests, how: &str) -> Reason {
     let Requests {
         count, first, node, ..
     } = requests;
-    let (f, time) = (&first.f, first.time as f64 / 1e9);
+    let f = &first.f;
+    let time = first.time as f64 / 1e9;
     let text = format!("The first was the `{f}` of {time:.3} s at {node}.");
     Reason::new(format!("{} {how}", counted(*count, "operation"))).because(text, [first.index])
 }

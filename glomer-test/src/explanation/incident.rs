@@ -37,7 +37,8 @@ pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
         };
         return reason.about([Subject::FailedTurn]);
     }
-    let (time, node) = (seconds(incident.time), &incident.node);
+    let time = seconds(incident.time);
+    let node = &incident.node;
     let when = match &incident.step {
         Some(step) => format!("At {time}, {node} had just handled {step}."),
         None => format!("That turn of {node} was at {time}."),
@@ -87,7 +88,8 @@ pub(crate) fn errors_reason(run: &Run) -> Reason {
     let Some(incident) = first_error(run) else {
         return reason;
     };
-    let (time, node) = (seconds(incident.time), &incident.node);
+    let time = seconds(incident.time);
+    let node = &incident.node;
     let when = format!("The first error of {node} was at {time}.");
     with_circumstances(
         reason.because(when, []).about([Subject::FailedTurn]),
@@ -163,7 +165,9 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
             &glomer_engine::internal::engine::readable(&event.body),
             BODY,
         );
-        let (time, id, src) = (seconds(event.time), event.id, &event.src);
+        let time = seconds(event.time);
+        let id = event.id;
+        let src = &event.src;
         reason = reason.because(format!("  {time} #{id} from {src}{fate}: {body}"), []);
         reason = reason.about([Subject::Ended(event.id, event.time)]);
     }

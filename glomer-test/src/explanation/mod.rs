@@ -138,7 +138,8 @@ impl Explanation {
         let is_unavailable = findings
             .iter()
             .any(|finding| finding.kind() == Kind::TooFewSucceeded);
-        let (workload, setting) = (&plan.workload, &plan.setting);
+        let workload = &plan.workload;
+        let setting = &plan.setting;
         why.with_messages(run, workload, setting, is_unavailable)
     }
 

@@ -60,7 +60,8 @@ pub(super) fn conditions(epilogue: &Epilogue) -> String {
 
 /// Begins the reason of a failed failover. `stuck` says which nodes are stuck on what.
 pub(super) fn no_failover(failover: &Failover, stuck: &str) -> Reason {
-    let (node, start) = (&failover.node, seconds(failover.start));
+    let node = &failover.node;
+    let start = seconds(failover.start);
     let cut = if failover.is_one_way {
         "could send to its peers, but received nothing from them"
     } else {

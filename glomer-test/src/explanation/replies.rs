@@ -36,7 +36,8 @@ pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) ->
             && (is_unavailable || !any_succeeded(history, &invoked.f))
         {
             let node = cast.node_of(invoked, completed);
-            let (node, index) = (node.unwrap_or("a node"), invoked.index);
+            let node = node.unwrap_or("a node");
+            let index = invoked.index;
             let headline = format!(
                 "a client of {node} got a malformed reply to `{}`",
                 invoked.f

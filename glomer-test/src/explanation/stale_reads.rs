@@ -58,7 +58,9 @@ impl StaleRead {
         let mut keys: HashMap<Edn, Versions> = HashMap::new();
         let mut stale: Vec<StaleRead> = Vec::new();
         for call in store_calls(journal, &[SERVICE], *time.end()) {
-            let (request, reply, event) = (call.request, call.reply, call.replied);
+            let request = call.request;
+            let reply = call.reply;
+            let event = call.replied;
             let Some(key) = request.field("key") else {
                 continue;
             };

@@ -75,7 +75,8 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     if longest <= Some(OBVIOUS) || states.len() < 2 {
         return lines;
     }
-    let (differing, noun) = (differences("", &texts, DEPTH), noun.to_lowercase());
+    let differing = differences("", &texts, DEPTH);
+    let noun = noun.to_lowercase();
     let part = if texts.iter().any(|text| text.len() >= RECORDED.1) {
         format!(" in their first {} KiB", RECORDED.1 >> 10)
     } else {
@@ -229,8 +230,11 @@ impl<'a> Group<'a> {
 /// Splits a string at a character outside of brackets and strings. Returns `None` if brackets do
 /// not match.
 fn split(text: &str, at: char) -> Option<Vec<&str>> {
-    let (mut parts, mut start) = (Vec::new(), 0);
-    let (mut depth, mut in_string, mut is_escaped) = (0_usize, false, false);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut depth = 0_usize;
+    let mut in_string = false;
+    let mut is_escaped = false;
     for (index, c) in text.char_indices() {
         match c {
             _ if is_escaped => is_escaped = false,

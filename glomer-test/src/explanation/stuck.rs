@@ -245,7 +245,8 @@ fn with_last_event(
         let is_call = message.request.is_none() && message.body.field("msg_id").is_some();
         is_call && !message.involves_client() && !messages[*index..].iter().any(is_reply)
     });
-    let (message, dest) = (&messages[last], &messages[last].sent.dest);
+    let message = &messages[last];
+    let dest = &messages[last].sent.dest;
     let fate = match message.ends[..] {
         [] => "left",
         _ if message.is_dropped() => "was dropped",

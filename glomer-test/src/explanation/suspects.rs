@@ -237,7 +237,8 @@ impl<'a> Suspects<'a> {
                 .arrivals()
                 .filter(|time| *time <= self.end)
                 .map(seconds);
-            let (first, second) = (times.next()?, times.next()?);
+            let first = times.next()?;
+            let second = times.next()?;
             let text = format!(
                 "The network delivered the {} twice, at {first} and at {second}.",
                 name(message)

@@ -228,7 +228,8 @@ impl<'a> Traffic<'a> {
                     turn.messages.push(index);
                 }
             }
-            let (time, kind) = (event.time, event.kind);
+            let time = event.time;
+            let kind = event.kind;
             if kind != EventKind::Send {
                 let Some(index) = traffic.index(event.id) else {
                     continue;

@@ -16,7 +16,8 @@ pub(crate) fn rows(text: &str, width: usize) -> usize {
 /// A word without such a character stays whole, even if it is wider.
 pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {
     let mut lines = Vec::new();
-    let (mut start, mut end) = (0, 0);
+    let mut start = 0;
+    let mut end = 0;
     for word in text.split_inclusive(behind) {
         let next = end + word.len();
         if start < end && columns(text[start..next].trim_end()) > width {

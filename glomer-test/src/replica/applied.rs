@@ -21,7 +21,8 @@ impl<E> Applied<'_, E> {
     /// update or a sync. If a check asks about such pairs and fails, Glomer repeats it with other answers. The value
     /// is wrong only if no answers explain it. So ask only about edits that conflict.
     pub fn saw(&self, other: &Self) -> bool {
-        let (had, other) = (&self.update.after, other.update);
+        let had = &self.update.after;
+        let other = other.update;
         let is_possible = had.known.has(other.index);
         if is_possible && !(had.applied.has(other.index) && had.applied.has_all(&other.after.known))
         {

@@ -99,11 +99,13 @@ pub(super) fn parse(line: &str) -> Option<Call> {
         ),
         (node, "", "load", both) => {
             let (id, saved) = both.split_once(',')?;
-            let (id, saved) = (id.parse().ok()?, numbered('b', saved)?);
+            let id = id.parse().ok()?;
+            let saved = numbered('b', saved)?;
             (node, Method::Load { id, saved })
         }
         (update, node, "edit", json) => {
-            let (json, update) = (json.into(), numbered('u', update)?);
+            let json = json.into();
+            let update = numbered('u', update)?;
             (node, Method::Edit { json, update })
         }
         ("", node, "apply", update) => {
@@ -120,7 +122,8 @@ pub(super) fn parse(line: &str) -> Option<Call> {
             (node, Method::SyncRequest { request })
         }
         (update, node, "sync_reply", request) => {
-            let (update, request) = (numbered('u', update)?, numbered('b', request)?);
+            let update = numbered('u', update)?;
+            let request = numbered('b', request)?;
             (node, Method::SyncReply { request, update })
         }
         _ => return None,

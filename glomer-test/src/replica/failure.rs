@@ -37,7 +37,8 @@ impl Kind {
 
 impl Failure {
     pub(super) fn new(kind: Kind, headline: impl Into<String>) -> Failure {
-        let (headline, values) = (headline.into(), Vec::new());
+        let headline = headline.into();
+        let values = Vec::new();
         Failure {
             kind,
             headline,

@@ -100,7 +100,8 @@ impl Ledger {
 
     /// Returns whether a node and the maker of an update each had an edit that the other did not know.
     pub(super) fn is_concurrent(&self, node: usize, update: Variable) -> bool {
-        let (holdings, update) = (&self.nodes[&node], &self.updates[&update]);
+        let holdings = &self.nodes[&node];
+        let update = &self.updates[&update];
         let of_maker = &update.after.known;
         if update.is_edit() {
             !of_maker.has_all(&holdings.own)

@@ -115,7 +115,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
 
     /// Repeats the calls in each stricter order that changes them, up to the first order that passes.
     fn try_stricter_orders(&self) -> Vec<String> {
-        let (mut results, mut last) = (Vec::new(), self.calls.clone());
+        let mut results = Vec::new();
+        let mut last = self.calls.clone();
         for (order, how, setting) in [
             (Order::Any, "Without copies", Order::BySender),
             (

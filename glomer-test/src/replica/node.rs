@@ -92,7 +92,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
         let steps = cx.disk().entries::<Step>(STEPS, ..)?;
         cx.disk().append(STEPS, &Step::Started);
         self.restore(steps.into_iter().map(|(_, step)| step).collect());
-        let (can_save, can_sync) = (self.save().is_some(), self.sync_request().is_some());
+        let can_save = self.save().is_some();
+        let can_sync = self.sync_request().is_some();
         self.offers = (can_save, can_sync);
         self.syncs = can_sync && cx.choose("sync", [false, true]);
         cx.sometimes(CONCURRENT, false);
@@ -108,7 +109,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     /// Makes an edit, and returns whether it changed the value.
     #[handler("replica_edit", reply = "changed")]
     pub(super) fn replica_edit(&mut self, cx: &Context, seed: u32, edit: String) -> bool {
-        let (json, update) = (edit.into(), self.new_variable());
+        let json = edit.into();
+        let update = self.new_variable();
         self.call(Method::Edit { json, update });
         let has_changed = self.read_value();
         // These calls fail if a method works only once the replica has data.
@@ -137,7 +139,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> ReplicaNode<R, E> {
     /// Saves the replica, and continues with a loaded one.
     #[handler("replica_save")]
     pub(super) fn replica_save(&mut self, cx: &Context) {
-        let (id, saved) = (self.next_id(), self.new_variable());
+        let id = self.next_id();
+        let saved = self.new_variable();
         self.call(Method::Save { saved });
         self.call(Method::Load { id, saved });
         self.read_value();
@@ -304,7 +307,8 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
 
     /// Creates the replica from the last save and the updates after it.
     fn restore(&mut self, steps: Vec<Step>) {
-        let (mut saved, mut updates): (Option<Variable>, Vec<Variable>) = (None, Vec::new());
+        let mut saved: Option<Variable> = None;
+        let mut updates: Vec<Variable> = Vec::new();
         for step in steps {
             match step {
                 Step::Started => self.ids += 1,

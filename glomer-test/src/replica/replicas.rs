@@ -217,7 +217,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
         if self.ask_adapter(&known, value, &RefCell::default()).is_ok() {
             return Ok(());
         }
-        let (answers, mut first) = (RefCell::default(), None);
+        let answers = RefCell::default();
+        let mut first = None;
         for _ in 0..self.max_answers {
             // Earlier calls may have drawn from an edit that is an `Rng`.
             for (edit, json, _) in &mut self.edits {
@@ -284,7 +285,8 @@ impl<R: Replica<E>, E: DeserializeOwned> Replicas<R, E> {
     /// Lets each replica sync with each other one until the rounds repeat, because a reply may bring only a part.
     fn converge(&mut self) -> Result<(), Failure> {
         let nodes: Vec<usize> = self.of_node.keys().copied().collect();
-        let (mut rounds, mut idle) = (BTreeSet::new(), 0);
+        let mut rounds = BTreeSet::new();
+        let mut idle = 0;
         // Requests with a counter never repeat.
         while idle < IDLE_ROUNDS && rounds.len() < 2 * self.edits.len() + IDLE_ROUNDS {
             let mut round = DefaultHasher::new();

@@ -46,7 +46,8 @@ pub(super) fn shortest(
 /// Returns the list in which a replica applies no update twice, and gets the causes that this order demands
 /// just before each update.
 pub(super) fn once_in_order(calls: &[Call], order: Order) -> Vec<Call> {
-    let (mut ledger, mut ordered) = (Ledger::default(), Vec::new());
+    let mut ledger = Ledger::default();
+    let mut ordered = Vec::new();
     for call in calls {
         let mut next: Vec<Call> = vec![call.clone()];
         if let Call::At(node, Method::Apply { update }) = *call {

@@ -127,7 +127,8 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
 
 /// Returns the verdicts of the checkers on a run.
 pub(super) fn verdicts(run: &Run, expected: &Expectations) -> Verdicts {
-    let (workload, availability) = (&expected.workload, expected.availability);
+    let workload = &expected.workload;
+    let availability = expected.availability;
     let mut checked = match run.epilogue.refuted.as_ref().or(run.journal.verdict()) {
         Some(verdict) => with_verdict(
             verdict.clone(),
@@ -217,7 +218,8 @@ fn per_operation(these: Counts, invocations: usize) -> Option<f64> {
 
 /// Returns the figures of the network, as Maelstrom's `net.checker` counts them.
 fn net(journal: &Journal, invocations: usize) -> Edn {
-    let (clients, servers) = (journal.clients(), journal.servers());
+    let clients = journal.clients();
+    let servers = journal.servers();
     let all = Counts {
         sent: clients.sent + servers.sent,
         received: clients.received + servers.received,

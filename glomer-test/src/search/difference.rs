@@ -60,7 +60,8 @@ pub fn between(first: &Run, second: &Run) -> Option<String> {
         })
         .or_else(|| {
             let sent = |run: &Run| {
-                let (clients, servers) = (run.journal.clients(), run.journal.servers());
+                let clients = run.journal.clients();
+                let servers = run.journal.servers();
                 (clients, servers, run.journal.dropped())
             };
             let differ = sent(first) != sent(second);
@@ -75,13 +76,15 @@ pub fn between(first: &Run, second: &Run) -> Option<String> {
 fn ends_differ([one, other]: [Option<String>; 2]) -> Option<String> {
     let text = |problem: Option<String>| problem.unwrap_or_else(|| "without a problem".to_owned());
     (one != other).then(|| {
-        let (one, other) = (text(one), text(other));
+        let one = text(one);
+        let other = text(other);
         format!("The runs ended differently: first {one}; then {other}.")
     })
 }
 
 fn events_differ(first: &Journal, second: &Journal) -> Option<String> {
-    let (mut first, mut second) = (first.all(), second.all());
+    let mut first = first.all();
+    let mut second = second.all();
     for number in 1.. {
         match (first.next(), second.next()) {
             (None, None) => break,
@@ -186,7 +189,8 @@ fn difference<T: Display>(what: &str, number: usize, one: Option<T>, other: Opti
         Some(item) => excerpt(item.to_string().as_bytes()),
         None => "nothing".to_owned(),
     };
-    let (one, other) = (text(one), text(other));
+    let one = text(one);
+    let other = text(other);
     format!("The first difference is {what} {number}: first {one}; then {other}.")
 }
 

@@ -117,7 +117,8 @@ impl Search<'_> {
         inputs: &Inputs<'_>,
         observer: &mut dyn Observer,
     ) -> io::Result<Option<Step>> {
-        let (open, observer) = (OpenRuns::default(), Mutex::new(observer));
+        let open = OpenRuns::default();
+        let observer = Mutex::new(observer);
         let mut indices = indices
             .take_while(|index| *index == 0 || !self.note_interruption())
             .inspect(|index| open.begin(*index));

@@ -144,10 +144,12 @@ impl Summary {
 
     /// Adds a run. Returns the number of runs that have failed in the same way, or 0 if it did not fail.
     pub fn add(&mut self, tested: &Tested) -> u64 {
-        let (seed, run) = (tested.seed, &tested.run);
+        let seed = tested.seed;
+        let run = &tested.run;
         self.hits += tested.run.hits;
         self.validities[tested.validity() as usize] += 1;
-        let (answers, rules) = (&tested.judged.answers, tested.rules());
+        let answers = &tested.judged.answers;
+        let rules = tested.rules();
         self.tally
             .add(seed, &tested.judged.judgement, answers, rules);
         if let Some(why) = tested.judged.judgement.inconclusive {
@@ -207,7 +209,9 @@ impl Summary {
     }
 
     fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
-        let (seed, plan, answers) = (tested.seed, &tested.plan, &tested.judged.answers);
+        let seed = tested.seed;
+        let plan = &tested.plan;
+        let answers = &tested.judged.answers;
         let setting = match why {
             Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
                 answers.operations as f64
@@ -290,10 +294,8 @@ impl Summary {
             let _ = write!(line, ", {all} ({})", kinds.collect::<Vec<_>>().join(", "));
         }
         if self.invariants > 0 {
-            let (states, invariants) = (
-                amount(self.states, "state"),
-                counted(self.invariants, "invariant"),
-            );
+            let states = amount(self.states, "state");
+            let invariants = counted(self.invariants, "invariant");
             let _ = write!(line, ", {states} checked by {invariants}");
         }
         if self.failovers > 0 {
@@ -390,7 +392,8 @@ impl Summary {
     }
 
     fn many_inconclusive(&self) -> Option<String> {
-        let (runs, total) = (self.inconclusive_runs(), self.total());
+        let runs = self.inconclusive_runs();
+        let total = self.total();
         let (why, commonest) = self
             .inconclusive
             .iter()

@@ -35,8 +35,10 @@ impl SavingChange {
         } else {
             (ChangedFate::Drop, "lost")
         };
-        let (kind, sent) = (&message.kind, &message.sent);
-        let (id, at) = (sent.id, sent.time as f64 / 1e9);
+        let kind = &message.kind;
+        let sent = &message.sent;
+        let id = sent.id;
+        let at = sent.time as f64 / 1e9;
         SavingChange {
             change: MessageChange::new(&sent.src, &sent.dest, number, fate),
             message: id,
@@ -77,10 +79,8 @@ impl SavingChange {
 /// must concern the failure: it carried the missing value, it led to a subject of the reason, or a
 /// fault affected it after the first cited operation began, at a node that the reason names.
 pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
-    let (run, why) = (
-        &tested.run,
-        tested.reasons().nth(tested.results.why.decisive),
-    );
+    let run = &tested.run;
+    let why = tested.reasons().nth(tested.results.why.decisive);
     // Each message takes about 1 kB here.
     const MAX_EVENTS: usize = 200_000;
     if run.journal.count() > MAX_EVENTS {

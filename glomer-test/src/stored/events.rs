@@ -275,7 +275,8 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     fn read(mut self, mut input: impl BufRead) -> io::Result<Events> {
-        let (mut text, mut has_causes) = (String::new(), false);
+        let mut text = String::new();
+        let mut has_causes = false;
         for number in 1_u64.. {
             text.clear();
             // gzip detects a truncated file.

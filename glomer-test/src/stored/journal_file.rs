@@ -65,7 +65,8 @@ impl JournalFile {
     /// Adds events, which are not older than the last one. After an error, the file has none of
     /// them.
     pub fn add(&mut self, events: &[NetEvent]) -> io::Result<()> {
-        let (mut bytes, mut seek_points) = (Vec::new(), Vec::new());
+        let mut bytes = Vec::new();
+        let mut seek_points = Vec::new();
         for (index, event) in events.iter().enumerate() {
             if (self.count + index).is_multiple_of(STRIDE) {
                 seek_points.push((event.time, self.bytes + bytes.len() as u64));

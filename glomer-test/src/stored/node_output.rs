@@ -73,7 +73,8 @@ impl NodeOutput {
     /// # Errors
     /// If a file cannot be written.
     pub fn write(&self, folder: &Path, node: &NodeName) -> io::Result<()> {
-        let (mut log, mut times) = (String::new(), Vec::new());
+        let mut log = String::new();
+        let mut times = Vec::new();
         for (time, line) in &self.lines {
             log += line;
             if let Some(time) = time {

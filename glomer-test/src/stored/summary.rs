@@ -116,8 +116,11 @@ impl RunSummary {
 
     /// Returns the summary of a run. `given` has the options that a list may show.
     pub fn from_run(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
-        let (run, results, plan) = (&tested.run, &tested.results, &tested.plan);
-        let (case, nodes) = (tested.case.to_record(plan), &plan.setting.nodes);
+        let run = &tested.run;
+        let results = &tested.results;
+        let plan = &tested.plan;
+        let case = tested.case.to_record(plan);
+        let nodes = &plan.setting.nodes;
         let clock = case.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {

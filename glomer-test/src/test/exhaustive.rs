@@ -181,7 +181,8 @@ impl Test {
             repeats_first: false,
             summary: Mutex::new(Summary::allowing_unreached(&self.optional_cases)),
         };
-        let (mut level, mut last) = (vec![Vec::<Deviation>::new()], None);
+        let mut level = vec![Vec::<Deviation>::new()];
+        let mut last = None;
         for left in (0..=deviations).rev() {
             let inputs = |index: u64| {
                 let deviations = level[index as usize].iter();
@@ -250,7 +251,8 @@ fn deviations_after(tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation>
     // The times at which the writes of nodes are durable, unless a message shows an earlier one.
     let mut writing: BTreeSet<(&str, Duration)> = BTreeSet::new();
     for event in tested.run.journal.events() {
-        let (src, dest) = (&*event.src, &*event.dest);
+        let src = &*event.src;
+        let dest = &*event.dest;
         let Ok(time) = u64::try_from(event.time).map(Duration::from_nanos) else {
             continue;
         };

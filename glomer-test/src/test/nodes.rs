@@ -127,7 +127,8 @@ impl InProcess<'_> {
         let changes = plan.schedule.is_none().then(|| self.changes.clone());
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
-        let (began, mut took) = (Instant::now(), Duration::ZERO);
+        let began = Instant::now();
+        let mut took = Duration::ZERO;
         let mut run = environment::around(plan.seed, recorded.is_some(), || {
             let programs = (self.programs)();
             let mut run = in_process::run_with(
@@ -197,7 +198,8 @@ impl InProcess<'_> {
         if !tested.run.epilogue.has_probed && plan.setting.asks == Asks::Probes {
             plan.setting.asks = Asks::Reads;
         }
-        let (invariants, states) = (&self.test.invariants, Some(state_budget()));
+        let invariants = &self.test.invariants;
+        let states = Some(state_budget());
         let (_, _, unchecked) = self.record(&tested.case, &plan, invariants, states);
         let checking = took.saturating_sub(unchecked);
         let checker = format!(

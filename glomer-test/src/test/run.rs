@@ -106,10 +106,8 @@ impl Test {
         let mut case = self.case.clone().or(self.defaults.clone());
         let mut warnings: Vec<String> = Vec::new();
         if let Some(schedule) = &self.case.schedule {
-            let (recorded, plan) = (
-                Case::recorded_in(schedule)?,
-                case.unchecked_plan(&self.workload, 0),
-            );
+            let recorded = Case::recorded_in(schedule)?;
+            let plan = case.unchecked_plan(&self.workload, 0);
             case = case.replaying(Arc::clone(schedule), recorded.clone());
             case.rules.role = Role::Replay;
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
@@ -165,7 +163,8 @@ impl Test {
             tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} is inconclusive, so the test continued with its other seeds"));
         }
         if let Some(tested) = &tests.refused {
-            let (case, drawn) = (&tested.case, &mut tests.drawn);
+            let case = &tested.case;
+            let drawn = &mut tests.drawn;
             let max = case
                 .turn_latency_of(&tested.plan)
                 .filter(|_| case.turn_latency.is_none());

@@ -38,7 +38,8 @@ impl Screen {
         if self.is_endless || rows(text) <= max {
             return text.to_owned();
         }
-        let (mut kept, mut room) = (String::new(), max.saturating_sub(rows(TRUNCATED)));
+        let mut kept = String::new();
+        let mut room = max.saturating_sub(rows(TRUNCATED));
         for line in text.lines() {
             if room == 0 {
                 break;

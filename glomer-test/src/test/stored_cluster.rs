@@ -126,7 +126,8 @@ fn add_requests(run: &mut Run, operations: &[Operation]) {
 /// Returns why the test failed: its broken invariant, or its panic.
 fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
     if let Some(violation) = failed.violation {
-        let (message, place) = (violation.message.clone(), violation.place.clone());
+        let message = violation.message.clone();
+        let place = violation.place.clone();
         let problem = Problem::of(&violation.node, ProblemKind::Invariant { message, place });
         return incident::problem_reason(run, &problem);
     }

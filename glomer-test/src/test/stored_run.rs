@@ -79,7 +79,8 @@ fn write_run(
     if let Some(records) = &tested.records {
         logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
     }
-    let (case, plan) = (tested.case.to_record(&tested.plan), &tested.plan);
+    let case = tested.case.to_record(&tested.plan);
+    let plan = &tested.plan;
     let options = case.described(plan);
     save::schedule(
         dir,

@@ -132,7 +132,8 @@ impl<const ORDER: u8> Replica for Set<ORDER> {
     const ORDER: Order = order(ORDER);
 
     fn new(id: u64) -> Self {
-        let (next, elements) = ((id, 0), BTreeMap::new());
+        let next = (id, 0);
+        let elements = BTreeMap::new();
         Set { next, elements }
     }
 

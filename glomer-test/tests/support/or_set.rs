@@ -42,7 +42,9 @@ impl<const MISTAKE: u8> Replica<Edit> for OrSet<MISTAKE> {
     type Value = BTreeSet<u64>;
 
     fn new(id: u64) -> Self {
-        let (last, added, removed) = ((id, 0), BTreeMap::new(), BTreeSet::new());
+        let last = (id, 0);
+        let added = BTreeMap::new();
+        let removed = BTreeSet::new();
         OrSet {
             last,
             added,

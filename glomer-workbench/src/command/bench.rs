@@ -113,11 +113,9 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let plan = load.plan(Duration::from_secs(args.time_limit));
     let dir = RunDir::create(&args.store, "bench", &Zoned::now())?;
     let mut progress = Progress::new(args.quiet);
-    let (start, workbench, nodes) = (
-        Instant::now(),
-        cpu(UsageWho::RUSAGE_SELF)?,
-        cpu(UsageWho::RUSAGE_CHILDREN)?,
-    );
+    let start = Instant::now();
+    let workbench = cpu(UsageWho::RUSAGE_SELF)?;
+    let nodes = cpu(UsageWho::RUSAGE_CHILDREN)?;
     let interrupt = Arc::new(AtomicBool::new(false));
     let run = processes::run(plan, &launch, &dir.logs(), false, &interrupt, &mut progress)?;
     progress.clear();

@@ -226,7 +226,8 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     };
     job.progress.set_activity("shrinking the run");
     // The user may have shrunk the smallest run further.
-    let (mut small, mut is_nested) = (dir.join(SMALLEST), false);
+    let mut small = dir.join(SMALLEST);
+    let mut is_nested = false;
     while stored::has_related(&small, SMALLEST) {
         (small, is_nested) = (small.join(SMALLEST), true);
     }

@@ -78,7 +78,9 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to).map_err(|error| named(to, error))?;
     for entry in fs::read_dir(from).map_err(|error| named(from, error))? {
         let entry = entry?;
-        let (kind, path, to) = (entry.file_type()?, entry.path(), to.join(entry.file_name()));
+        let kind = entry.file_type()?;
+        let path = entry.path();
+        let to = to.join(entry.file_name());
         if kind.is_dir() {
             copy(&path, &to)?;
         } else if kind.is_file() {

@@ -96,7 +96,8 @@ impl LogFile {
     /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result
     /// does not depend on earlier truncations. Bytes that the node writes meanwhile are lost.
     pub(super) fn truncate(&mut self) -> io::Result<()> {
-        let (length, quarter) = (self.length()?, self.limit / 4);
+        let length = self.length()?;
+        let quarter = self.limit / 4;
         if self.missing() == 0 {
             let last = self.read(quarter - LINE, LINE)?;
             self.head =

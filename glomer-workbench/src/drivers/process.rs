@@ -143,7 +143,8 @@ impl NodeProcess {
         let mut child = start(command).map_err(|error| explained(&launch.program, error))?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (stdin, stdout) = pipes.ok_or_else(|| io::Error::other("the process has no pipes"))?;
-        let (stdin, stdout) = (Sender::from(stdin), Receiver::from(stdout));
+        let stdin = Sender::from(stdin);
+        let stdout = Receiver::from(stdout);
         stdin.set_nonblocking(true)?;
         stdout.set_nonblocking(true)?;
         reaper::register(child.id());

@@ -107,7 +107,8 @@ impl ProcessDriver<'_> {
         // Nodes whose output may have more to read.
         let mut readable: BTreeSet<usize> = BTreeSet::new();
         let mut closed: Vec<(usize, Instant)> = Vec::new();
-        let (mut looked, mut shown) = (Instant::now(), None::<Instant>);
+        let mut looked = Instant::now();
+        let mut shown = None::<Instant>;
         loop {
             self.engine.tick(self.clock.elapsed());
             self.spool.keep_up(&mut self.engine);
@@ -184,7 +185,8 @@ impl ProcessDriver<'_> {
 
     fn read(&mut self, node: usize) -> Option<ReadState> {
         let now = self.clock.elapsed();
-        let (engine, process) = (&mut self.engine, self.processes[node].as_mut()?);
+        let engine = &mut self.engine;
+        let process = self.processes[node].as_mut()?;
         let state = process.read_lines(&mut self.buffer, |line| engine.line(now, node, line));
         self.logs.mark(node, now);
         self.check_backlog(node);
@@ -194,10 +196,8 @@ impl ProcessDriver<'_> {
     fn check_backlog(&mut self, node: usize) {
         let backlog_of =
             |process: &Option<NodeProcess>| process.as_ref().map_or(0, NodeProcess::backlog);
-        let (bytes, all) = (
-            backlog_of(&self.processes[node]),
-            self.processes.iter().map(backlog_of),
-        );
+        let bytes = backlog_of(&self.processes[node]);
+        let all = self.processes.iter().map(backlog_of);
         if let Some(problem) = backlog::check(self.engine.node_name(node), bytes, all) {
             self.engine.failed(node, problem);
         }

@@ -118,7 +118,8 @@ fn scale(latencies: &[f64]) -> (f64, f64) {
 /// Returns the middle of some operations and their latencies in order. Returns `None` for too few
 /// operations for a quantile.
 fn sum_up(operations: &[(f64, i64)]) -> Option<(f64, Vec<i64>)> {
-    let (first, last) = (operations.first()?, operations.last()?);
+    let first = operations.first()?;
+    let last = operations.last()?;
     let mut latencies: Vec<i64> = operations.iter().map(|(_, latency)| *latency).collect();
     latencies.sort_unstable();
     (latencies.len() >= PER_POINT / 2).then_some(((first.0 + last.0) / 2.0, latencies))

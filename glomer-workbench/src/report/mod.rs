@@ -57,7 +57,8 @@ pub fn write(dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
 /// # Errors
 /// If a file cannot be written, or an existing log cannot be read.
 pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -> io::Result<()> {
-    let (faults, failed) = (run.journal.faults(), run.failed.as_ref());
+    let faults = run.journal.faults();
+    let failed = run.failed.as_ref();
     let mut operations = operations::operations(run.history);
     let main_phase_len = operations.len();
     operations.extend(operations::operations(run.probes));

@@ -127,7 +127,8 @@ impl Frame<'_> {
 
     /// Returns the name, the axes and the faults of a panel.
     fn axes(&self, function: &str, top: f64, kinds: &[&str]) -> Markup {
-        let (above, below) = (top + NAME, top + PANEL - LABELS);
+        let above = top + NAME;
+        let below = top + PANEL - LABELS;
         let right = WIDTH - RIGHT;
         html! {
             text.function x=(LEFT) y=(top + 18.0) { (printable(function)) }

@@ -31,7 +31,8 @@ fn the_page_of_a_log_has_its_keys_and_its_clients() {
     let Some([seen]) = look(&page_of(log, &[]), [("", script)]) else {
         return;
     };
-    let (x, y) = (r#""x""#, r#""y""#);
+    let x = r#""x""#;
+    let y = r#""y""#;
     let one = json!([
         ["write 5", "write 6", "read 5"],
         [format!("Only key {x}")],

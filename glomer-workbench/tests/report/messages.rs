@@ -211,7 +211,8 @@ fn to_itself() -> Report {
 }
 
 fn a_message_to_the_sender_is_a_curve(svg: &Document<'_>) {
-    let (x, arrows) = (columns(svg)[0].1, arrows(svg));
+    let x = columns(svg)[0].1;
+    let arrows = arrows(svg);
     // Start, two control points to the right of the column, end.
     let [start, first_control, _, second_control, _, end] =
         [0, 2, 3, 4, 5, 6].map(|i| arrows[0].path[i]);
@@ -331,7 +332,8 @@ fn the_time_of_a_fault_is_shaded(svg: &Document<'_>) {
         .collect();
     assert_eq!(bands.len(), 1);
     let number = |name| bands[0].attribute(name).unwrap().parse::<f64>().unwrap();
-    let (top, bottom) = (number("y"), number("y") + number("height"));
+    let top = number("y");
+    let bottom = number("y") + number("height");
     let arrows = arrows(svg);
     let before = arrow(&arrows, "lin-kv → n1").end().1;
     let lost = arrow(&arrows, "dropped");

@@ -577,7 +577,8 @@ fn anomalies_are_shown_with_their_operations() {
              :value {value}, :error nil}}"
         )
     };
-    let (first, second) = (op(11, "[7 8]"), op(1, "7"));
+    let first = op(11, "[7 8]");
+    let second = op(1, "7");
     let g1a = format!("{{:op {first}, :writer {second}}} ").repeat(5);
     let cycle = format!("{{:cycle [{}]}}", format!("{second} ").repeat(7));
     let page = page(&Report::with(|parts| {

@@ -31,7 +31,8 @@ fn x(svg: &Document<'_>, at: f64) -> f64 {
             .filter(|node| node.attribute("text-anchor") == Some("middle"));
         number(marks.next_back().unwrap(), "x")
     };
-    let (zero, ten) = (mark("0"), mark("10"));
+    let zero = mark("0");
+    let ten = mark("10");
     zero + (ten - zero) * at / 10.0
 }
 
@@ -198,7 +199,8 @@ fn each_kind_of_fault_has_its_own_color_and_an_endless_fault_reaches_the_edge() 
 fn coinciding_points_are_drawn_once_and_outliers_remain() {
     let report = Report::with(|parts| {
         let op = |time: usize, latency: usize| {
-            let (end, op) = (time + latency, ":process 0, :f :read");
+            let end = time + latency;
+            let op = ":process 0, :f :read";
             format!("{{:time {time}, :type :invoke, {op}}} {{:time {end}, :type :ok, {op}}}\n")
         };
         let mut history: String = (0..20_000).map(|i| op(i * 50_000, 20_000)).collect();

@@ -48,7 +48,8 @@ pub(super) fn look<const N: usize>(
 
 /// Runs a failing test of `glomer` in virtual time, and returns its folder.
 pub(super) fn failing(options: &str) -> Report {
-    let (store, run) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let store = TempDir::new().unwrap();
+    let run = TempDir::new().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .args("test --clock virtual --bin tests/nodes/one_try.py --no-shrink --store".split(' '))
         .arg(store.path())

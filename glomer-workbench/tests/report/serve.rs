@@ -385,7 +385,8 @@ fn a_missing_store_is_an_error_with_its_path() {
 #[test]
 fn a_run_has_a_page_before_it_ends() {
     let home = tempfile::tempdir().unwrap();
-    let (store, node) = (home.path().join("store"), home.path().join("node.sh"));
+    let store = home.path().join("store");
+    let node = home.path().join("node.sh");
     fs::create_dir(&store).unwrap();
     fs::write(&node, crate::cli::NODE).unwrap();
     fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();

@@ -22,7 +22,8 @@ fn a_report_has_all_messages_of_its_run() {
     // Reads of a growing set fill several files, and are stored by their differences.
     let mut net = Net::default();
     for id in 0..3_000 {
-        let (at, way) = ((id, id as u64), ("n0", "n1"));
+        let at = (id, id as u64);
+        let way = ("n0", "n1");
         let values: Vec<i64> = (0..id % 400).map(|value| 7 * value).collect();
         let body = match id % 5 {
             0 => HOSTILE.to_owned(),

@@ -35,7 +35,8 @@ fn lost_value(nodes: usize, spread: impl FnOnce(&mut Net)) -> Report {
 
 /// Sends the value at a time in ms, which is also the number of the message. It ends 1 ms later.
 fn pass(net: &mut Net, ms: i64, way: (&str, &str), arrives: bool) {
-    let (body, id) = (r#"{"type":"pass","message":7}"#, ms.unsigned_abs());
+    let body = r#"{"type":"pass","message":7}"#;
+    let id = ms.unsigned_abs();
     net.send((ms, id), way, body);
     if arrives {
         net.recv((ms + 1, id), way, body)

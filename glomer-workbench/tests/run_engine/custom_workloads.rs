@@ -103,9 +103,12 @@ impl Behavior for All {
         let [n0, n1] = client.nodes() else {
             panic!("{:?}", client.nodes());
         };
-        let (n0, n1) = (client.node(n0), client.node(n1));
-        let (mut one, mut other) = (pin!(n0.json(ping())), pin!(n1.json(ping())));
-        let (mut first, mut second) = (None, None);
+        let n0 = client.node(n0);
+        let n1 = client.node(n1);
+        let mut one = pin!(n0.json(ping()));
+        let mut other = pin!(n1.json(ping()));
+        let mut first = None;
+        let mut second = None;
         poll_fn(|cx| {
             if first.is_none()
                 && let Poll::Ready(answer) = one.as_mut().poll(cx)
@@ -124,7 +127,8 @@ impl Behavior for All {
             }
         })
         .await;
-        let (first, second) = (first.unwrap()?, second.unwrap()?);
+        let first = first.unwrap()?;
+        let second = second.unwrap()?;
         Ok(json!([first["node"], second["node"]]))
     }
 }
@@ -354,10 +358,8 @@ fn a_timeout_drops_the_future_of_the_operation() {
         completions,
         vec![(OpType::Fail, "nil".to_owned(), ":net-timeout".to_owned()); 2]
     );
-    let (ends, begins): (Vec<i64>, Vec<i64>) = (
-        ran.ops(OpType::Fail).map(|op| op.time).collect(),
-        ran.ops(OpType::Invoke).map(|op| op.time).collect(),
-    );
+    let ends: Vec<i64> = ran.ops(OpType::Fail).map(|op| op.time).collect();
+    let begins: Vec<i64> = ran.ops(OpType::Invoke).map(|op| op.time).collect();
     assert_eq!(ends[0] - begins[0], secs(5).as_nanos() as i64);
 }
 

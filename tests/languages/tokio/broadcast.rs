@@ -69,10 +69,8 @@ impl Shared {
     }
 
     fn handle(self: &Arc<Shared>, message: &Value) {
-        let (src, body) = (
-            message["src"].as_str().unwrap_or_default(),
-            &message["body"],
-        );
+        let src = message["src"].as_str().unwrap_or_default();
+        let body = &message["body"];
         let kind = body["type"].as_str().unwrap_or_default();
         let mut node = self.node.lock().unwrap_or_else(PoisonError::into_inner);
         let mut reply = json!({"type": format!("{kind}_ok"), "in_reply_to": body["msg_id"]});

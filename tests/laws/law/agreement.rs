@@ -89,7 +89,8 @@ fn check_replay(trial: &Trial<'_>, run: &Stored, tally: &mut Tally) {
         let difference = again
             .zip(&run.operations)
             .find(|(again, first)| again.content() != first.content());
-        let (first, again) = (trial.outcome.shown(), replay.shown());
+        let first = trial.outcome.shown();
+        let again = replay.shown();
         format!("{first}\n{again}\nFirst different operation: {difference:?}")
     });
 }

@@ -21,7 +21,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
                 };
                 if let Some(holds) = holds(&claim, run) {
                     tally.check(check, holds, || {
-                        let (folder, why) = (run.folder.display(), run.why_lines().join("\n"));
+                        let folder = run.folder.display();
+                        let why = run.why_lines().join("\n");
                         format!("The files of {folder} refute {claim:?} in:\n{why}")
                     });
                 }

@@ -49,7 +49,8 @@ fn median_of_operations(run: &Stored) -> Option<(f64, f64)> {
         .flat_map(|op| Some(op.ended? - op.began))
         .collect();
     times.sort_unstable();
-    let (middle, margin) = (times.len() / 2, times.len().isqrt() * 3 / 2);
+    let middle = times.len() / 2;
+    let margin = times.len().isqrt() * 3 / 2;
     let millis = |rank: usize| times[rank] as f64 / 1e6;
     (times.len() >= SAMPLES).then(|| (millis(middle - margin), millis(middle + margin)))
 }

@@ -108,7 +108,8 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
     let sent = of_node("send", |message| &message.src);
     let mut sent = sent.filter(|(_, _, message)| message.body["type"] != "reconnected");
     let is_cut = |index: usize| cut.contains(&number(&run.events[index]["id"]));
-    let (mut last_read, mut now) = (0, i64::MIN);
+    let mut last_read = 0;
+    let mut now = i64::MIN;
     for entry in log {
         let (logged, event) = match entry {
             Entry::Started => continue,

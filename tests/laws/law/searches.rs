@@ -40,7 +40,8 @@ fn failures(outcome: &Outcome) -> Vec<impl PartialEq> {
 fn check_jobs(trial: &Trial<'_>, tally: &mut Tally) {
     let mut case: Case = trial.case.clone();
     case.set("jobs", 3);
-    let (first, other) = (trial.outcome, trial.sandbox.run_case(&case));
+    let first = trial.outcome;
+    let other = trial.sandbox.run_case(&case);
     let is_same = first.code == other.code && failures(first) == failures(&other);
     tally.check(Check::JobsChangeNothing, is_same, || {
         format!("{}\n{}", first.shown(), other.shown())

@@ -67,7 +67,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Some(run) = trial.smallest() else {
         return;
     };
-    let (subjects, diagram) = (Subjects::new(run), trial.diagram());
+    let subjects = Subjects::new(run);
+    let diagram = trial.diagram();
     let shown = |what: String| format!("The diagram lacks {what}.\n{}", trial.outcome.shown());
     if !run.operations.is_empty() {
         tally.check(Check::SmallestRunHasDiagram, diagram.is_some(), || {
@@ -104,7 +105,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 }
 
 fn check_page(run: &Stored, tally: &mut Tally) {
-    let (subjects, page) = (Subjects::new(run), Page::new(run));
+    let subjects = Subjects::new(run);
+    let page = Page::new(run);
     let is_cited = |index: &u64| subjects.operations.iter().any(|op| op.index == *index);
     let mut arrows = page.arrows.iter();
     let opening = arrows.find(|arrow| {
@@ -123,7 +125,8 @@ fn check_page(run: &Stored, tally: &mut Tally) {
         (Some(_), None) => return,
     };
     tally.check(Check::PageOpensAtSubject, holds, || {
-        let (folder, why) = (run.folder.display(), run.why_lines().join("\n"));
+        let folder = run.folder.display();
+        let why = run.why_lines().join("\n");
         format!(
             "{folder} opens at {opening:?} {:?}, for:\n{why}",
             page.conflict

@@ -38,8 +38,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             run.smallest.as_ref().map(|smallest| smallest.size()),
         ))
     };
-    let ((verdict, size), (other_verdict, other_size)) =
-        (first(outcome).unzip(), first(&other).unzip());
+    let (verdict, size) = first(outcome).unzip();
+    let (other_verdict, other_size) = first(&other).unzip();
     let is_same = outcome.code == other.code && verdict == other_verdict;
     tally.check(Check::WordsKeepVerdict, is_same, shown);
     if size.flatten().or(other_size.flatten()).is_some() {

@@ -92,7 +92,8 @@ impl Witness {
     }
 
     fn handle(&mut self, message: &Value, now: u64) {
-        let (src, body) = (text(&message["src"]), &message["body"]);
+        let src = text(&message["src"]);
+        let body = &message["body"];
         let kind = text(&body["type"]);
         if kind == "clock" {
             return;
@@ -178,7 +179,8 @@ impl Witness {
 
     /// Executes an operation of `lin-kv` or `echo`.
     fn execute(&mut self, body: &Value) -> Value {
-        let (kind, key) = (text(&body["type"]), body["key"].to_string());
+        let kind = text(&body["type"]);
+        let key = body["key"].to_string();
         let value = match (kind, self.registers.get(&key)) {
             ("echo", _) => return json!({"type": "echo_ok", "echo": body["echo"]}),
             ("write", _) => &body["value"],

@@ -115,7 +115,8 @@ fn main() -> io::Result<()> {
             .try_for_each(|turn| stdin.write_all(turn.as_bytes()))
     });
     let mut from_node = BufReader::new(child.stdout.take().expect("a pipe")).lines();
-    let (mut input, mut flaw) = (io::stdin().lines(), Flaw::default());
+    let mut input = io::stdin().lines();
+    let mut flaw = Flaw::default();
     while let Some(line) = input.next() {
         let mut turn: Value = serde_json::from_str(&line?)?;
         if args[0] == "all" || turn["dest"] == args[0] {

@@ -106,7 +106,8 @@ impl Replica {
 
     fn replicate(&self, cx: &Context) {
         if self.leads_since.is_some() {
-            let (view, data) = (self.view.clone(), self.data.clone());
+            let view = self.view.clone();
+            let data = self.data.clone();
             let message = Replicate { view, data };
             for peer in cx.peers() {
                 cx.send(peer, &message);
@@ -163,7 +164,8 @@ fn replicate(replica: &mut Replica, cx: &Context, view: View, data: Data) {
         replica.save(cx);
     }
     replica.wait_for_primary(cx);
-    let (view, version) = (replica.view.number, replica.data.version);
+    let view = replica.view.number;
+    let version = replica.data.version;
     cx.send(cx.sender(), Confirm { view, version });
 }
 
@@ -181,7 +183,8 @@ async fn choose_members(replica: &Shared<Replica>, cx: &Context) {
     let changed = replica.with(|replica| {
         replica.leads_since?;
         replica.next_members = replica.suitable_members(cx);
-        let (view, members) = (replica.view.clone(), replica.next_members.clone());
+        let view = replica.view.clone();
+        let members = replica.next_members.clone();
         (view.members != members).then_some((view, members))
     });
     if let Some((view, members)) = changed {

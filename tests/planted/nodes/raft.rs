@@ -167,7 +167,8 @@ impl Raft {
         let Role::Candidate(votes) = &self.role else {
             return;
         };
-        let (term, last) = (self.term, self.last());
+        let term = self.term;
+        let last = self.last();
         for peer in cx.peers().filter(|peer| !votes.contains(*peer)) {
             cx.send(peer, RequestVote { term, last });
         }
@@ -319,7 +320,8 @@ fn append(
     round: u64,
 ) {
     if term < raft.term {
-        let (term, matched) = (raft.term, None);
+        let term = raft.term;
+        let matched = None;
         let repeats = raft.mistake == Some(Mistake::ConfirmsOldRounds);
         let round = if repeats { round } else { 0 };
         return cx.send(

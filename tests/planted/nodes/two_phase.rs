@@ -170,7 +170,8 @@ fn prepare(
     id: u64,
     txn: Vec<Step>,
 ) -> Result<Vec<(usize, Value)>, Error> {
-    let (mut lists, mut read) = (BTreeMap::new(), BTreeMap::new());
+    let mut lists = BTreeMap::new();
+    let mut read = BTreeMap::new();
     let mut values = Vec::new();
     let steps = txn.into_iter().enumerate();
     for (step, (kind, list, value)) in

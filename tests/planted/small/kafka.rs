@@ -87,10 +87,12 @@ async fn send(
             .unwrap_or(key);
     }
     let append = |id| {
-        let (key, msg) = (key.clone(), msg.clone());
+        let key = key.clone();
+        let msg = msg.clone();
         let first = &cx.node_ids()[0];
         cx.retry(Backoff::default(), move || {
-            let (key, msg) = (key.clone(), msg.clone());
+            let key = key.clone();
+            let msg = msg.clone();
             cx.rpc(first, Append { key, msg, id }).timeout(secs(3))
         })
     };

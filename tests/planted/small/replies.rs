@@ -58,7 +58,8 @@ fn echo(node: &mut Node, cx: &Context, echo: String) -> Result<String, Error> {
 fn generate(node: &mut Node, cx: &Context) -> Result<String, Error> {
     let Node { mistake, .. } = *node;
     node.requests += 1;
-    let (name, number) = (cx.node_id(), node.requests);
+    let name = cx.node_id();
+    let number = node.requests;
     // Twice the same on a node that starts again with its number.
     let unique = format!("{name}-{}-{number}", cx.rng().next_u64());
     Ok(match () {

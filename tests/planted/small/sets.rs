@@ -61,7 +61,8 @@ impl Set {
             return;
         }
         self.learn(value);
-        let (me, peers) = (cx.node_id(), cx.peers());
+        let me = cx.node_id();
+        let peers = cx.peers();
         let sends_to = |peer: &&str| match () {
             () if mistake.is("sends nothing") => false,
             () if mistake.is("sends only to later nodes") => *peer > me,

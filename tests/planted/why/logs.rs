@@ -74,7 +74,8 @@ fn poll(
     offsets: BTreeMap<String, usize>,
 ) -> BTreeMap<String, Vec<(usize, Value)>> {
     node.polls += 1;
-    let (polls, flaw) = (node.polls, node.flaw);
+    let polls = node.polls;
+    let flaw = node.flaw;
     let mut msgs = BTreeMap::new();
     for (key, from) in offsets {
         let Some(log) = node.logs.get(&key) else {

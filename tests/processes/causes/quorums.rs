@@ -110,7 +110,8 @@ fn a_stale_read_shows_its_votes_and_no_other_key() {
     let tests = stale_read(vec![
         json!({"thread": 1, "at": 0, "f": "write", "value": "[7 0]"}),
     ]);
-    let (votes, unrelated) = (numbers(&tests, "query_ok"), numbers(&tests, "store")[0]);
+    let votes = numbers(&tests, "query_ok");
+    let unrelated = numbers(&tests, "store")[0];
     let failure = Failure::new(tests);
     let rows = Vec::from_iter(votes.iter().map(|id| format!("#{id} query_ok")));
     let drawn = [

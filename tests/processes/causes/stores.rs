@@ -92,7 +92,8 @@ fn busy() -> Test {
 #[test]
 fn a_lost_update_shows_both_reads_before_the_second_write() {
     let failure = Failure::new(busy().run_with(|_| Counter::Racing));
-    let (read, write) = (r#" read key="n0""#, r#" write key="n0""#);
+    let read = r#" read key="n0""#;
+    let write = r#" write key="n0""#;
     failure.assert_shows(&[read, read, write], &["too low"]);
     failure.assert_shows(&[write, write], &[]);
 }

@@ -23,7 +23,8 @@ impl Seen {
             return;
         }
         self.all_apply_the_same_entries(node, raft);
-        let (term, Role::Leader(leadership)) = (raft.term, &raft.role) else {
+        let term = raft.term;
+        let Role::Leader(leadership) = &raft.role else {
             return;
         };
         let first = self.leaders.entry(term).or_insert(node.to_owned());

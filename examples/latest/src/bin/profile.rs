@@ -36,7 +36,8 @@ mod tests {
     #[test]
     fn both_values_reach_all_nodes_and_survive_restarts() {
         let mut cluster = Cluster::<Profile>::new(3).start();
-        let (name, age) = ("Ada".to_owned(), 36);
+        let name = "Ada".to_owned();
+        let age = 36;
         cluster.call("n0", Update { name, age }).unwrap();
         cluster.run_for(secs(1));
         for node in ["n0", "n1", "n2"] {

@@ -110,7 +110,8 @@ fn init(node: &mut Node, cx: &Context) -> Result<(), Error> {
         extra_liveness_predicate: None,
         protocol_version: ProtocolVersion::V0,
     };
-    let (tokio, (socket, transport)) = (Paused::new(cx), transport::connect(own));
+    let tokio = Paused::new(cx);
+    let (socket, transport) = transport::connect(own);
     let started = tokio.run(cx, chitchat::spawn_chitchat(config, Vec::new(), &transport));
     let handle = started.map_err(|error| Error::abort(error.to_string()))?;
     node.0 = Some(Server {
@@ -136,7 +137,8 @@ pub fn put(node: &mut Node, cx: &Context, key: String, value: Option<u64>) {
 /// Begins an exchange with a random peer.
 #[every("500ms")]
 fn round(node: &mut Node, cx: &Context) {
-    let (server, peers) = (node.server(cx), Vec::from_iter(cx.peers()));
+    let server = node.server(cx);
+    let peers = Vec::from_iter(cx.peers());
     if let Some(peer) = cx.rng().choose(&peers) {
         server.handle.gossip(address(peer)).unwrap();
         server.flush(cx, true);

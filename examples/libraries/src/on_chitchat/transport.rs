@@ -26,7 +26,8 @@ pub(super) struct Unopened(Mutex<Option<End>>);
 
 /// Returns the end of the node, and that of the library.
 pub(super) fn connect(address: SocketAddr) -> (End, Unopened) {
-    let (inward, outward) = (unbounded_channel(), unbounded_channel());
+    let inward = unbounded_channel();
+    let outward = unbounded_channel();
     let end = |sender, receiver| End {
         address,
         sender,

@@ -28,7 +28,8 @@ pub(super) fn describe(wire: &Wire<Command>) -> (&'static str, String) {
             format!("ballot {}, accepted {}", promise.n.n, promise.accepted_idx),
         ),
         PaxosMsg::AcceptSync(sync) => {
-            let (index, entries) = (sync.log_sync.sync_idx, sync.log_sync.suffix.len());
+            let index = sync.log_sync.sync_idx;
+            let entries = sync.log_sync.suffix.len();
             let base = if has_snapshot(wire) {
                 "snapshot"
             } else {

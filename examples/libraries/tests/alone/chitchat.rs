@@ -24,7 +24,8 @@ struct Cluster {
 
 impl Cluster {
     async fn start(grace_period: Duration) -> Cluster {
-        let (network, mut nodes) = (ChannelTransport::default(), Vec::new());
+        let network = ChannelTransport::default();
+        let mut nodes = Vec::new();
         for (one, other) in LINKS {
             network.remove_link(address(one), address(other)).await;
         }
@@ -83,7 +84,8 @@ async fn has_deleted_key(grace_period: Duration) -> Vec<bool> {
         cluster.network.add_link(address(one), address(other)).await;
     }
     sleep(Duration::from_secs(600)).await;
-    let (owner, mut has_key) = (cluster.nodes[OWNER].chitchat_id(), Vec::new());
+    let owner = cluster.nodes[OWNER].chitchat_id();
+    let mut has_key = Vec::new();
     for node in &cluster.nodes {
         let library = node.chitchat();
         let library = library.lock().await;

@@ -15,7 +15,8 @@ fn removed_value() {
         map.apply(op.clone());
         op
     };
-    let (mut one, mut two) = (Registers::new(), Registers::new());
+    let mut one = Registers::new();
+    let mut two = Registers::new();
     one.apply(write(&mut two, 2, 'y', 0));
     let removed = write(&mut one, 1, 'x', 10);
     let removal = one.rm('x', one.get(&'x').derive_rm_ctx());

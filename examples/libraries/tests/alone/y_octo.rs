@@ -28,7 +28,8 @@ fn apply(doc: &mut Doc, updates: &[&[u8]]) {
 /// Returns the text of yrs after these updates, followed by the value of the key.
 fn in_yrs(updates: &[&[u8]]) -> String {
     let doc = yrs::Doc::with_client_id(9);
-    let (text, map) = (doc.get_or_insert_text("text"), doc.get_or_insert_map("map"));
+    let text = doc.get_or_insert_text("text");
+    let map = doc.get_or_insert_map("map");
     let mut txn = doc.transact_mut();
     for update in updates {
         txn.apply_update(yrs::Update::decode_v1(update).unwrap())
@@ -44,7 +45,8 @@ fn concurrent_writes() {
     let map = |doc: &Doc| doc.get_or_create_map("map").unwrap();
     let set =
         |doc: &Doc, value: &str| edit(doc, || map(doc).insert("key".to_owned(), value).unwrap());
-    let (a, b) = (set(&one, "a"), set(&two, "b"));
+    let a = set(&one, "a");
+    let b = set(&two, "b");
     apply(&mut one, &[&b]);
     apply(&mut two, &[&a]);
     let value = |doc: &Doc| map(doc).get("key").map(|value| value.to_string());
@@ -71,7 +73,8 @@ fn early_insertions() {
 #[test]
 fn early_deletion() {
     let [one, two] = [1, 2].map(Doc::with_client);
-    let (a, b) = (insert(&one, 0, "a"), insert(&two, 0, "b"));
+    let a = insert(&one, 0, "a");
+    let b = insert(&two, 0, "b");
     let deletion = edit(&one, || text(&one).remove(0, 1).unwrap());
     assert_eq!(in_y_octo(&[&deletion, &b, &a]), "ab");
     assert_eq!(in_yrs(&[&deletion, &b, &a]), "b");
@@ -98,9 +101,11 @@ fn order_of_letters() {
         if opens_early {
             text(&one);
         }
-        let (a, b) = (insert(&two, 0, "a"), insert(&two, 1, "b"));
+        let a = insert(&two, 0, "a");
+        let b = insert(&two, 1, "b");
         apply(&mut one, &[&a, &b]);
-        let (c, d) = (insert(&one, 2, "c"), insert(&three, 0, "d"));
+        let c = insert(&one, 2, "c");
+        let d = insert(&three, 0, "d");
         apply(&mut one, &[&d]);
         apply(&mut two, &[&d, &c]);
         assert_eq!(in_yrs(&[&a, &b, &c, &d]), "abcd");

@@ -18,7 +18,8 @@ fn is_temporary(error: &Error) -> bool {
 
 #[handler("send", reply = "offset")]
 async fn send(cx: &Context, key: String, msg: Value) -> Result<usize, Error> {
-    let (kv, name) = (cx.lin_kv(), format!("log/{key}"));
+    let kv = cx.lin_kv();
+    let name = format!("log/{key}");
     let id = format!("{:016x}", cx.rng().next_u64());
     cx.retry_if(Backoff::default(), is_temporary, async || {
         let log: Log = kv.read_or(&name, Log::new()).await?;

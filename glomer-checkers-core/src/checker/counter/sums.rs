@@ -129,7 +129,8 @@ impl Counter {
         }
         let optional = self.optional.as_ref()?;
         let wanted = (sum / self.unit).saturating_sub(self.required);
-        let (mut min, mut max) = (optional.first()?.0, optional.last()?.1);
+        let mut min = optional.first()?.0;
+        let mut max = optional.last()?.1;
         for &delta in &self.in_flight {
             min += delta.min(0);
             max += delta.max(0);
@@ -173,7 +174,8 @@ impl Steps {
 pub(super) fn possible_during(adds: &[Add], read: &Read) -> Option<Ranges> {
     let changes = adds.iter().filter_map(|add| add.required);
     let changes = changes.filter(|at| (read.start..read.end).contains(at));
-    let (mut all, mut steps) = (Vec::new(), Steps(BASE_STEPS));
+    let mut all = Vec::new();
+    let mut steps = Steps(BASE_STEPS);
     for moment in changes.chain([read.end]) {
         steps.spend(adds.len())?;
         let (required, optional): (Vec<&Add>, Vec<&Add>) = adds

@@ -46,7 +46,8 @@ pub(super) fn made_up(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
     if assignments(events).next().is_none() {
         return Vec::new();
     }
-    let (mut committed, mut existing) = (Offsets::default(), Offsets::default());
+    let mut committed = Offsets::default();
+    let mut existing = Offsets::default();
     // A poll without a result may have committed any offset. So may a later poll of a message whose
     // send had no result.
     let mut open_poll = usize::MAX;

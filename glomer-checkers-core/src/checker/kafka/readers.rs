@@ -90,7 +90,8 @@ impl FinalReads {
         };
 
         let mut found = FinalReads::default();
-        let (mut is_unseen, mut is_decided) = (false, false);
+        let mut is_unseen = false;
+        let mut is_decided = false;
         let acknowledged: Vec<(usize, KeyValue, Option<i64>)> = acknowledged(events).collect();
         for ((node, process), readers) in grouped(by_node) {
             let mut unanswered = 0;

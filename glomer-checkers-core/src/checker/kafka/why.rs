@@ -166,7 +166,8 @@ impl Words<'_> {
             }
             UNDELIVERED => {
                 let reader = event("reader")?;
-                let (who, index) = ((self.who)(reader.process), reader.invoked.index);
+                let who = (self.who)(reader.process);
+                let index = reader.invoked.index;
                 // Another client may have got it, for example at a wrong offset.
                 let reason = new(format!(
                     "{who} never delivered {} to one of its clients",
@@ -211,7 +212,8 @@ impl Words<'_> {
 
     /// Adds a sentence on an action by the node of an event.
     fn did(&self, reason: Reason, event: &Event<'_>, what: &str) -> Reason {
-        let (who, index) = ((self.who)(event.process), event.invoked.index);
+        let who = (self.who)(event.process);
+        let index = event.invoked.index;
         reason.says(phrase!(
             "{} {} at {} ({}).",
             who,
@@ -324,7 +326,8 @@ impl Words<'_> {
             reason = self.did(reason, event, &what);
         } else {
             let events = case.get("ops")?.as_seq()?;
-            let (before, after) = (self.event(events.first())?, self.event(events.last())?);
+            let before = self.event(events.first())?;
+            let after = self.event(events.last())?;
             let first = side(after)?;
             let last = match side(before) {
                 Some(last) => format!("{did} {}", self.at_offset(last.last()?)),
@@ -365,7 +368,8 @@ impl Words<'_> {
             .take(steps.len())
             .enumerate()
             .map(|(position, event)| {
-                let (who, index) = ((self.who)(event.process), event.invoked.index);
+                let who = (self.who)(event.process);
+                let index = event.invoked.index;
                 let operation = Part::Operation(index, Form::Within);
                 phrase!(
                     "T{} is {} by {}",
@@ -383,7 +387,8 @@ impl Words<'_> {
                 .fold(reason, |reason, (position, step)| {
                     let next = (position + 1) % steps.len();
                     let but = if next == 0 { "But " } else { "" };
-                    let (from, to) = (format!("T{}", position + 1), format!("T{}", next + 1));
+                    let from = format!("T{}", position + 1);
+                    let to = format!("T{}", next + 1);
                     let why = if step.get("type").and_then(Edn::name) == Some("realtime") {
                         let moment = |at: usize| events.get(at);
                         match (moment(position), moment(next)) {
@@ -444,7 +449,8 @@ impl Words<'_> {
                     let text = format!("Key {}: {}{more}.", Excerpt(key), some.join(", "));
                     match first.flatten() {
                         Some(sender) => {
-                            let (who, index) = ((self.who)(sender.process), sender.invoked.index);
+                            let who = (self.who)(sender.process);
+                            let index = sender.invoked.index;
                             let acknowledged = phrase!(
                                 "{} {} acknowledged the first of them at {} ({}).",
                                 text,

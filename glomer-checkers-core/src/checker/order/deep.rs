@@ -95,7 +95,8 @@ pub(super) fn search(space: &mut dyn Steps, calls: &[Call], steps: &mut usize) -
         let call = &calls[*call as usize];
         call.returned.is_some() || space.effect(call.action) != Effect::Reads
     };
-    let (mut next, mut previous) = (vec![0; head + 1], vec![0; head + 1]);
+    let mut next = vec![0; head + 1];
+    let mut previous = vec![0; head + 1];
     let mut last = head as u32;
     for call in (0..head as u32).filter(counts).chain([head as u32]) {
         next[last as usize] = call;
@@ -186,7 +187,8 @@ impl Deep<'_> {
         let head = self.calls.len();
         let mut call = self.next[head] as usize;
         while call != head && self.calls[call].invoked < end {
-            let (next, action) = (self.next[call] as usize, self.calls[call].action);
+            let next = self.next[call] as usize;
+            let action = self.calls[call].action;
             *steps = steps.saturating_sub(1);
             if self.space.effect(action) != Effect::Writes
                 && self.calls[call].returned.is_some()
@@ -216,7 +218,9 @@ impl Deep<'_> {
 
     /// Adds the possible next choices, the most promising one last.
     fn add_choices(&mut self, steps: &mut usize) {
-        let (end, head, before) = (self.end(), self.calls.len(), self.open.len());
+        let end = self.end();
+        let head = self.calls.len();
+        let before = self.open.len();
         let must = self.returns[self.returned];
         let mut call = self.next[head] as usize;
         while call != head && self.calls[call].invoked < end {
@@ -341,7 +345,8 @@ impl Deep<'_> {
                 self.last_write = self.end();
             }
         }
-        let (next, previous) = (self.next[index], self.previous[index]);
+        let next = self.next[index];
+        let previous = self.previous[index];
         self.next[previous as usize] = next;
         self.previous[next as usize] = previous;
         self.is_taken[index] = true;
@@ -355,7 +360,8 @@ impl Deep<'_> {
 
     fn take_back(&mut self, made: Made) {
         let index = made.choice.call as usize;
-        let (next, previous) = (self.next[index], self.previous[index]);
+        let next = self.next[index];
+        let previous = self.previous[index];
         self.next[previous as usize] = made.choice.call;
         self.previous[next as usize] = made.choice.call;
         self.is_taken[index] = false;

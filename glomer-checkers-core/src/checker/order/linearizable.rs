@@ -213,12 +213,14 @@ impl<M: Model> Searched<'_, M> {
                 room,
             } => {
                 let states = seen.iter().map(|state| self.space.state(*state));
-                let (model, operations) = (self.model, &self.operations);
+                let model = self.model;
+                let operations = &self.operations;
                 let reason = explain(model, operations, *call, *room, states, history);
                 Some(match self.failed_cause(history, *call, before) {
                     None => reason,
                     Some(failed) => {
-                        let (words, index) = (model.words(&failed.op, None), failed.invoked.index);
+                        let words = model.words(&failed.op, None);
+                        let index = failed.invoked.index;
                         let but = match history.node_of(failed) {
                             None => "is recorded as failed. If it may have taken effect, record it as :info"
                                 .to_owned(),
@@ -259,7 +261,8 @@ impl<M: Model> Searched<'_, M> {
         stuck: usize,
         before: &[Ending],
     ) -> Option<&'h Operation<M::Op, M::Output>> {
-        let (model, stuck) = (self.model, self.operations[stuck]);
+        let model = self.model;
+        let stuck = self.operations[stuck];
         // An error that no order explains is more likely wrong itself.
         if stuck.outcome == Outcome::Fail {
             return None;

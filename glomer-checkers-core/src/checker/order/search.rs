@@ -354,7 +354,8 @@ impl Search<'_> {
     /// Leaves out the states that allow the call, because a later return has ruled those orders out. Returns
     /// `None` if the states are too many, or not all known.
     fn states_during(&mut self, trail: &Trail, stuck: usize) -> Option<Vec<StateId>> {
-        let (action, invoked) = (self.calls[stuck].action, self.calls[stuck].invoked);
+        let action = self.calls[stuck].action;
+        let invoked = self.calls[stuck].invoked;
         if trail.forgot && trail.returns.front()?.0 > invoked {
             return None;
         }

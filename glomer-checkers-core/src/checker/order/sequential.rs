@@ -96,10 +96,8 @@ pub fn sequentially_consistent<M: Model>(
         .collect();
     let objects = by_object(model, &operations);
     let words = |operation: &Operation<M::Op, M::Output>| {
-        let (words, index) = (
-            model.words(&operation.op, model.shown(operation)),
-            operation.invoked.index,
-        );
+        let words = model.words(&operation.op, model.shown(operation));
+        let index = operation.invoked.index;
         phrase!("{} ({})", words, aside(index))
     };
     let (validity, stuck) = decide(model, &objects);
@@ -462,7 +460,8 @@ impl<'a, M: Model> Search<'a, M> {
     /// Returns the state of an object after an operation, or `None` if the operation is not
     /// possible.
     fn after(&self, position: &Position<M>, step: &ProcessOp<'a, M>) -> Option<M::State> {
-        let (state, operation) = (&position.states[step.object].0, step.operation);
+        let state = &position.states[step.object].0;
+        let operation = step.operation;
         self.model
             .step(state, &operation.op, self.model.shown(operation))
     }

@@ -112,7 +112,8 @@ impl Queue {
             at,
             operation: operation.invoked.index,
         };
-        let (start, end) = (event(operation.invoked), operation.completed.map(event));
+        let start = event(operation.invoked);
+        let end = operation.completed.map(event);
         let found_nothing = operation.error.as_ref().is_some_and(says_empty);
         let (elements, empties) = match (what, &operation.outcome) {
             (QueueOp::Dequeue(_), Outcome::Fail) if found_nothing => (Vec::new(), true),
@@ -221,7 +222,8 @@ impl Queue {
                 .iter()
                 .filter_map(|element| self.enqueue(element));
             let start = own.map(|(start, _)| start).fold(emptying.start, Event::max);
-            let (mut now, mut present) = (start.at.index, Vec::new());
+            let mut now = start.at.index;
+            let mut present = Vec::new();
             while now < emptying.end.at.index {
                 let (since, stay) = blockers.last_to_leave(now)?;
                 if time(stay.dequeue_start) <= now {

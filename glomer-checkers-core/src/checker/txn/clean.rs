@@ -213,7 +213,8 @@ impl Lists {
             list.longest.extend_from_slice(&read[both..]);
             let appended = &list.appends[list.appends.len() - view.appended..];
             let mut appended = appended.iter().rev().zip(read.iter().rev());
-            let (length, is_null) = (read.len() as u32, mop.value.is_nil());
+            let length = read.len() as u32;
+            let is_null = mop.value.is_nil();
             let fits = match view.read {
                 Some((before, was_null)) => {
                     length as usize == before as usize + view.appended
@@ -339,9 +340,9 @@ fn add_between(edges: &mut Edges, mut before: Vec<u32>, mut after: Vec<u32>) -> 
         side.sort_unstable();
         side.dedup();
     }
-    let mut both = before.iter().filter(|one| after.binary_search(one).is_ok());
-    let (both, another) = (both.next().copied(), both.next());
-    if another.is_some() {
+    let mut common = before.iter().filter(|one| after.binary_search(one).is_ok());
+    let both = common.next().copied();
+    if common.next().is_some() {
         return None;
     }
     if before.is_empty() || after.is_empty() {

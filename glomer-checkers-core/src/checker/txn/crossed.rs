@@ -59,7 +59,8 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, with_reads: bool) -> Option<Vec<Depen
             }
         }
     }
-    let (graph, mut budget) = (edges.graph(), usize::MAX);
+    let graph = edges.graph();
+    let mut budget = usize::MAX;
     let cycle = graph.shortest(graph.cycles(&mut budget)?.first()?);
     let next = cycle.iter().cycle().skip(1);
     let links = cycle.iter().zip(next).map(|(from, to)| {
@@ -115,7 +116,8 @@ fn steps_of<'a>(
     let mut steps = Vec::new();
     let mut overwritten: Vec<&Edn> = Vec::new();
     for (index, mop) in end.mops.iter().enumerate().filter(|(_, mop)| !mop.is_write) {
-        let (key, read) = (&mop.key, &mop.value);
+        let key = &mop.key;
+        let read = &mop.value;
         let Some((other, is_last)) = writers.get(&(key, read)).filter(|writer| writer.0 != txn)
         else {
             continue;
@@ -143,7 +145,8 @@ fn steps_of<'a>(
 impl Step<'_> {
     /// Describes the order of the transactions with these ends.
     fn describe(&self, from: usize, to: usize) -> Dependency {
-        let (key, read) = (Excerpt(self.key), Excerpt(self.read));
+        let key = Excerpt(self.key);
+        let read = Excerpt(self.read);
         let (relation, why) = match self.order {
             Order::WroteThenRead(wrote) => (
                 "ww",

@@ -286,7 +286,8 @@ impl Findings {
     pub(super) fn add_stale_reads(&mut self, txns: &TxnHistory<'_>) {
         let stale = recency::stale_reads(txns);
         if let Some(first) = stale.first() {
-            let (model, kind) = ("strong-snapshot-isolation", "stale-read");
+            let model = "strong-snapshot-isolation";
+            let kind = "stale-read";
             let first = Evidence::Text(first.sentence.clone());
             let cases = stale.iter().map(|read| read.case.clone());
             self.rule_out(model, kind, cases, first);
@@ -368,7 +369,8 @@ impl Findings {
         let Some((ok, mop)) = unrequested.first() else {
             return;
         };
-        let (kind, end) = ("unrequested-result", ok.at.index);
+        let kind = "unrequested-result";
+        let end = ok.at.index;
         let text = format!(
             "the result of T{end} has {}, which is not in the request",
             Excerpt(&mop.to_edn(txns.write))

@@ -59,7 +59,8 @@ pub(super) struct Graph {
 
 impl Graph {
     fn from(&self, node: u32) -> &[u32] {
-        let (start, end) = (self.starts[node as usize], self.starts[node as usize + 1]);
+        let start = self.starts[node as usize];
+        let end = self.starts[node as usize + 1];
         &self.ends[start as usize..end as usize]
     }
 
@@ -69,9 +70,11 @@ impl Graph {
         const NEW: u32 = u32::MAX;
         *budget = budget.checked_sub(self.ends.len() + self.starts.len())?;
         let count = self.starts.len() - 1;
-        let (mut index, mut low) = (vec![NEW; count], vec![0_u32; count]);
+        let mut index = vec![NEW; count];
+        let mut low = vec![0_u32; count];
         let mut on_stack = vec![false; count];
-        let (mut stack, mut cycles) = (Vec::new(), Vec::new());
+        let mut stack = Vec::new();
+        let mut cycles = Vec::new();
         let mut next = 0;
         let mut path: Vec<(u32, usize)> = Vec::new();
         for root in 0..count as u32 {

@@ -70,7 +70,8 @@ pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
                 writes.map(|mop| mop.value.clone()).collect()
             };
             let (before, after) = ok.mops.split_at(index);
-            let (earlier, later) = (own(before), own(after));
+            let earlier = own(before);
+            let later = own(after);
             let seen = txns.seen(read);
             let missing = match earlier.split_last() {
                 None => None,

@@ -47,7 +47,8 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
         ends.extend(ok.writes().map(|write| (write, ok.at.index)));
         let last: FxHashMap<&Edn, &Edn> = ok.writes().collect();
         for (key, value) in last {
-            let (start, end) = (request.at.index, ok.at.index);
+            let start = request.at.index;
+            let end = ok.at.index;
             let write = Write { start, end, value };
             let writes = latest.entry(key).or_default();
             let before = writes.last().map(|(_, before)| *before);
@@ -68,8 +69,10 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
             if !is_stale || ok.mops[..index].iter().any(is_own) {
                 return None;
             }
-            let (writer, reader) = (missed.end, ok.at.index);
-            let (key, read) = (&read.key, read.to_edn(txns.write));
+            let writer = missed.end;
+            let reader = ok.at.index;
+            let key = &read.key;
+            let read = read.to_edn(txns.write);
             let text = format!(
                 "T{writer} wrote {} and ended before T{reader} began, but T{reader} read {}",
                 Excerpt(missed.value),

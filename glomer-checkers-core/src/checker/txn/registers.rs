@@ -138,10 +138,12 @@ fn anomalies(txns: &TxnHistory<'_>, models: &[ConsistencyModel], searched: &Sear
 fn default_warning(txns: &TxnHistory<'_>, is_foreign: bool) -> Option<String> {
     let unwritten = txns.unwritten_reads();
     let (first, mop, value) = *unwritten.first()?;
-    let (reads, at) = (counted(unwritten.len(), "read"), first.at.index);
+    let reads = counted(unwritten.len(), "read");
+    let at = first.at.index;
     let is_default =
         unwritten.iter().all(|(_, _, other)| *other == value) && !txns.follows_a_write(first, mop);
-    let (value, mop) = (Excerpt(value), mop.to_edn(txns.write));
+    let value = Excerpt(value);
+    let mop = mop.to_edn(txns.write);
     let what = if is_default {
         format!(
             "{value} for registers that were never written ({reads}, the first in operation {at})"

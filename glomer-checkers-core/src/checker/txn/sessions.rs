@@ -390,9 +390,12 @@ impl<'a> Accesses<'a> {
         is_own: bool,
         indices: Range<u32>,
     ) {
-        let (mut last, mut last_read, mut last_write) = (None, None, None);
+        let mut last = None;
+        let mut last_read = None;
+        let mut last_write = None;
         // Nodes that follow all writes of the process, and all writes that it saw.
-        let (mut written, mut causes) = (None, None);
+        let mut written = None;
+        let mut causes = None;
         // The current transaction if it timed out, and the writes before it.
         let mut timeout = None;
         for index in indices {
@@ -613,9 +616,12 @@ impl<'a> Accesses<'a> {
 
     /// Returns how one access must precede another, and why. `a` and `b` are their transactions.
     fn relation(&self, from: u32, to: u32, a: usize, b: usize) -> (&'static str, String) {
-        let (earlier, later) = (&self.all[from as usize], &self.all[to as usize]);
-        let (one, other) = (self.mop(from), self.mop(to));
-        let (key, value) = (Excerpt(&one.key), Excerpt(&one.value));
+        let earlier = &self.all[from as usize];
+        let later = &self.all[to as usize];
+        let one = self.mop(from);
+        let other = self.mop(to);
+        let key = Excerpt(&one.key);
+        let value = Excerpt(&one.value);
         if earlier.process == later.process && from < to && !self.has_timed_out(earlier) {
             let process = self.source.processes[earlier.process as usize];
             return ("process", format!("process {process} did T{a} before T{b}"));

@@ -45,7 +45,8 @@ pub(super) fn cycle(txns: &TxnHistory<'_>, is_real_time: bool) -> Option<Vec<Dep
             edges.add(before, txn);
         }
     }
-    let (graph, mut budget) = (edges.graph(), usize::MAX);
+    let graph = edges.graph();
+    let mut budget = usize::MAX;
     let mut cycle = graph.shortest(graph.cycles(&mut budget)?.first()?);
     cycle.retain(|&node| (node as usize) < ends.len());
     let next = cycle.iter().cycle().skip(1);

@@ -131,7 +131,8 @@ impl<'a> TxnHistory<'a> {
                 Some((value, *writer))
             });
             let (value, writer) = aborted?;
-            let (reader, writer) = (ok.at.index, writer.at.index);
+            let reader = ok.at.index;
+            let writer = writer.at.index;
             let sentence = Sentence {
                 text: format!(
                     "T{reader} read {} of key {}, which the failed T{writer} wrote",
@@ -396,7 +397,8 @@ impl<'a> TxnHistory<'a> {
     pub(super) fn warning(&self) -> Option<String> {
         let same = |(requested, returned): (&Mop, &Mop)| requested.is_answered_by(returned);
         let other = |(requested, returned): &(&Entry, &Entry)| {
-            let (requested, returned) = (&requested.mops, &returned.mops);
+            let requested = &requested.mops;
+            let returned = &returned.mops;
             requested.len() != returned.len() || !requested.iter().zip(returned).all(same)
         };
         let others: Vec<_> = self.results().filter(other).collect();

@@ -244,7 +244,8 @@ impl<'a> Names<'a> {
         }
         for (index, step) in steps.iter().enumerate() {
             let but = if index + 1 == steps.len() { "But " } else { "" };
-            let (from, to) = (self.name(step.from, &ends), self.name(step.to, &ends));
+            let from = self.name(step.from, &ends);
+            let to = self.name(step.to, &ends);
             let why = match self.session(step) {
                 Some(process) => {
                     let client = Part::Process(process);
@@ -286,7 +287,8 @@ impl<'a> Names<'a> {
         let Some(transaction) = self.by_end.get(&end) else {
             return reason;
         };
-        let (from, done) = (transaction.invocation.at, transaction.last_entry());
+        let from = transaction.invocation.at;
+        let done = transaction.last_entry();
         let failed = match done.kind {
             OpType::Fail => ", failed",
             OpType::Info | OpType::Invoke => ", indeterminate",
@@ -330,7 +332,8 @@ impl<'a> Names<'a> {
     }
 
     fn ended_before(&self, step: &Dependency, ends: &[usize]) -> Phrase {
-        let (from, to) = (self.name(step.from, ends), self.name(step.to, ends));
+        let from = self.name(step.from, ends);
+        let to = self.name(step.to, ends);
         let first = self.by_end.get(&step.from);
         let end = first.and_then(|first| first.completion.as_ref());
         match (end, self.by_end.get(&step.to)) {

@@ -51,10 +51,8 @@ pub(super) fn registers_from(
     initial: &Edn,
     better_initial: Option<&Edn>,
 ) -> Verdict {
-    let (exact, knossos) = (
-        Registers::exact(history, initial),
-        Registers::knossos(history, initial),
-    );
+    let exact = Registers::exact(history, initial);
+    let knossos = Registers::knossos(history, initial);
     // Appends leave many possible orders, so this is faster for them, too.
     let appends =
         |operation: &Operation<Op, KeyedOutput>| matches!(operation.op.f, Function::Append(_));

@@ -148,7 +148,8 @@ fn seen_before_written(history: &TypedHistory<Op, KeyedOutput>) -> Option<&Edn> 
             .or_insert(operation.invoked);
     }
     history.iter().find_map(|operation| {
-        let (output, end) = (operation.output()?, operation.completed?);
+        let output = operation.output()?;
+        let end = operation.completed?;
         let seen = match &operation.op.f {
             Function::Read | Function::Get => &output.value,
             Function::Cas(from, _) => from,

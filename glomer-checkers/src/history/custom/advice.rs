@@ -96,7 +96,8 @@ fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> Strin
     };
     let f = lookup(&names, &format!("{} | tostring", path_for(Field::F)));
     let [process, start, end] = [Field::Process, Field::Start, Field::End].map(path_for);
-    let (value, result) = (lookup(&values, "$f"), lookup(&results, "$f"));
+    let value = lookup(&values, "$f");
+    let result = lookup(&results, "$f");
     let expected = if expected.is_empty() && !mapping.has(Field::Expected) {
         String::new()
     } else {

@@ -41,7 +41,8 @@ pub(super) fn split_arguments(
         return None;
     }
     for operation in operations {
-        let (start, end) = (&mut operation.invocation, &mut operation.completion);
+        let start = &mut operation.invocation;
+        let end = &mut operation.completion;
         let all = arguments(start)?.to_vec();
         let value = match &all[keys..] {
             [] => Edn::Nil,

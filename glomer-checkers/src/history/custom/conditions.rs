@@ -46,7 +46,8 @@ impl Conditions {
     }
 
     fn values_for(&self, operation: &Whole) -> Values {
-        let (start, end) = (&operation.invocation, &operation.completion);
+        let start = &operation.invocation;
+        let end = &operation.completion;
         let origins = [Some(start.index), end.as_ref().map(|end| end.index)];
         let mut both = origins.map(|origin| self.values.get(&origin?));
         // A request has the condition, and a reply has the version that a read returned.
@@ -89,7 +90,8 @@ impl Conditions {
         for operation in operations {
             let [mut expected, mut new, mut version] = self.values_for(operation);
             let fullness = self.fullness(operation);
-            let (start, end) = (&mut operation.invocation, &mut operation.completion);
+            let start = &mut operation.invocation;
+            let end = &mut operation.completion;
             let f = start.f.clone();
             let writes = is_write(&f) || is_delete(&f) || f == "cas";
             if has_versions && (writes || among(&f, "read get")) {

@@ -190,7 +190,8 @@ pub(in crate::history) fn overturned(
     for trial in trials(&monotone, &others, is_invalid) {
         let mut named = named.clone();
         for (_, reading) in &trial {
-            let (mut fields, mut words) = (reading.fields.iter(), reading.words.iter());
+            let mut fields = reading.fields.iter();
+            let mut words = reading.words.iter();
             fields.try_for_each(|field| named.add_field(field))?;
             words.try_for_each(|word| named.add_word(word))?;
             named.assumed.endings.extend(&reading.assumed.endings);

@@ -36,7 +36,9 @@ pub(super) fn require_keys(
             && !starts(one).any(has_key)
             && starts(other).all(has_key)
         {
-            let (name, f, other) = (&column.name, &lacking.f, &having.f);
+            let name = &column.name;
+            let f = &lacking.f;
+            let other = &having.f;
             return Err(origins.location(lacking.index).error(format!(
                 "each `{other}` has the key `{name}`, but no `{f}` has it, so they never meet. Log the \
                  key of each `{f}`, or add `--field key=` if the log has a single register"
@@ -49,7 +51,8 @@ pub(super) fn require_keys(
 /// Returns a guess if the log has keys such as 7, 7.0 and `"7"`, which a store may keep apart or not.
 pub(super) fn spellings(operations: &[Whole]) -> Option<Guess> {
     let mut reading = Reading::new(Effect::Changes, "");
-    let (mut firsts, mut example) = (FxHashMap::default(), None);
+    let mut firsts = FxHashMap::default();
+    let mut example = None;
     for key in operations
         .iter()
         .filter_map(|operation| operation.invocation.key())

@@ -245,7 +245,8 @@ impl Named {
         let (name, key) = text
             .split_once('=')
             .ok_or_else(|| format!("`{text}` is not NAME=KEY, such as f=action"))?;
-        let (name, key) = (name.trim(), key.trim());
+        let name = name.trim();
+        let key = key.trim();
         let Some(&(field, ..)) = FIELDS.iter().find(|(_, known, _)| *known == name) else {
             return Err(format!(
                 "unknown field `{name}`, expected one of: {}",

@@ -91,7 +91,8 @@ impl<'a> Operations<'a> {
         let mapping = self.mapping;
         let wrong = |message: String| location.error(format!("{} {message}", Excerpt(entry)));
         let word = |field| mapping.get(field, entry).and_then(text).unwrap_or_default();
-        let (f_word, type_word) = (word(Field::F), word(Field::Type));
+        let f_word = word(Field::F);
+        let type_word = word(Field::Type);
         let is_start = mapping.form == Form::StartsAndEnds && mapping.is_start(&type_word);
         let is_end = mapping.form == Form::StartsAndEnds && !is_start;
         // The end may repeat nothing of the start.
@@ -288,10 +289,8 @@ impl<'a> Operations<'a> {
 
     /// Returns the start and the end of a whole operation.
     fn span(&self, entry: &Edn) -> Result<(Moment, Option<Moment>), String> {
-        let (start, end) = (
-            self.moment(Field::Start, entry)?,
-            self.moment(Field::End, entry)?,
-        );
+        let start = self.moment(Field::Start, entry)?;
+        let end = self.moment(Field::End, entry)?;
         let duration = self
             .moment(Field::Duration, entry)?
             .filter(|(duration, _)| *duration >= 0);
@@ -459,7 +458,9 @@ impl<'a> Operations<'a> {
                 .iter()
                 .for_each(|end| self.outcomes.observe(end));
         }
-        let (outcomes, origins, dropped) = (&mut self.outcomes, &self.origins, &mut self.dropped);
+        let outcomes = &mut self.outcomes;
+        let origins = &self.origins;
+        let dropped = &mut self.dropped;
         for operation in &mut self.whole {
             match &mut operation.completion {
                 Some(end) => outcomes.settle(&mut operation.invocation, end, origins, dropped)?,

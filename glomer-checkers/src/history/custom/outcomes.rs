@@ -161,7 +161,8 @@ impl<'a> Outcomes<'a> {
 
     /// Reads the words, the error and the result of an entry into its end.
     pub(super) fn read(&mut self, entry: &Edn, end: &mut Op) {
-        let (mapping, named) = (self.mapping, self.mapping.named);
+        let mapping = self.mapping;
+        let named = self.mapping.named;
         let mut said = Said::default();
         for column in mapping.all(Field::Type).chain(mapping.all(Field::Outcome)) {
             let word = column.value_in(entry).map(whole_text).unwrap_or_default();
@@ -441,11 +442,10 @@ impl<'a> Outcomes<'a> {
             return true;
         }
         let may_decline = matches!(f, "cas" | "acquire");
-        let (Some(column), Some(word), true) = (
-            self.mapping.column(Field::Result),
-            text(result),
-            may_decline || repeats_request(f),
-        ) else {
+        if !may_decline && !repeats_request(f) {
+            return false;
+        }
+        let (Some(column), Some(word)) = (self.mapping.column(Field::Result), text(result)) else {
             return false;
         };
         let named = self.mapping.named;
@@ -551,12 +551,14 @@ impl<'a> Outcomes<'a> {
                 )
             }
             _ if signal.endings[Ending::Nil as usize] > 0 && signal.meaning > Meaning::Unclear => {
-                let (nil, info) = ((Effect::None, NIL), (Effect::Relaxes, INFO));
+                let nil = (Effect::None, NIL);
+                let info = (Effect::Relaxes, INFO);
                 ("a read of no value", [Some(nil), Some(info), None, None])
             }
             meaning => {
                 let is_unclear = meaning == Meaning::Unclear;
-                let (ok, info) = ((Effect::None, OK), (Effect::Relaxes, INFO));
+                let ok = (Effect::None, OK);
+                let info = (Effect::Relaxes, INFO);
                 let fail = (
                     when(writes && is_unclear || is_of_cas, Effect::Changes),
                     FAIL,
@@ -573,7 +575,8 @@ impl<'a> Outcomes<'a> {
             let misleads = is_of_cas && (name == FAIL.0 || signal.word.is_empty());
             Reading::new(effect, if misleads { "" } else { case }).word(name, &signal.word)
         });
-        let (label, (first, _)) = (signal.label(), signal.guess.as_ref()?);
+        let label = signal.label();
+        let (first, _) = signal.guess.as_ref()?;
         Some(
             Guess::new(
                 format!("{label} (first in {first}) counts as {counts_as}"),
@@ -639,7 +642,8 @@ impl<'a> Outcomes<'a> {
 
 impl Signal<'_> {
     fn label(&self) -> String {
-        let (key, word) = (words::some_of([self.key]), &self.word);
+        let key = words::some_of([self.key]);
+        let word = &self.word;
         match word.as_str() {
             "" => format!("an entry without {key}"),
             _ if word == "true" || word == "false" || word.parse::<i64>().is_ok() => {

@@ -41,7 +41,8 @@ impl Strict {
                 .push(line, location)
                 .map_err(|problem| location.error(problem))?;
         }
-        let (unit, mut origins) = (any_unit(&[&strict.range]), strict.origins);
+        let unit = any_unit(&[&strict.range]);
+        let mut origins = strict.origins;
         let mut operations = Vec::new();
         for (mut invocation, mut completion) in strict.operations {
             let location = origins.location(invocation.index);

@@ -166,8 +166,10 @@ impl<'a> Unread<'a> {
         operations: &[Whole],
         is_by_client: bool,
     ) -> Vec<Reading> {
-        let (column, mut readings) = (self.column, Vec::new());
-        let (functions, entries) = (self.functions(operations), mapping.survey.entries());
+        let column = self.column;
+        let mut readings = Vec::new();
+        let functions = self.functions(operations);
+        let entries = mapping.survey.entries();
         let ends = || {
             operations
                 .iter()

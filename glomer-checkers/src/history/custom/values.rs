@@ -26,7 +26,8 @@ pub(super) fn require_values(
     origins: &Origins,
 ) -> Result<(), HistoryError> {
     let refuse = |op: &Op, what: &str, field: Field| {
-        let (field, keys) = (field.name(), mapping.survey.keys());
+        let field = field.name();
+        let keys = mapping.survey.keys();
         let advice = format!("Name each key with one, `--field {field}=KEY`: the keys are {keys}");
         Err(origins
             .location(op.index)
@@ -148,7 +149,8 @@ pub(super) fn find_nil(
         }
         readings
             .push(Reading::new(Effect::None, "only null stands for no value").word("nil", "null"));
-        let (value, location) = (Excerpt(&end.value), origins.location(end.index));
+        let value = Excerpt(&end.value);
+        let location = origins.location(end.index);
         Some(Guess::new(
             format!("{value} in {location} counts as a value, although no operation wrote it"),
             readings,

@@ -74,7 +74,8 @@ impl Tracer {
             .processes
             .iter()
             .filter(|process| process.parent == Some(call.pid) && wanted.includes(process.pid));
-        let (mut any, mut dead) = (false, false);
+        let mut any = false;
+        let mut dead = false;
         for child in children {
             // A dead process disappears after its parent has asked for its status.
             let exists = !child.is_dead() || is_child(child.pid, call.pid);

@@ -129,7 +129,8 @@ impl Tracer {
         let text = match path.to_str() {
             Some("/proc/uptime") => {
                 let hundredths = self.clock_value(7, self.now) / 10_000_000;
-                let (seconds, rest) = (hundredths / 100, hundredths % 100);
+                let seconds = hundredths / 100;
+                let rest = hundredths % 100;
                 format!("{seconds}.{rest:02} {seconds}.{rest:02}\n")
             }
             Some("/proc/sys/kernel/random/uuid") if tell(file)? == 0 => self.uuid(),

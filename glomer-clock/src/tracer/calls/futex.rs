@@ -13,7 +13,9 @@ use crate::tracer::{Tracer, memory};
 impl Tracer {
     pub(super) fn futex(&mut self, call: &Call) -> io::Result<Answer> {
         let [at, operation, value, timeout, other, last] = call.arguments;
-        let (operation, value, last) = (operation as i32, value as u32, last as u32);
+        let operation = operation as i32;
+        let value = value as u32;
+        let last = last as u32;
         match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => {
                 let until = self.after(call, timeout, 1)?;
@@ -196,7 +198,8 @@ impl Tracer {
             _ => return Ok(failed(libc::ENOSYS)),
         };
         memory::write(call.pid, second, &new.to_ne_bytes())?;
-        let (old, with) = (old as i32, signed(operation & 0xfff));
+        let old = old as i32;
+        let with = signed(operation & 0xfff);
         let compares = match operation >> 24 & 15 {
             0 => old == with,
             1 => old != with,

@@ -56,7 +56,8 @@ impl Tracer {
         }
         let real = self.root.as_raw();
         let replace = |argument: &mut u64| {
-            let (is_it, is_group) = (self.number, (self.number as i32).wrapping_neg());
+            let is_it = self.number;
+            let is_group = (self.number as i32).wrapping_neg();
             if *argument as u32 == is_it as u32 {
                 *argument = real as u64;
             } else if *argument as i32 == is_group {

@@ -134,7 +134,8 @@ impl Tracer {
         why: WaitEnd,
     ) -> io::Result<Finish> {
         let task = &self.tasks[index];
-        let (pid, Some(wait)) = (task.process, task.wait()) else {
+        let pid = task.process;
+        let Some(wait) = task.wait() else {
             return Ok(Finish::Wait);
         };
         let For::Files(files) = &wait.what else {
@@ -214,7 +215,8 @@ fn finish_events(pid: Pid, files: &Files, arguments: [u64; 6]) -> io::Result<i64
     }
     let mut bytes = vec![0; EVENT_SIZE * events.len()];
     for (event, bytes) in events.iter().zip(bytes.chunks_exact_mut(EVENT_SIZE)) {
-        let (flags, data) = (event.flags, event.data);
+        let flags = event.flags;
+        let data = event.data;
         bytes[..4].copy_from_slice(&flags.bits().to_ne_bytes());
         bytes[EVENT_SIZE - 8..].copy_from_slice(&data.u64().to_ne_bytes());
     }

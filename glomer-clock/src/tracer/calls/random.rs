@@ -18,7 +18,8 @@ impl Tracer {
 
     /// Returns a random identifier, as the kernel writes it.
     pub(super) fn uuid(&mut self) -> String {
-        let (high, low) = (self.bytes.next(), self.bytes.next());
+        let high = self.bytes.next();
+        let low = self.bytes.next();
         // Four bits are the version, and two the variant.
         let high = high & !0xf000 | 0x4000;
         let low = low & !(3 << 62) | 2 << 62;

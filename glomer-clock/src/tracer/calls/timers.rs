@@ -99,7 +99,9 @@ impl Tracer {
         let mut any = self.expire_files();
         for index in 0..self.timers.timers.len() {
             let timer = &self.timers.timers[index];
-            let (pid, id, interval) = (timer.pid, timer.id, timer.interval);
+            let pid = timer.pid;
+            let id = timer.id;
+            let interval = timer.interval;
             let Some(due) = timer.due.filter(|due| self.is_over(*due)) else {
                 continue;
             };

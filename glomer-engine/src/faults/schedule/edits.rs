@@ -161,7 +161,8 @@ impl ScheduleExt for Schedule {
             Some(nodes[node - usize::from(node > removed)].clone())
         };
         let renumbered = |thread: usize| {
-            let (round, node) = (thread / before, thread % before);
+            let round = thread / before;
+            let node = thread % before;
             let node = node - usize::from(node > removed);
             round * (before - 1) + node
         };

@@ -76,7 +76,8 @@ impl Readback<AddOrRead, Edn> for CounterReads {
         let Some(read) = self.reads.get(&thread) else {
             return Some((AddOrRead::Read, Unseen::ALL));
         };
-        let (read, sum) = (i128::from(read.as_int()?), self.acknowledged);
+        let read = i128::from(read.as_int()?);
+        let sum = self.acknowledged;
         let possible = self
             .possible
             .get_or_init(|| possible_sums(sum, &self.indeterminate));

@@ -290,7 +290,9 @@ impl Service for LwwKv {
             Err(unreadable) => return Some(unreadable),
         };
         let any = || rng.below(REPLICAS as u64) as usize;
-        let (source, dest, answering) = (any(), any(), any());
+        let source = any();
+        let dest = any();
+        let answering = any();
         let key = request.key();
         if let Ok([source, dest]) = self.replicas.get_disjoint_mut([source, dest]) {
             dest.merge(source);

@@ -182,7 +182,8 @@ impl Diagram<'_> {
         let messages = &self.traffic.messages;
         let kinds: HashSet<&str> = shown.iter().map(|index| &*messages[*index].kind).collect();
         let timeouts = self.named_timeouts();
-        let (mut last, mut counts) = (HashMap::new(), HashMap::new());
+        let mut last = HashMap::new();
+        let mut counts = HashMap::new();
         for (index, message) in messages.iter().enumerate() {
             if message.involves_client() || !kinds.contains(&*message.kind) {
                 continue;
@@ -211,7 +212,8 @@ impl Diagram<'_> {
 
     /// Names the messages that led to a reply, unless all have a row: ` (after accept_ok from n0, n2)`.
     fn hidden_inputs(&self, index: usize, shown: &BTreeSet<usize>) -> String {
-        let (messages, inputs) = (&self.traffic.messages, slice::inputs(&self.traffic, index));
+        let messages = &self.traffic.messages;
+        let inputs = slice::inputs(&self.traffic, index);
         if inputs.iter().all(|input| shown.contains(input)) {
             return String::new();
         }
@@ -245,10 +247,8 @@ impl Diagram<'_> {
         if self.is_whole {
             return String::new();
         }
-        let (own, time) = (
-            selection::multicast(&messages[index]),
-            messages[index].sent.time,
-        );
+        let own = selection::multicast(&messages[index]);
+        let time = messages[index].sent.time;
         let twins = self
             .traffic
             .select(|message| message.sent.time == time && selection::multicast(message) == own);
@@ -312,7 +312,8 @@ impl Diagram<'_> {
             What::Sign(node, sign, text) => (lanes.row(Mark::Sign(node, *sign)), text.clone()),
             What::Sent(index, end) => {
                 let message = &messages[*index];
-                let (src, dest) = (&*message.sent.src, &*message.sent.dest);
+                let src = &*message.sent.src;
+                let dest = &*message.sent.dest;
                 let mut cells = lanes.row(Mark::Sent(src, dest, end.is_some()));
                 let operation = message.operation.filter(|_| is_client(src));
                 let operation = operation.map(|index| format!("operation {index}: "));
@@ -352,7 +353,8 @@ impl Diagram<'_> {
             }
             What::Ended(index, end, before) => {
                 let message = &messages[*index];
-                let (src, dest) = (&*message.sent.src, &*message.sent.dest);
+                let src = &*message.sent.src;
+                let dest = &*message.sent.dest;
                 let (mark, fate) = match end.kind {
                     EventKind::Drop(why) => {
                         (Mark::Sign(dest, DROPPED), words::dropped(why, message))

@@ -41,13 +41,16 @@ impl Diagram<'_> {
         let changes = self.traffic.changed(&self.tested.run).into_iter();
         let of_changes = changes.map(|(change, fate, index)| {
             let message = &self.traffic.messages[index];
-            let (kind, sent) = (&message.kind, &message.sent);
+            let kind = &message.kind;
+            let sent = &message.sent;
             let fate = match fate {
                 ChangedFate::Drop => "gets lost".to_owned(),
                 ChangedFate::Delay(by) => format!("arrives {} s late", by.as_secs_f64()),
                 _ => "arrives".to_owned(),
             };
-            let (id, src, dest) = (sent.id, &sent.src, &sent.dest);
+            let id = sent.id;
+            let src = &sent.src;
+            let dest = &sent.dest;
             let text =
                 format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
             (sent.time, text)
@@ -126,7 +129,8 @@ impl Diagram<'_> {
             };
             format!("{result} at {}", seconds(ended.time))
         });
-        let (index, f) = (begun.index, &begun.f);
+        let index = begun.index;
+        let f = &begun.f;
         // The size of a smallest run does not count these.
         let epilogue = &self.tested.run.epilogue;
         let is_probe = epilogue.has_probed && epilogue.cut < Some(begun.time);

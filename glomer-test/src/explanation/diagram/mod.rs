@@ -158,7 +158,9 @@ impl<'a> Diagram<'a> {
         let messages = self.traffic.messages.iter().enumerate();
         let hidden = messages
             .filter(|(index, message)| !shown.contains(index) && !selection::sets_up(message));
-        let (mut types, mut all, mut affected) = (BTreeMap::<&str, usize>::new(), 0, 0);
+        let mut types = BTreeMap::<&str, usize>::new();
+        let mut all = 0;
+        let mut affected = 0;
         for (_, message) in hidden {
             *types.entry(&message.kind).or_default() += 1;
             all += 1;
@@ -173,7 +175,8 @@ impl<'a> Diagram<'a> {
             0 => String::new(),
             _ => format!(", {affected} of them dropped, copied or late"),
         };
-        let (count, counts) = (counted(all, "message"), counts.join(", "));
+        let count = counted(all, "message");
+        let counts = counts.join(", ");
         (all > 0).then(|| format!("Left out: {count} ({counts}){affected}."))
     }
 

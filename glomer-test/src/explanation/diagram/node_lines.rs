@@ -16,7 +16,8 @@ impl Diagram<'_> {
     /// Returns the errors that the first reason quotes, and those of these messages. The whole run has all errors,
     /// and the log lines of a `Test`.
     pub(super) fn node_lines(&self, shown: &BTreeSet<usize>) -> Vec<Row> {
-        let (run, quoted) = (&self.tested.run, &self.tested.results.why.quoted);
+        let run = &self.tested.run;
+        let quoted = &self.tested.results.why.quoted;
         let orders = self.orders_in_turns(shown);
         let row = |time: i64, node: &str, sign: char, text: String| Row {
             time,
@@ -43,7 +44,8 @@ impl Diagram<'_> {
             let Some(time) = event.time.filter(|_| is_shown) else {
                 continue;
             };
-            let (node, error) = (&event.node, &event.error);
+            let node = &event.node;
+            let error = &event.error;
             let words = Some((error.code, &error.function, &error.text));
             let text = if std::mem::replace(&mut last, words) == words {
                 format!("{node}: the same error")

@@ -40,7 +40,8 @@ pub(super) struct Selection {
 
 impl Selection {
     pub(super) fn new(diagram: &Diagram<'_>) -> Selection {
-        let (traffic, why) = (&diagram.traffic, diagram.why());
+        let traffic = &diagram.traffic;
+        let why = diagram.why();
         let messages = &traffic.messages;
         let news = News::new(diagram);
         let operations = diagram.drawn_operations().into_iter();
@@ -234,7 +235,8 @@ fn ranked_operations(diagram: &Diagram<'_>) -> Vec<usize> {
 /// Returns the decisive messages, the most telling first: those of the first slice, the requests of the others, and
 /// their replies. One message stands for a multicast, and bare acknowledgements come last.
 fn outline(traffic: &Traffic<'_>, slices: &[Slice]) -> Vec<usize> {
-    let (mut ranked, mut seen) = (Vec::new(), HashSet::new());
+    let mut ranked = Vec::new();
+    let mut seen = HashSet::new();
     for (number, slice) in slices.iter().enumerate() {
         // The other receivers of a multicast matter if a fault kept it from them.
         let dropped = slice
@@ -311,7 +313,8 @@ fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<
     let faults = faults.filter(|fault| fault.covers(lost.last_time()));
     let healed = faults.filter_map(|fault| fault.stop).min();
     let times = healed.unwrap_or(lost.last_time())..=end.unwrap_or(i64::MAX);
-    let (src, dest) = (&lost.sent.src, &lost.sent.dest);
+    let src = &lost.sent.src;
+    let dest = &lost.sent.dest;
     let first = |link| {
         messages.iter().position(|message| {
             (&message.sent.src, &message.sent.dest) == link
@@ -381,7 +384,8 @@ impl News {
         let mut streams: HashMap<_, (usize, HashMap<String, usize>)> = HashMap::new();
         let mut seen = HashSet::new();
         let timeouts = diagram.named_timeouts();
-        let (mut is_first, mut versions) = (Vec::new(), Vec::new());
+        let mut is_first = Vec::new();
+        let mut versions = Vec::new();
         for message in messages {
             let sent = &*message.sent;
             *eighths.entry(&message.kind).or_default() |= 1 << (sent.time.max(0) / (end / 8 + 1));

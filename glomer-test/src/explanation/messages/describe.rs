@@ -125,7 +125,9 @@ impl Messages<'_> {
         requests: &[&ValueMessage<'_>],
         named: &mut Named,
     ) -> Option<(String, Subject)> {
-        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let node = path.node;
+        let until = path.until;
+        let carrying = &path.carrying;
         let to_node: Vec<&ValueMessage<'_>> = carrying
             .iter()
             .copied()
@@ -222,12 +224,16 @@ impl Messages<'_> {
         request: &ValueMessage<'_>,
         named: &mut Named,
     ) -> String {
-        let (node, until, origin) = (path.node, path.until, &*request.sent.dest);
+        let node = path.node;
+        let until = path.until;
+        let origin = &*request.sent.dest;
         named.add(&request.sent);
         if let Some(text) = path.sent_too_late("", named) {
             return text;
         }
-        let (mut has_sent, mut to_node, mut dropped) = (false, BTreeSet::new(), Vec::new());
+        let mut has_sent = false;
+        let mut to_node = BTreeSet::new();
+        let mut dropped = Vec::new();
         let later = self.journal.since(request.sent.time);
         for event in later.take_while(|event| event.time <= until) {
             if &*event.src != origin || is_client(&event.dest) {
@@ -267,7 +273,9 @@ impl Messages<'_> {
         if let Some(lost) = self.lost_on_its_way(path, named) {
             return lost;
         }
-        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let node = path.node;
+        let until = path.until;
+        let carrying = &path.carrying;
         let receivers: BTreeSet<&str> = carrying
             .iter()
             .filter(|message| !message.received.is_empty())
@@ -304,7 +312,9 @@ impl Messages<'_> {
     /// Explains that the value did not reach a node which would have passed it on. Returns `None`
     /// if a neighbour of this node had the value.
     fn lost_on_its_way(&self, path: &Path<'_>, named: &mut Named) -> Option<(String, Subject)> {
-        let (node, until, carrying) = (path.node, path.until, &path.carrying);
+        let node = path.node;
+        let until = path.until;
+        let carrying = &path.carrying;
         let distances = self.neighbours.as_ref()?.distances(node);
         let mut informed = path.origins.clone();
         let arrived =
@@ -342,7 +352,8 @@ impl Messages<'_> {
         named: &mut Named,
     ) -> String {
         let count = messages.len();
-        let (first, last) = (&messages[0].sent, &messages[count - 1].sent);
+        let first = &messages[0].sent;
+        let last = &messages[count - 1].sent;
         named.add(first);
         named.add(last);
         let until_last = seconds(last.time);

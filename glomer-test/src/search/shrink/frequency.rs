@@ -33,8 +33,10 @@ impl fmt::Display for Frequency {
 pub(super) fn mostly_fails<T>(
     mut attempt: impl FnMut() -> io::Result<(u64, Option<T>)>,
 ) -> io::Result<(u64, Option<T>)> {
-    let (mut failed, mut passed) = (0, 0);
-    let (mut total, mut last) = (0, None);
+    let mut failed = 0;
+    let mut passed = 0;
+    let mut total = 0;
+    let mut last = None;
     while 2 * failed <= TRIES && 2 * passed <= TRIES {
         let (turns, tried) = attempt()?;
         total += turns;

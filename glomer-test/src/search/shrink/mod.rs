@@ -237,7 +237,8 @@ where
     /// With the same seed, a run stays the same up to the first removed part, and often similar after it.
     /// When no part can be left out, a run without a stretch of time may fail, and need other parts.
     fn shrink_rare_failure(&mut self) {
-        let (mut fewest, mut last_run) = (usize::MAX, 0);
+        let mut fewest = usize::MAX;
+        let mut last_run = 0;
         loop {
             self.bisect_end();
             self.leave_out_all();
@@ -252,7 +253,9 @@ where
 
     /// Leaves out a random stretch of time. Tries until the search has had `last_run` runs.
     fn leave_out_stretch(&mut self, last_run: u64) -> bool {
-        let (whole, workload, runs) = (self.smallest.clone(), self.workload, self.runs);
+        let whole = self.smallest.clone();
+        let workload = self.workload;
+        let runs = self.runs;
         let found = self.first(|index| {
             let run = Some(runs + index as u64).filter(|run| *run < last_run)?;
             let rng = Rng::named(run, &["stretch"]);
@@ -321,7 +324,8 @@ where
             return None;
         }
         let race = Mutex::new(Race::new(self.limits.turns));
-        let (attempt, is_interrupted) = (&self.attempt, &self.is_interrupted);
+        let attempt = &self.attempt;
+        let is_interrupted = &self.is_interrupted;
         let run = |thread| {
             loop {
                 // This line holds the lock only while it takes the next run.
@@ -377,7 +381,8 @@ where
         let mut size = count(&self.smallest);
         let least = (size / parts).max(1);
         while size >= least && !self.is_over {
-            let (mut from, mut any) = (0, false);
+            let mut from = 0;
+            let mut any = false;
             loop {
                 let whole = self.smallest.clone();
                 let all = count(&whole);

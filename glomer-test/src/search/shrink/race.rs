@@ -53,7 +53,8 @@ impl<T> Race<T> {
     /// within the limit.
     pub(super) fn result(self) -> (u64, u64, Option<(usize, Schedule, T)>) {
         let last = self.first.as_ref().map_or(usize::MAX, |first| first.0);
-        let (mut runs, mut left) = (0, self.limit);
+        let mut runs = 0;
+        let mut left = self.limit;
         for (index, turns) in self.turns.iter().enumerate() {
             let Some(turns) = turns.filter(|_| left > 0 && index <= last) else {
                 break;

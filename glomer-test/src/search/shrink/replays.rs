@@ -34,7 +34,8 @@ pub struct Replays<'a> {
 impl<'a> Replays<'a> {
     /// Returns `None` unless the run has a failure that a smaller run may have, too, and shrinking is on.
     pub fn new(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
-        let (run, failure) = (&whole.run, whole.failure()?);
+        let run = &whole.run;
+        let failure = whole.failure()?;
         let never_began =
             run.schedule.is_empty() && run.problem.is_some() && run.violation.is_none();
         if whole.ending() < Ending::Invalid || !whole.can_run_again() || never_began {
@@ -72,7 +73,8 @@ impl<'a> Replays<'a> {
     }
 
     fn remember_or_search(&self) -> io::Result<Smallest> {
-        let (whole, failure) = (&self.whole.run.schedule, self.failure.identity());
+        let whole = &self.whole.run.schedule;
+        let failure = self.failure.identity();
         let file = self.nodes.cache().filter(|_| !self.runs_differ());
         let cache =
             file.and_then(|file| SearchCache::new(file, whole, &failure, self.limits.turns));
@@ -95,7 +97,8 @@ impl<'a> Replays<'a> {
 
     /// Searches for the smallest run. It leaves a part of the limits to [`saving_change`](Replays::saving_change).
     fn search(&self) -> io::Result<Smallest> {
-        let (Tested { run, plan, .. }, limits) = (self.whole, self.limits);
+        let Tested { run, plan, .. } = self.whole;
+        let limits = self.limits;
         let limits = Limits {
             turns: limits.turns - limits.turns / u64::from(PARTS),
             time: limits.time - limits.time / PARTS,

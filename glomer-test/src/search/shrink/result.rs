@@ -36,7 +36,8 @@ pub struct Shrunk<T> {
 /// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
 impl<T> fmt::Display for Shrunk<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (runs, seconds) = (counted(self.runs as usize, "run"), self.took.as_secs_f64());
+        let runs = counted(self.runs as usize, "run");
+        let seconds = self.took.as_secs_f64();
         write!(f, "{} → {} (", self.before, self.schedule.size())?;
         if self.is_remembered {
             f.write_str("found by an earlier run of this test")?;

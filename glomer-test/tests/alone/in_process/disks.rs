@@ -138,7 +138,8 @@ fn slowest(faults: impl Into<Faults>) -> Duration {
 
 #[test]
 fn replies_wait_for_a_slow_disk() {
-    let (well, slow) = (slowest(Faults::none()), slowest(SlowDisk));
+    let well = slowest(Faults::none());
+    let slow = slowest(SlowDisk);
     assert!(well < ms(50) && slow > ms(400), "{well:?} and {slow:?}");
 }
 

@@ -254,7 +254,8 @@ fn keys_that_hang_get_a_warning_and_fail_the_probes() {
     let few = |test: Test| test.nodes(1).rate(20.0).time_limit(secs(10)).seeds(0..3);
     let test = || few(Test::new(LinKv::default())).latency(Latency::constant(ms(1)));
     let tests = test().run::<Leaking>();
-    let (warnings, evidence) = (tests.warnings().concat(), tests.evidence());
+    let warnings = tests.warnings().concat();
+    let evidence = tests.evidence();
     assert!(warnings.contains("n0 is stuck on key 0"), "{warnings}");
     assert!(evidence.ends_with(" with a result)"), "{evidence}");
     for test in [test(), few(Test::new(TxnListAppend::default()))] {

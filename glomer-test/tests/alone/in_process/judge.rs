@@ -128,8 +128,10 @@ fn an_invariant_of_another_state_type_fails_and_names_both_types() {
 
 #[test]
 fn the_evidence_counts_what_the_runs_examined() {
-    let (operations, states) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
-    let (ended, checked) = (Arc::clone(&operations), Arc::clone(&states));
+    let operations = Arc::new(AtomicU64::new(0));
+    let states = Arc::new(AtomicU64::new(0));
+    let ended = Arc::clone(&operations);
+    let checked = Arc::clone(&states);
     let test = echo_test()
         .rate(10.0)
         .always(|_: &mut (), _: &Turn<'_, EchoNode>| {});

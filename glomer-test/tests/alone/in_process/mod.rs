@@ -149,8 +149,10 @@ fn a_correct_node_is_valid_under_faults() {
 
 #[test]
 fn a_fault_can_drop_or_delay_single_messages() {
-    let (dropped, held) = (AtomicU64::new(0), AtomicU64::new(0));
-    let (dropped, held) = (Arc::new(dropped), Arc::new(held));
+    let dropped = AtomicU64::new(0);
+    let held = AtomicU64::new(0);
+    let dropped = Arc::new(dropped);
+    let held = Arc::new(held);
     let run = |fault: OneMessage, count: &Arc<AtomicU64>| {
         let count = count.clone();
         let tests = lin_kv().nemesis(fault).judge(move |tested| {

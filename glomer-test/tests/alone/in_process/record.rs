@@ -116,7 +116,9 @@ fn init_is_the_first_message_of_each_incarnation() {
 /// Returns the number of requests that `n0` handled before the message that they waited behind: the oldest
 /// one in flight from the other node.
 fn overtaking_requests(tested: &Tested) -> usize {
-    let (mut in_flight, mut behind, mut count) = (Vec::new(), Vec::new(), 0);
+    let mut in_flight = Vec::new();
+    let mut behind = Vec::new();
+    let mut count = 0;
     for event in tested.run.journal.events() {
         match (event.kind, &*event.src, &*event.dest) {
             (EventKind::Send, "n1", "n0") => in_flight.push(event.id),

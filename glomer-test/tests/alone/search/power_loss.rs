@@ -174,7 +174,8 @@ fn the_last_change_of_a_register_is_a_write_or_a_cas() {
             .map(|seed| run::<LinKv>(replay(LinKv::default(), seed, &[power_loss()]), request));
         tests.map(|tests| tests.refused().is_some()).collect()
     };
-    let (writes, swaps) = (failing("write"), failing("cas"));
+    let writes = failing("write");
+    let swaps = failing("cas");
     assert!(writes.contains(&true) && swaps.contains(&true));
     assert!(writes.iter().zip(&swaps).all(|(write, swap)| write != swap));
     assert_eq!(failing(""), [false; 8]);

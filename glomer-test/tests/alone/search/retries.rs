@@ -112,7 +112,8 @@ impl Workload for Clerks {
 
     async fn perform(count: &mut u64, client: &Client, way: &Draw) -> Result<u64, Error> {
         *count += 1;
-        let (name, number) = (client.id().to_owned(), *count);
+        let name = client.id().to_owned();
+        let number = *count;
         let request = DrawTicket {
             client: name.clone(),
             number,

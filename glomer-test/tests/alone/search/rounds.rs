@@ -108,7 +108,10 @@ fn is_at_once(aftermath: &&Option<Duration>) -> bool {
 
 #[test]
 fn a_minority_is_always_cut_off_and_half_the_time_has_the_busiest_node() {
-    let (mut rounds, mut held, mut with_busiest, mut sizes) = (0, 0, 0, BTreeSet::new());
+    let mut rounds = 0;
+    let mut held = 0;
+    let mut with_busiest = 0;
+    let mut sizes = BTreeSet::new();
     for schedule in schedules(in_rounds().nemesis((Partition, Hold)).seeds(0..6)) {
         let cuts = entries(&schedule, &["partition", "hold"]);
         assert!((secs(1)..secs(2)).contains(&cuts[0].begin), "{:?}", cuts[0]);

@@ -92,7 +92,8 @@ impl<'a> Checker<'a> {
 
     /// Returns a warning for each option without an effect. Released scripts may pass such options.
     fn find_ignored_options(&self, name: &str) -> Result<Vec<String>, String> {
-        let (given, object) = (&self.requirements, self.object());
+        let given = &self.requirements;
+        let object = self.object();
         let has = |test: fn(&Object) -> bool| object.as_ref().is_some_and(test);
         if given.expected.unknown_initial_values && !has(Object::has_unknown_initial_values) {
             return Err(format!(
@@ -258,8 +259,10 @@ impl<'a> Checker<'a> {
         recording: &Recording,
         checked: &Verdicts,
     ) -> Result<Option<String>, String> {
-        let (given, history) = (&self.requirements, &recording.history);
-        let (validity, advice) = (checked.workload.validity(), recording.questions());
+        let given = &self.requirements;
+        let history = &recording.history;
+        let validity = checked.workload.validity();
+        let advice = recording.questions();
         if validity == Validity::True && self.has_falling_tokens(history) {
             return Err(format!("{GUESS}\n  {TOKENS}{advice}"));
         }

@@ -301,7 +301,8 @@ fn no_workload(args: &Args, recording: &Recording) -> String {
 /// Returns the workload if the file is the history of a run, whose other files name the workload.
 fn workload_of_run<'a>(file: &Path, args: &Args, workloads: &'a Workloads) -> Option<&'a str> {
     let file = file.canonicalize().ok()?;
-    let (dir, name) = (file.parent()?, file.file_name()?.to_str()?);
+    let dir = file.parent()?;
+    let name = file.file_name()?.to_str()?;
     if !name.starts_with("history.") || page::is_report(dir) {
         return None;
     }

@@ -144,7 +144,8 @@ impl Args {
         let stored = CheckOptions::from_dir(dir, &self.given())?;
         let words = stored.case().options();
         if !words.is_empty() {
-            let (words, file) = (words.join(" "), dir.join(stored.file));
+            let words = words.join(" ");
+            let file = dir.join(stored.file);
             print_error(&format!("Checking with {words}, from {}", file.display()));
         }
         if let Some(models) = stored.consistency_models {

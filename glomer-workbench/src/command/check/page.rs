@@ -104,7 +104,8 @@ impl Page<'_> {
 
 /// Writes the operations and the verdict of the run in `dir` to `into`, and returns the path of the page.
 pub(super) fn write_run(into: &Path, dir: &Path, tested: &Tested) -> io::Result<PathBuf> {
-    let (workload, history) = (tested.plan.workload.name(), &tested.run.history);
+    let workload = tested.plan.workload.name();
+    let history = &tested.run.history;
     let summary = RunSummary {
         options: vec![(CHECKED.to_owned(), dir.display().to_string())],
         ..RunSummary::from_results(

@@ -62,7 +62,8 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
 /// # Errors
 /// If the results or the page cannot be written.
 pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<ExitCode> {
-    let (results, workload) = (&tested.results, &tested.plan.workload);
+    let results = &tested.results;
+    let workload = &tested.plan.workload;
     print_error(&format!(
         "Checking {} as a run of {workload}, with its options",
         dir.display()

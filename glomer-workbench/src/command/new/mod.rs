@@ -147,7 +147,8 @@ const NODES: [Node; 12] = [
 /// # Errors
 /// If the folder exists, or the crate cannot be created.
 pub fn run(args: &Args) -> io::Result<ExitCode> {
-    let (folder, name) = (&args.folder, name(&args.folder)?);
+    let folder = &args.folder;
+    let name = name(&args.folder)?;
     let node = NODES.iter().find(|node| node.workload == args.workload);
     let node = node.ok_or_else(|| io::Error::other("unknown workload"))?;
     let source = Source::new(args.path.as_deref(), args.git.as_deref())?;

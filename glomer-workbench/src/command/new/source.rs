@@ -35,7 +35,8 @@ impl Source {
             return Ok(Source::Path(path.canonicalize()?));
         }
         if let Some(url) = git {
-            let (url, rev) = (url.to_owned(), None);
+            let url = url.to_owned();
+            let rev = None;
             return Ok(Source::Git { url, rev });
         }
         installed().or_else(built).ok_or_else(|| {

@@ -29,7 +29,8 @@ impl Args for Given {
 impl FromArgMatches for Given {
     fn from_arg_matches(all: &ArgMatches) -> Result<Given, clap::Error> {
         let of_runs = Selection::augment_args(CaseOptions::augment_args(Command::new("")));
-        let (mut given, mut others) = (all.clone(), Vec::new());
+        let mut given = all.clone();
+        let mut others = Vec::new();
         for id in all.ids().map(Id::as_str) {
             if all.value_source(id) != Some(ValueSource::CommandLine) {
                 given.try_clear_id(id).expect("the matches have this id");

@@ -285,7 +285,8 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
 
 /// Returns the entry for runs that differ only in their seeds.
 fn card(runs: &[&ListedRun]) -> Markup {
-    let (run, others) = (runs[0], &runs[1..]);
+    let run = runs[0];
+    let others = &runs[1..];
     let RunSummary {
         reason,
         nodes,

@@ -47,7 +47,8 @@ pub(super) fn read(
 
 /// Checks each entry as it is read, and keeps only as much of it as the run did.
 fn checked(file: &Path, plan: &Plan) -> io::Result<(History, Verdict)> {
-    let (mut checker, mut bytes) = (plan.workload.recheck(&plan.setting), 0);
+    let mut checker = plan.workload.recheck(&plan.setting);
+    let mut bytes = 0;
     let history = read_lines(BufReader::new(File::open(file)?), |entry| {
         checker.add(entry);
         bytes += engine::bytes(&entry.value);

@@ -55,7 +55,8 @@ impl Drop for Writer {
 /// If a file cannot be written.
 pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollower> {
     folder::write(&dir.join(RUNNING), &process::id().to_string())?;
-    let (case, dir) = (case.clone(), dir.to_owned());
+    let case = case.clone();
+    let dir = dir.to_owned();
     let mut writer = Writer::default();
     Ok(Box::new(move |engine: &Engine| {
         let is_busy = writer
@@ -69,7 +70,9 @@ pub(in crate::command) fn begin(case: &Case, dir: &Path) -> io::Result<RunFollow
         if journal.count() > MAX_EVENTS {
             return;
         }
-        let (case, plan, dir) = (case.clone(), engine.plan().clone(), dir.clone());
+        let case = case.clone();
+        let plan = engine.plan().clone();
+        let dir = dir.clone();
         // The run must not wait for the page, and continues if the page cannot be written.
         writer.0 = Some(thread::spawn(move || {
             let _ = write(plan, case, &dir, history, journal);

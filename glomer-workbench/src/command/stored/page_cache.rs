@@ -51,7 +51,8 @@ pub(in crate::command) fn find(dir: &Path) -> Option<PathBuf> {
 /// Returns the folder for the page of a large run. Its name follows from the inodes of this program and
 /// of the run's data, and from the times of their last changes. No archive or copy can set these.
 fn cache_dir(dir: &Path) -> Option<PathBuf> {
-    let (mut name, mut bytes) = (DefaultHasher::new(), 0);
+    let mut name = DefaultHasher::new();
+    let mut bytes = 0;
     let data = [RunSummary::FILE, events::FILE].into_iter();
     for file in data.chain(save::FILES) {
         let file = fs::symlink_metadata(dir.join(file)).ok()?;

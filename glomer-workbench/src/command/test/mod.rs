@@ -107,7 +107,8 @@ pub fn run_elsewhere(
 
 /// Returns the workload and the case of the options and their schedule. Prints what it assumes and ignores.
 fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkload, Case)> {
-    let (typed, selection) = (&options.given.case, &options.selection);
+    let typed = &options.given.case;
+    let selection = &options.selection;
     let mut given = typed.to_case().map_err(io::Error::other)?;
     given.swarm = selection.swarm;
     let file = typed.schedule.as_deref();
@@ -123,7 +124,8 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let workload = workloads
         .get(name.map_or(DEFAULT_WORKLOAD, |name| name))
         .map_err(in_file)?;
-    let (mut case, mut notes) = (given.clone(), Vec::<String>::new());
+    let mut case = given.clone();
+    let mut notes = Vec::<String>::new();
     if let Some(StoredSchedule {
         schedule,
         is_shrunk,

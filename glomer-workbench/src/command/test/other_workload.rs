@@ -34,7 +34,8 @@ impl Job<'_> {
             clock: Some(ClockKind::Virtual),
             ..Case::default()
         };
-        let (taken, scratch) = (self.workload.name(), Scratch::new()?);
+        let taken = self.workload.name();
+        let scratch = Scratch::new()?;
         let others = self
             .other_workloads
             .iter()

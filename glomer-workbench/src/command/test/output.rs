@@ -18,7 +18,9 @@ use crate::drivers::terminal;
 /// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
 pub(super) fn announce(tested: &Tested, progress: &Progress) {
     if let Some(reason) = tested.decisive_reason() {
-        let (seed, verdict, what) = (tested.seed, tested.validity(), reason.headline());
+        let seed = tested.seed;
+        let verdict = tested.validity();
+        let what = reason.headline();
         progress.print(&fitted(format!(
             "The run with seed {seed} is {verdict}: {what}."
         )));
@@ -27,7 +29,8 @@ pub(super) fn announce(tested: &Tested, progress: &Progress) {
 
 /// Prints the verdict of a run and its reasons, before an error ends the command.
 pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
-    let (seed, verdict) = (tested.seed, tested.validity());
+    let seed = tested.seed;
+    let verdict = tested.validity();
     progress.print_always(&fitted(format!("The run with seed {seed} is {verdict}.")));
     progress.print_unless_empty(&fitted(tested.why()));
 }
@@ -48,7 +51,9 @@ pub(super) fn show(
     tested: &Tested,
     progress: &Progress,
 ) -> io::Result<()> {
-    let (run, ending, results) = (&tested.run, tested.ending(), &tested.results.map);
+    let run = &tested.run;
+    let ending = tested.ending();
+    let results = &tested.results.map;
     // The first warnings appeared during the run. Caught panics are known only from the logs, after the run.
     let caught = run.node_errors.caught_panics.len();
     let printed = &run.warnings[..run.warnings.len().saturating_sub(caught)];

@@ -88,7 +88,8 @@ impl Job<'_> {
     }
 
     fn run_seed(&self, case: Case, plan: Plan, thread: usize) -> io::Result<Tested> {
-        let (mut progress, mut live_page) = (self.progress_of(plan.seed), None);
+        let mut progress = self.progress_of(plan.seed);
+        let mut live_page = None;
         if self.jobs.is_some() {
             stay_on_one_core(thread);
         }
@@ -129,7 +130,8 @@ impl Job<'_> {
             what_if: Vec::new(),
             ..case.clone()
         };
-        let (logs, kept) = (self.logs.thread_dir(thread), self.logs.original_dir(thread));
+        let logs = self.logs.thread_dir(thread);
+        let kept = self.logs.original_dir(thread);
         let original = self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
         remove(&kept)?;
         fs::rename(logs, kept)?;
@@ -147,7 +149,8 @@ impl Job<'_> {
     /// Checks determinism: runs the plan again, and describes the first difference.
     fn difference(&self, tested: &Tested, logs: &Path) -> io::Result<Option<String>> {
         // Nodes may use or print the path of their disk, so both runs have the same one.
-        let (first, again) = (logs.with_extension("first"), logs.with_extension("again"));
+        let first = logs.with_extension("first");
+        let again = logs.with_extension("again");
         fs::rename(logs, &first)?;
         let plan = Plan {
             log_net_send: false,
@@ -159,7 +162,8 @@ impl Job<'_> {
             fs::rename(logs, &again)?;
         }
         fs::rename(&first, logs)?;
-        let (second, nodes) = (second?, node_names(&tested.plan)?);
+        let second = second?;
+        let nodes = node_names(&tested.plan)?;
         let found = match &second.problem {
             Some(problem) if !problem.depends_on_the_seed() => None,
             // An early end kills nodes while they may still write.
@@ -205,8 +209,9 @@ impl Job<'_> {
         states: bool,
         progress: Option<&mut Progress>,
     ) -> io::Result<Run> {
-        let (mut quiet, interrupt, log_stderr) =
-            (Progress::new(true), &self.interrupt, self.output.log_stderr);
+        let mut quiet = Progress::new(true);
+        let interrupt = &self.interrupt;
+        let log_stderr = self.output.log_stderr;
         match (self.nodes, case.turn_latency_of(&plan)) {
             (NodeKind::Remote(nodes), _) => {
                 nodes.run(case, plan, interrupt, progress.unwrap_or(&mut quiet))

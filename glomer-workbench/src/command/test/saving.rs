@@ -125,10 +125,8 @@ impl Job<'_> {
                 dir
             }
         };
-        let (original, is_shrunk) = (
-            locked(&self.originals).remove(&thread),
-            self.case.rules.is_shrunk,
-        );
+        let original = locked(&self.originals).remove(&thread);
+        let is_shrunk = self.case.rules.is_shrunk;
         let warning = original
             .as_ref()
             .and_then(|original| self.changed_verdict(original));
@@ -136,10 +134,8 @@ impl Job<'_> {
         let Some(mut original) = original else {
             return Ok((dir, None));
         };
-        let (inner, logs) = (
-            RunDir::within(dir.join(compare::ORIGINAL))?,
-            self.logs.original_dir(thread),
-        );
+        let inner = RunDir::within(dir.join(compare::ORIGINAL))?;
+        let logs = self.logs.original_dir(thread);
         adopt_logs(&mut original, &logs, inner.path())?;
         self.write(&original, inner.path(), is_shrunk, None)?;
         remove(&logs)?;
@@ -182,7 +178,8 @@ impl Job<'_> {
     }
 
     fn store_found(&self, found: Shrunk<Tested>, dir: &Path) -> io::Result<String> {
-        let (size, mut tested) = (found.to_string(), found.outcome);
+        let size = found.to_string();
+        let mut tested = found.outcome;
         let small = RunDir::within(dir.join(SMALLEST))?;
         let small = small.path();
         adopt_logs(&mut tested, &self.logs.shrinking_dir(), small)?;
@@ -233,7 +230,8 @@ impl Job<'_> {
         is_shrunk: bool,
         comparison_warning: Option<String>,
     ) -> io::Result<()> {
-        let (mut case, plan) = (with_drawn_choices(tested), &tested.plan);
+        let mut case = with_drawn_choices(tested);
+        let plan = &tested.plan;
         case.turn_latency = case.turn_latency_of(plan);
         let further = [self.kept_options.clone(), option("seed", tested.seed)].concat();
         // The schedule may fill the disk, and the results matter more.
@@ -248,7 +246,8 @@ impl Job<'_> {
             comparison_warning,
             ..RunSummary::from_run(tested, tested.case.listed(plan))
         };
-        let (options, replay) = (case.described(plan), self.command(tested, dir));
+        let options = case.described(plan);
+        let replay = self.command(tested, dir);
         save::run(dir, &ReportInput::of(tested, &options, &replay), &summary)?;
         page_cache::keep(dir);
         Ok(())
@@ -306,7 +305,8 @@ fn is_built_by_cargo(program: &Path) -> bool {
 
 /// Copies the logs and disks of a run into its folder, and points its problem to the copy.
 fn adopt_logs(tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
-    let (nodes, to) = (node_names(&tested.plan)?, dir.join(NODE_LOGS));
+    let nodes = node_names(&tested.plan)?;
+    let to = dir.join(NODE_LOGS);
     if let Some(problem) = &mut tested.run.problem
         && let Some(node) = nodes
             .iter()

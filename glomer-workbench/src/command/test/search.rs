@@ -120,12 +120,10 @@ impl Observer for Printer<'_> {
 
 impl Printer<'_> {
     fn print_failure(&self, step: &Step) {
-        let (
-            Saver {
-                job, dir, smallest, ..
-            },
-            tested,
-        ) = (&self.saver, &step.tested);
+        let Saver {
+            job, dir, smallest, ..
+        } = &self.saver;
+        let tested = &step.tested;
         let location = is_stored(step).then(|| format!(", in {}", dir.display()));
         let problem = tested
             .run
@@ -187,7 +185,8 @@ impl Printer<'_> {
 
     fn progress_line(&self) -> String {
         let runs = self.search.summary();
-        let (done, counts) = (runs.total(), runs.counts());
+        let done = runs.total();
+        let counts = runs.counts();
         let rate = done as f64 / self.began.elapsed().as_secs_f64();
         let Some(total) = self.total else {
             return format!("{done} runs | {counts} | {rate:.1} per s");

@@ -73,7 +73,8 @@ impl Observer for Series<'_> {
 
     fn examined(&mut self, step: &mut Step) -> io::Result<()> {
         self.saver.examined(step)?;
-        let (Saver { job, dir, .. }, tested) = (&self.saver, &step.tested);
+        let Saver { job, dir, .. } = &self.saver;
+        let tested = &step.tested;
         if job.output.json {
             return Ok(());
         }

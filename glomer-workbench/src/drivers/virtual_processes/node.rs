@@ -159,7 +159,8 @@ impl NodeSlot {
             return;
         }
         let nanos = now.as_nanos();
-        let (turn, messages) = (self.turn, if is_first_turn { 0 } else { self.messages });
+        let turn = self.turn;
+        let messages = if is_first_turn { 0 } else { self.messages };
         let mut body =
             format!(r#"{{"type":"clock","msg_id":{turn},"now":{nanos},"messages":{messages}"#);
         if is_first_turn {

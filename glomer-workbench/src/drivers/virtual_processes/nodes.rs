@@ -98,8 +98,9 @@ impl VirtualNodes for ProcessNodes<'_> {
         let slot = &self.slots[node];
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
         let spawned = self.logs.open(node).and_then(|log| {
-            let (launch, disk, directory) =
-                (self.launch, self.disks.prepare(node)?, self.directory);
+            let launch = self.launch;
+            let disk = self.disks.prepare(node)?;
+            let directory = self.directory;
             self.crashes.start(node, disk)?;
             let may_crash = self.crashes.are_possible;
             Ok(match self.support {
@@ -243,7 +244,8 @@ impl VirtualNodes for ProcessNodes<'_> {
             if logged.is_some() {
                 self.logs.limit(*node).map_err(|error| self.fail(error))?;
             }
-            let (slot, all) = (&self.slots[*node], self.slots.iter().map(NodeSlot::backlog));
+            let slot = &self.slots[*node];
+            let all = self.slots.iter().map(NodeSlot::backlog);
             if let Some(problem) = backlog::check(&slot.name, slot.backlog(), all) {
                 return checked.and(Err(Box::new(Problem::of(&slot.name, problem))));
             }
@@ -317,7 +319,8 @@ impl ProcessNodes<'_> {
             .process
             .as_mut()
             .and_then(VirtualProcess::clock_protocol);
-        let (name, Some(process)) = (&slot.name, process) else {
+        let name = &slot.name;
+        let Some(process) = process else {
             return;
         };
         let stray = &mut self.stray;
@@ -432,7 +435,8 @@ impl ProcessNodes<'_> {
     ) -> Result<(), Box<Problem>> {
         let is_first_turn = self.slots[node].turn == 1;
         let may_lack_protocol = is_first_turn && self.support == ClockSupport::Unknown;
-        let (mut began, mut silent) = (None, None);
+        let mut began = None;
+        let mut silent = None;
         loop {
             let running = self.slots.iter().filter_map(NodeSlot::untraced);
             self.logs.watch(running).map_err(|error| self.fail(error))?;
@@ -441,7 +445,8 @@ impl ProcessNodes<'_> {
                 return Ok(());
             };
             let failed = |kind| Err(Box::new(Problem::of(&slot.name, kind)));
-            let (mut done, mut instead) = (None, None);
+            let mut done = None;
+            let mut instead = None;
             let state = process.read_lines(&mut self.buffer, |line| {
                 if done.is_some() {
                     note_stray(&mut self.stray, &slot.name, line);

@@ -182,7 +182,8 @@ impl Traced {
             return failed(kind);
         }
         if let Some(status) = exit {
-            let (status, ready) = (describe(status), self.has_sent);
+            let status = describe(status);
+            let ready = self.has_sent;
             return failed(ProblemKind::Crashed { status, ready });
         }
         Ok(Ok(TurnEnd::Waits(next)))

@@ -71,7 +71,8 @@ impl Trial<'_> {
         let mut process = NodeProcess::spawn_in(self.launch, self.folder, self.folder, log)?;
         process.output().extend_from_slice(input.as_bytes());
         process.flush();
-        let (began, mut buffer) = (Instant::now(), Vec::new());
+        let began = Instant::now();
+        let mut buffer = Vec::new();
         let mut response = Response::default();
         while began.elapsed() < TURN_LIMIT && !self.interrupt.load(Ordering::Relaxed) {
             // Look at the status first, so that the output before the end is read, too.

@@ -78,7 +78,8 @@ impl Bodies {
             return (vec![body], None);
         };
         let begin = same(body, &other);
-        let (rest, others) = (&body[begin..], &other[begin..]);
+        let rest = &body[begin..];
+        let others = &other[begin..];
         let end = equal_length(rest, others, |text, length| &text[text.len() - length..]);
         let end = rest[rest.len() - end..].trim_start_matches(is_word).len();
         let mut rest = &rest[..rest.len() - end];
@@ -111,7 +112,8 @@ fn same(one: &str, other: &str) -> usize {
 /// Returns the greatest length at which `part`, the start or the end, of two texts is equal. This crate is not
 /// optimised, so a binary search with whole slices is much faster than a loop over bytes.
 fn equal_length(one: &str, other: &str, part: fn(&[u8], usize) -> &[u8]) -> usize {
-    let (mut low, mut high) = (0, one.len().min(other.len()));
+    let mut low = 0;
+    let mut high = one.len().min(other.len());
     while low < high {
         let length = (low + high).div_ceil(2);
         if part(one.as_bytes(), length) == part(other.as_bytes(), length) {

@@ -144,7 +144,8 @@ impl<'a> Head<'a> {
         let name_indices: HashMap<&str, usize> = self.names.iter().copied().zip(0..).collect();
         let mut described: HashMap<&str, usize> = HashMap::new();
         for &(step, event) in events {
-            let (node, time) = (name_indices[event.node()], event.time());
+            let node = name_indices[event.node()];
+            let time = event.time();
             match event {
                 NodeEvent::Timer(timer) => {
                     let description = described.entry(&timer.what).or_insert_with(|| {
@@ -425,7 +426,8 @@ fn steps<'a>(
     let events = journal
         .all()
         .filter(move |event| with_init || !is_init(event));
-    let (mut events, mut of_nodes) = (events.peekable(), of_nodes.peekable());
+    let mut events = events.peekable();
+    let mut of_nodes = of_nodes.peekable();
     let steps = iter::from_fn(move || {
         let next = events.peek().map(|event| event.time);
         match of_nodes.next_if(|event| next.is_none_or(|time| event.is_before(time))) {

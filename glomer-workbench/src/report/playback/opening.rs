@@ -79,7 +79,8 @@ impl<'a> Opening<'a> {
         main().next()?;
         let needed = main().map(|pair| pair.invocation.time);
         let needed = needed.chain(self.event.map(|(_, time)| time));
-        let (from, to) = (needed.clone().min()?, needed.max()?);
+        let from = needed.clone().min()?;
+        let to = needed.max()?;
         let latest = from + end / SMALL_PART;
         // Timeouts and the messages of final operations are too late to be in the picture.
         let ends = main().filter_map(|pair| Some(pair.completion?.time));

@@ -33,7 +33,9 @@ fn votes_stay(votes: &mut Votes, turn: &Turn<'_, Raft>) {
     if !turn.is_durable {
         return;
     }
-    let (node, term, vote) = (turn.node, turn.state.term, &turn.state.voted_for);
+    let node = turn.node;
+    let term = turn.state.term;
+    let vote = &turn.state.voted_for;
     let (old_term, old_vote) = votes.entry(node.to_owned()).or_default();
     assert!(*old_term <= term, "{node} went back to an earlier term");
     if *old_term == term && old_vote.is_some() {
@@ -47,7 +49,8 @@ type Voters = BTreeMap<(u64, String), BTreeSet<String>>;
 
 /// A majority of the nodes voted for each leader, in its term.
 fn leaders_have_a_majority(voters: &mut Voters, turn: &Turn<'_, Raft>) {
-    let (node, term) = (turn.node, turn.state.term);
+    let node = turn.node;
+    let term = turn.state.term;
     if let Some(candidate) = &turn.state.voted_for {
         let voters = voters.entry((term, candidate.clone())).or_default();
         voters.insert(node.to_owned());
@@ -72,7 +75,8 @@ struct Logs {
 
 /// All nodes apply the same entries, and no majority would elect a node that lacks one of them.
 fn committed_entries_stay(logs: &mut Logs, turn: &Turn<'_, Raft>) {
-    let (node, raft) = (turn.node, turn.state);
+    let node = turn.node;
+    let raft = turn.state;
     let applied = raft.log.get(..raft.applied);
     let applied = applied.unwrap_or_else(|| panic!("{node} lost an applied entry"));
     let known = applied.len().min(logs.committed.len());

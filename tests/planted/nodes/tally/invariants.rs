@@ -15,7 +15,8 @@ pub(crate) fn add(test: Test) -> Test {
 type Parts = BTreeMap<String, u64>;
 
 fn nobody_knows_more_than_a_node_counted(counted: &mut Parts, turn: &Turn<'_, Tally>) {
-    let (me, parts) = (turn.node, &turn.state.parts);
+    let me = turn.node;
+    let parts = &turn.state.parts;
     let own = parts.get(me).copied().unwrap_or_default();
     counted.insert(me.to_owned(), own);
     for (node, part) in parts {

@@ -40,7 +40,8 @@ fn promises_last(promises: &mut Promises, turn: &Turn<'_, Store>) {
     if !turn.is_durable {
         return;
     }
-    let (node, store) = (turn.node, turn.state);
+    let node = turn.node;
+    let store = turn.state;
     let before = promises.entry(node.to_owned()).or_default();
     for id in &*before {
         let is_known = store.promises.contains_key(id) || store.finished.contains_key(id);

@@ -87,8 +87,10 @@ impl Node {
         let folder = env::var_os("GLOMER_DISK").ok_or("set GLOMER_DISK to a folder")?;
         let saves_committed = env::args().any(|arg| arg == "--save-committed");
         let log = Log::open(&PathBuf::from(folder), saves_committed)?;
-        let (network, machine) = (Network::new(&init.node_id), Machine::default());
-        let (id, config) = (node_number(&init.node_id), Arc::new(config.validate()?));
+        let network = Network::new(&init.node_id);
+        let machine = Machine::default();
+        let id = node_number(&init.node_id);
+        let config = Arc::new(config.validate()?);
         let raft = Raft::new(id, config, network.clone(), log, machine.clone()).await?;
         if !raft.is_initialized().await? {
             let members: BTreeSet<u64> = init.node_ids.iter().map(|id| node_number(id)).collect();
@@ -123,7 +125,8 @@ impl Node {
             }
             "forward" => self.execute(Command::deserialize(request)?).await?,
             _ => {
-                let (id, op) = (random_id(), Op::deserialize(body)?);
+                let id = random_id();
+                let op = Op::deserialize(body)?;
                 self.route(Command { id, op }).await?
             }
         })

@@ -55,7 +55,8 @@ impl Network {
         kind: &str,
         request: impl Serialize,
     ) -> Result<Value, Elapsed> {
-        let (id, (sender, receiver)) = (random_id(), oneshot::channel());
+        let id = random_id();
+        let (sender, receiver) = oneshot::channel();
         self.calls().retain(|_, sender| !sender.is_closed());
         self.calls().insert(id, sender);
         let body = json!({"type": kind, "msg_id": id, "request": request});

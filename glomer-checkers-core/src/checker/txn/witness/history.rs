@@ -75,7 +75,8 @@ impl CompactHistory {
     pub(crate) fn from_lists(transactions: &[Transaction]) -> Self {
         let mut history = Self::new(true);
         for txn in transactions {
-            let (start, end) = (&txn.invocation, txn.completion.as_ref());
+            let start = &txn.invocation;
+            let end = txn.completion.as_ref();
             let [request, result] = [start, txn.last_entry()]
                 .map(|entry| Vec::from_iter(entry.mops.iter().map(MopRef::from)));
             let end = end.map(|end| (end.at.index, end.kind));

@@ -31,7 +31,8 @@ impl Proof<'_> {
 
     fn forced_order(&self, choice: &Choice) -> Option<ForcedOrder> {
         let writer = |version: usize| Some(self.end(self.versions.all[version].writer?));
-        let (first, second) = (writer(choice.first)?, writer(choice.second)?);
+        let first = writer(choice.first)?;
+        let second = writer(choice.second)?;
         let key = self.key(choice.first);
         let text = format!("T{first} must have written key {key} before T{second}");
         let claim = Sentence::new(text, vec![first, second], Some(key.0));
@@ -69,10 +70,8 @@ impl Proof<'_> {
             edge.cause == next.cause && matches!(edge.cause, Cause::RealTime | Cause::Session)
         });
         let steps = runs.map(|run| {
-            let (from, to) = (
-                self.end(run[0].from.txn()),
-                self.end(run[run.len() - 1].to.txn()),
-            );
+            let from = self.end(run[0].from.txn());
+            let to = self.end(run[run.len() - 1].to.txn());
             let (relation, why) = self.describe(run[0].cause, from, to);
             Dependency {
                 from,
@@ -96,7 +95,8 @@ impl Proof<'_> {
     /// Returns Elle's name for a dependency, and its reason.
     fn describe(&self, cause: Cause, from: usize, to: usize) -> (&'static str, String) {
         let overwrote = |first, second| {
-            let (first, second) = (self.version(first), self.version(second));
+            let first = self.version(first);
+            let second = self.version(second);
             (
                 "ww",
                 format!("T{from} wrote {first}, and T{to} later wrote {second}"),
@@ -108,7 +108,8 @@ impl Proof<'_> {
                 ("process", format!("one client ran T{from} before T{to}"))
             }
             Cause::Read(version) if self.history.has_lists => {
-                let (key, element) = (self.key(version), self.value(version));
+                let key = self.key(version);
+                let element = self.value(version);
                 (
                     "wr",
                     format!("T{to} saw T{from}'s append of {element} to key {key}"),
@@ -124,7 +125,8 @@ impl Proof<'_> {
             }
             Cause::Missed(choice) => {
                 let Choice { first, second, .. } = self.choices[choice];
-                let (first, second) = (self.version(first), self.version(second));
+                let first = self.version(first);
+                let second = self.version(second);
                 (
                     "rw",
                     format!("T{from} read {first}, which is older than T{to}'s {second}"),
@@ -146,7 +148,8 @@ impl Proof<'_> {
     }
 
     fn version(&self, version: usize) -> String {
-        let (key, value) = (self.key(version), self.value(version));
+        let key = self.key(version);
+        let value = self.value(version);
         match (self.history.has_lists, self.versions.all[version].writer) {
             (false, _) => format!("key {key} = {value}"),
             (true, Some(_)) => format!("key {key} = [… {value}]"),

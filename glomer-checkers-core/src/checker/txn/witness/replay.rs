@@ -27,7 +27,8 @@ pub(super) fn explains(
     let mut acknowledged = 0;
 
     for (now, &event) in events.iter().enumerate() {
-        let (id, txn) = (event.txn(), &history.txns[event.txn()]);
+        let id = event.txn();
+        let txn = &history.txns[event.txn()];
         let session = (order == Order::Process).then_some(txn.process);
         let latest_start = latest_start.entry(session).or_insert(0);
         if event == isolation.start(id) {

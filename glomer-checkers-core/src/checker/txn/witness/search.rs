@@ -128,7 +128,8 @@ impl Search<'_> {
 
     /// Moves the cursor past an event, or orders a pair of versions that is wrong there.
     fn visit(&mut self, event: Event) -> Result<(), Conflict> {
-        let (versions, txn) = (self.versions, event.txn());
+        let versions = self.versions;
+        let txn = event.txn();
         self.schedule.steps += 1;
         if event.phase() == Phase::Commit {
             if self.isolation.reads_snapshots() {
@@ -178,7 +179,8 @@ impl Search<'_> {
 
     /// Returns the edges that the next choice would add for this order, grouped by their target.
     fn edges(&self, first: usize, second: usize) -> [Vec<Edge>; 2] {
-        let (first, choice) = (&self.versions.all[first], self.choices.len());
+        let first = &self.versions.all[first];
+        let choice = self.choices.len();
         let writer = self.writer(second);
         let overwrote = first.writer.map(|earlier| Edge {
             from: commit(earlier),
@@ -249,7 +251,8 @@ impl Search<'_> {
 
     /// Adds the edges of an order, and moves the cursor back to the first event that they displace.
     fn choose(&mut self, first: usize, second: usize, basis: Basis) -> Result<(), Conflict> {
-        let (edges, cycle) = (self.edges(first, second), self.cycle(first, second));
+        let edges = self.edges(first, second);
+        let cycle = self.cycle(first, second);
         let choice = self.record(first, second, basis);
         if let Some(cycle) = cycle {
             return Err(cycle);

@@ -146,7 +146,8 @@ impl Versions {
     fn rank_lists(&mut self, history: &CompactHistory, origins: &[Origin]) -> Result<(), Mismatch> {
         let mut last_seen = Vec::new();
         for (id, key) in history.keys.iter().enumerate() {
-            let (mut current, mut before) = (id, key.null);
+            let mut current = id;
+            let mut before = key.null;
             for &element in &key.longest {
                 let origin = &origins[element];
                 match (origin.version, origin.after) {

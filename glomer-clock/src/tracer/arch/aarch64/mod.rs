@@ -201,7 +201,8 @@ impl Registers {
     /// Returns whether two states of a thread are the same, apart from registers for floating-point
     /// numbers.
     pub(in crate::tracer) fn equals(&self, other: &Registers) -> bool {
-        let (one, two) = (&self.general, &other.general);
+        let one = &self.general;
+        let two = &other.general;
         (one.pc, one.sp, one.pstate, one.regs) == (two.pc, two.sp, two.pstate, two.regs)
     }
 

@@ -27,7 +27,8 @@ pub(in crate::command) fn maelstrom_crash(dir: &Path) -> io::Result<Option<Probl
 }
 
 fn first_crash(log: File) -> io::Result<Option<Problem>> {
-    let (mut log, mut line) = (BufReader::new(log), Vec::new());
+    let mut log = BufReader::new(log);
+    let mut line = Vec::new();
     while log
         .by_ref()
         .take(MAX_LINE_BYTES)

@@ -27,7 +27,8 @@ const FORMER_CAVEATS: [&str; 7] = [
 /// Completes the record of the run in `dir`. A trial with today's checks shows what else the stored verdict
 /// rests on.
 pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
-    let (summary, remarks) = (&record.summary, &mut record.remarks);
+    let summary = &record.summary;
+    let remarks = &mut record.remarks;
     let seen = summary.findings.as_ref();
     if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
@@ -37,7 +38,8 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     record.run.epilogue.former_doubts = Some(caveats);
 
     let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
-    let (then, today) = (Validity::of(&remarks.results), trial.validity());
+    let then = Validity::of(&remarks.results);
+    let today = trial.validity();
     // Only the first versions had no such file. It has a test's failed checks.
     if then > Some(today) && !folder::has_file(dir, RunSummary::FILE)? {
         return Err(folder::missing(dir, RunSummary::FILE));
