@@ -393,19 +393,16 @@ fn history(object: &str, size: usize) -> History {
                     add("transfer", transfer.clone(), transfer);
                 }
             }
-            "queue" => {
-                let element = queue.front().cloned().filter(|_| rng.chance(0.5));
-                match element {
-                    Some(element) => {
-                        queue.pop_front();
-                        add("dequeue", Edn::Nil, element);
-                    }
-                    None => {
-                        queue.push_back(Edn::Int(number));
-                        add("enqueue", number.into(), number.into());
-                    }
+            "queue" => match queue.front().cloned() {
+                Some(element) if rng.chance(0.5) => {
+                    queue.pop_front();
+                    add("dequeue", Edn::Nil, element);
                 }
-            }
+                _ => {
+                    queue.push_back(Edn::Int(number));
+                    add("enqueue", number.into(), number.into());
+                }
+            },
             // Clients hold the lock one after the other.
             _ => {
                 let client = number as u64 / 2 % CLIENTS;

@@ -97,8 +97,8 @@ fn history(dice: &mut Dice, is_correct: bool) -> Vec<Operation> {
             key,
             expected,
             value: match f {
-                "get" => old.filter(|_| outcome == Outcome::Ok),
-                "delete" => None,
+                "get" if outcome == Outcome::Ok => old,
+                "get" | "delete" => None,
                 _ => Some(new),
             },
             outcome,
@@ -385,13 +385,15 @@ impl Form {
             "cas" => self.cas,
             f => f,
         };
+        let written = if operation.f == "get" {
+            None
+        } else {
+            operation.value
+        };
         let mut fields = vec![
             (self.f, json!(f)),
             (self.key, json!(self.name('k', operation.key))),
-            (
-                self.value,
-                self.shown(operation.value.filter(|_| operation.f != "get")),
-            ),
+            (self.value, self.shown(written)),
         ];
         if operation.f == "cas" {
             fields.push(("expected", self.shown(Some(operation.expected))));

@@ -282,7 +282,14 @@ fn registers(accesses: &[Access], times: &[Span], model: &str) -> Verdict {
     let history: TypedHistory<Registers, Registers> =
         history(accesses, times, |step, with_output| match &step.what {
             Ok(value) => RegisterOp::Write(step.key, *value),
-            Err(read) => RegisterOp::Read(step.key, read.first().copied().filter(|_| with_output)),
+            Err(read) => RegisterOp::Read(
+                step.key,
+                if with_output {
+                    read.first().copied()
+                } else {
+                    None
+                },
+            ),
         });
     rw_register(&history, &[model.parse().unwrap()])
 }

@@ -24,7 +24,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     while let Some(time) = now {
         let turn = program.turn(time, b"")?;
         io::stdout().write_all(&turn.output)?;
-        now = turn.next.filter(|_| turn.exit.is_none());
+        now = if turn.exit.is_none() { turn.next } else { None };
     }
     Ok(())
 }

@@ -141,11 +141,11 @@ impl InProcessNode<'_> {
             self.process_input()?;
             // A paused node does nothing, and neither does one whose output waits.
             let is_active = !self.carrier.is_paused() && !self.carrier.is_backed_up();
-            let due = self
-                .node
-                .as_ref()
-                .filter(|_| is_active)
-                .and_then(Node::deadline);
+            let due = if is_active {
+                self.node.as_ref().and_then(Node::deadline)
+            } else {
+                None
+            };
             let due = due.and_then(|due| self.connection.at(due));
             let silent = self.carrier.life() == Life::Starting && is_active;
             let silent = silent.then(|| self.started + INIT_TIMEOUT);
@@ -242,7 +242,7 @@ impl InProcessNode<'_> {
     /// Returns the node, unless it is paused or its output waits.
     fn active_node(&mut self) -> Option<&mut AnyNode> {
         let is_active = !self.carrier.is_paused() && !self.carrier.is_backed_up();
-        self.node.as_mut().filter(|_| is_active)
+        if is_active { self.node.as_mut() } else { None }
     }
 
     /// Executes the actions of the node.
@@ -271,7 +271,9 @@ impl InProcessNode<'_> {
         let is_over = node.is_over();
         let now = self.connection.now();
         send(&mut self.carrier, now, self.output.before_writes());
-        if let Some(store) = self.store.as_mut().filter(|_| self.output.has_writes()) {
+        if let Some(store) = self.store.as_mut()
+            && self.output.has_writes()
+        {
             // Publish the messages that do not wait for the disk.
             self.connection.publish(&mut self.carrier)?;
             let kept =

@@ -233,7 +233,10 @@ impl Watch {
                 _ => Duration::from_secs(seconds),
             })
         });
-        patience.filter(|_| self.ends_process).unwrap_or(self.limit)
+        match patience {
+            Some(patience) if self.ends_process => *patience,
+            _ => self.limit,
+        }
     }
 }
 

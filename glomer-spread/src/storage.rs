@@ -102,7 +102,10 @@ impl Storage {
         T: Serialize,
     {
         let is_due = self.due.take_if(|due| *due <= cx.now()).is_some();
-        let Some(log) = self.log.as_ref().filter(|_| is_due) else {
+        if !is_due {
+            return;
+        }
+        let Some(log) = self.log.as_ref() else {
             return;
         };
         for (index, from) in std::mem::take(&mut self.grown) {

@@ -282,8 +282,11 @@ impl Case {
         // Later options have random numbers of their own, so that a seed keeps the rest of its case.
         let later = &Rng::named(self.seed, &["faults"]);
         if !offered.is_empty() {
-            let set = later.choose(&sets).filter(|_| later.chance(0.2));
-            offered.extend(set.map(|(name, _)| *name));
+            if let Some((name, _)) = later.choose(&sets)
+                && later.chance(0.2)
+            {
+                offered.push(*name);
+            }
             let rounds = &Rng::named(self.seed, &["rounds"]);
             if !self.way.is_test() && rounds.chance(0.1) {
                 offered.push("time-jump");

@@ -184,7 +184,10 @@ pub(crate) fn names(text: &str, name: &str) -> bool {
 
 /// Reads seconds with a decimal point.
 fn nanos(seconds: &str) -> Option<i64> {
-    let seconds: f64 = seconds.parse().ok().filter(|_| seconds.contains('.'))?;
+    if !seconds.contains('.') {
+        return None;
+    }
+    let seconds: f64 = seconds.parse().ok()?;
     Some((seconds * 1e9).round() as i64)
 }
 

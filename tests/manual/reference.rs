@@ -93,7 +93,7 @@ fn options() -> String {
         for argument in arguments {
             let values: Vec<_> = argument.get_value_names().unwrap_or_default().to_vec();
             let takes_values = argument.get_action().takes_values();
-            let value = values.first().filter(|_| takes_values);
+            let value = if takes_values { values.first() } else { None };
             let is_optional = !argument.is_positional()
                 && argument
                     .get_num_args()
@@ -132,9 +132,13 @@ fn options() -> String {
                     possible.concat().trim_end_matches([',', '.'])
                 );
             }
-            let defaults = argument.get_default_values().iter();
+            let defaults = if takes_values && !argument.is_hide_default_value_set() {
+                argument.get_default_values()
+            } else {
+                &[]
+            };
             let defaults: Vec<String> = defaults
-                .filter(|_| takes_values && !argument.is_hide_default_value_set())
+                .iter()
                 .map(|value| format!("`{}`", value.to_string_lossy()))
                 .collect();
             writeln!(page, "| {name} | {meaning} | {} |", defaults.join(" ")).unwrap();

@@ -19,7 +19,9 @@ impl Registers {
     #[handler("swap", from = nodes, reply = "old")]
     fn swap(&mut self, cx: &Context, key: u64, from: Option<u64>, to: Option<u64>) -> Option<u64> {
         let old = self.0.get(&key).copied();
-        if let Some(to) = to.filter(|_| from.is_none() || from == old) {
+        if let Some(to) = to
+            && (from.is_none() || from == old)
+        {
             self.0.insert(key, to);
             cx.disk().put("registers", &self.0);
         }

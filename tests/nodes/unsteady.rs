@@ -125,8 +125,10 @@ fn txn(state: &mut State, cx: &Context, mut txn: Vec<Access>) -> Result<Vec<Acce
             state.registers.insert(*key, *value);
         }
     }
-    for peer in cx.peers().filter(|_| does("chats")) {
-        cx.send(peer, Learn { values: [].into() });
+    if does("chats") {
+        for peer in cx.peers() {
+            cx.send(peer, Learn { values: [].into() });
+        }
     }
     Ok(txn)
 }

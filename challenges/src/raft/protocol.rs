@@ -618,7 +618,11 @@ impl<M: StateMachine> Raft<M> {
         let formation = self.formation.clone();
         let listed = self.roster().get(cx.sender()).copied();
         let is_applicant = may_join && self.leads(self.term) && listed != Some(run);
-        let member = listed.filter(|_| is_applicant && replaces != listed);
+        let member = if is_applicant && replaces != listed {
+            listed
+        } else {
+            None
+        };
         let status = Some(self.status());
         cx.send(
             cx.sender(),
@@ -811,7 +815,9 @@ impl<M: StateMachine> Raft<M> {
         }
         let mut matched = self.log.extend(cx, previous, entries);
         let mut received = None;
-        if let Some(piece) = piece.filter(|_| matched.is_some()) {
+        if let Some(piece) = piece
+            && matched.is_some()
+        {
             if self.log.contains(piece.applied) {
                 matched = Some(piece.applied.index);
             } else if let Some(json) = self.incoming_entry.add(piece)? {

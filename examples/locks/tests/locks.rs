@@ -14,7 +14,10 @@ use locks::{Locks, Server};
 
 /// A node never forgets a promise that is on its disk.
 fn promises_stay(promised: &mut BTreeMap<(String, u64), u64>, turn: &Turn<'_, Server>) {
-    for (lock, token) in turn.state.tokens().filter(|_| turn.is_durable) {
+    if !turn.is_durable {
+        return;
+    }
+    for (lock, token) in turn.state.tokens() {
         let before = promised.insert((turn.node.to_owned(), lock), token);
         assert!(before <= Some(token), "{} forgot a promise", turn.node);
     }

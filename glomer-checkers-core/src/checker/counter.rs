@@ -118,7 +118,11 @@ pub fn counter<Op, Output>(
     let wrong = reads.iter().filter(|(_, sum)| !contains(&acceptable, *sum));
     let wrong: Vec<(Moment, i128)> = wrong.copied().collect();
     let valid = wrong.is_empty();
-    let nothing_read = final_reads::all_failed(history).filter(|_| reads.is_empty());
+    let nothing_read = if reads.is_empty() {
+        final_reads::all_failed(history)
+    } else {
+        None
+    };
     let reason = wrong
         .first()
         .and_then(|read| why(history, *read, &acceptable, &added, &refused))
@@ -499,7 +503,8 @@ fn why<Op, Output>(
         .because(right, []);
     let of_refused: i128 = refused.iter().map(|(_, delta)| delta).sum();
     let first_refused = refused.iter().find(|(_, delta)| *delta != 0);
-    if let Some((first, delta)) = first_refused.filter(|_| contains(acceptable, read - of_refused))
+    if let Some((first, delta)) = first_refused
+        && contains(acceptable, read - of_refused)
     {
         let text = format!(
             "The sum is correct with the {} that failed with a definite error, which guarantees that \

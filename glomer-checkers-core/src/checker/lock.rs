@@ -183,7 +183,12 @@ impl<Name: Clone + fmt::Debug + std::hash::Hash + Ord> Model for FencedLock<Name
         token: Option<&Option<i64>>,
     ) -> Option<FencedLockState> {
         let state = op.step(lock.state)?;
-        let fence = match token.copied().flatten().filter(|_| op.acquires) {
+        let token = if op.acquires {
+            token.copied().flatten()
+        } else {
+            None
+        };
+        let fence = match token {
             Some(token) if lock.fence.is_some_and(|fence| fence >= token) => return None,
             Some(token) => Some(token),
             None => lock.fence,

@@ -406,10 +406,11 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         .filter(|element| element.is_lost())
         .filter_map(|element| {
             let is_lost = matches!(element.durability(), Durability::Lost { .. });
-            let absent = element
-                .last_absent
-                .filter(|_| is_lost)
-                .or(element.not_final);
+            let absent = if is_lost {
+                element.last_absent.or(element.not_final)
+            } else {
+                element.not_final
+            };
             Some((element.known?, absent?, element))
         })
         .collect();

@@ -60,10 +60,10 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
         let error = format!("at key {key}, {}", verdict.error()?);
         Some((error, verdict.lacks_results()))
     });
-    let mut merged = match error.filter(|_| validity == Validity::Unknown) {
-        Some((error, true)) => Verdict::inconclusive(error),
-        Some((error, false)) => Verdict::unknown(error),
-        None => Verdict::new(validity),
+    let mut merged = match (validity, error) {
+        (Validity::Unknown, Some((error, true))) => Verdict::inconclusive(error),
+        (Validity::Unknown, Some((error, false))) => Verdict::unknown(error),
+        _ => Verdict::new(validity),
     }
     .figure("results", Edn::Map(results.collect()))
     .figure(
@@ -72,12 +72,10 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
     );
     verdicts.sort_by_key(|(_, verdict)| std::cmp::Reverse(verdict.validity()));
     for (key, verdict) in &verdicts {
-        for reason in verdict
-            .reasons()
-            .iter()
-            .filter(|_| verdict.validity() != Validity::True)
-        {
-            merged = merged.because(reason.clone().at_key(key));
+        if verdict.validity() != Validity::True {
+            for reason in verdict.reasons() {
+                merged = merged.because(reason.clone().at_key(key));
+            }
         }
         for warning in verdict.warnings() {
             merged = merged.warn(format!("at key {key}, {warning}"));

@@ -58,7 +58,11 @@ impl LogsOp {
             return None;
         };
         let (_, offsets) = notation.extra.iter().find(|(key, _)| key == OFFSETS)?;
-        offsets.as_map().filter(|_| notation.f == "assign")
+        if notation.f == "assign" {
+            offsets.as_map()
+        } else {
+            None
+        }
     }
 }
 

@@ -234,8 +234,10 @@ pub trait VerdictExt {
 
 impl VerdictExt for Verdict {
     fn error(&self) -> Option<&str> {
-        let error = self.get(ERROR).and_then(Edn::name);
-        error.filter(|_| self.validity == Validity::Unknown)
+        if self.validity != Validity::Unknown {
+            return None;
+        }
+        self.get(ERROR).and_then(Edn::name)
     }
 
     fn lacks_dependencies(&self) -> bool {

@@ -139,9 +139,11 @@ impl<'a> Collector<'a> {
                 )
             })?;
         }
-        let back = self
-            .first_back
-            .filter(|_| self.has_times && !self.has_indices);
+        let back = if self.has_times && !self.has_indices {
+            self.first_back
+        } else {
+            None
+        };
         let wrong = self.check_processes();
         if back.is_none() && wrong.is_ok() {
             return Ok((self.ops, self.origins, Vec::new()));
@@ -225,8 +227,9 @@ fn id(op: &Op) -> Edn {
 
 /// Returns the value of an entry, without the results of a transaction's reads.
 fn request(op: &Op) -> Edn {
-    let Some(mops) = op.value.as_seq().filter(|_| is_transaction(&op.value)) else {
-        return op.value.clone();
+    let mops = match op.value.as_seq() {
+        Some(mops) if is_transaction(&op.value) => mops,
+        _ => return op.value.clone(),
     };
     Edn::vector(mops.iter().map(|mop| match mop.as_seq() {
         Some([f, key, ..]) if f.name() == Some("r") => Edn::vector([f.clone(), key.clone()]),

@@ -153,7 +153,7 @@ fn branch_requests(operation: &Edn, success: bool) -> &[Edn] {
 
 fn put(request: &Edn) -> Option<&Edn> {
     let is_put = request.get("Type")?.name()? == "put-operation";
-    request.get("Put").filter(|_| is_put)
+    if is_put { request.get("Put") } else { None }
 }
 
 /// Returns the write of a request, if it writes.
@@ -162,7 +162,10 @@ fn written(request: &Edn) -> Option<Access> {
         return Some(Access::write(put.get("Key")?, value(put)));
     }
     let is_delete = request.get("Type")?.name()? == "delete-operation";
-    let delete = request.get("Delete").filter(|_| is_delete)?;
+    if !is_delete {
+        return None;
+    }
+    let delete = request.get("Delete")?;
     Some(Access::write(delete.get("Key")?, Edn::kw(ABSENT)))
 }
 

@@ -156,11 +156,8 @@ impl<'a> Terms<'a> {
         match results {
             Edn::Map(fields) => {
                 for (name, value) in fields {
-                    match (
-                        name.name(),
-                        position.filter(|_| self.origins.unit.is_some()),
-                    ) {
-                        (Some("time"), Some(position)) => {
+                    match (name.name(), position) {
+                        (Some("time"), Some(position)) if self.origins.unit.is_some() => {
                             let time = self.origins.time(self.ops, position);
                             *value = Edn::from_json(&time).unwrap_or_else(|_| time.into());
                         }

@@ -136,11 +136,11 @@ impl<'a> Source<'a> {
             let Some(value) = items.next().transpose()? else {
                 return Ok(());
             };
-            match entries_within(&value).filter(|_| cursor.entries == 0) {
-                Some(entries) => entries
+            match entries_within(&value) {
+                Some(entries) if cursor.entries == 0 => entries
                     .iter()
                     .try_for_each(|entry| visit(cursor.entry_at(at), entry.clone()))?,
-                None => visit(cursor.entry_at(at), value)?,
+                _ => visit(cursor.entry_at(at), value)?,
             }
         }
     }
@@ -324,7 +324,8 @@ fn entries_within(value: &Edn) -> Option<&[Edn]> {
     let is_entry = |item: &Edn| item.as_map().is_some_and(|fields| fields.len() > 1);
     let lists = fields.iter().filter_map(|(_, value)| value.as_seq());
     let mut lists = lists.filter(|items| !items.is_empty() && items.iter().all(is_entry));
-    lists.next().filter(|_| lists.next().is_none())
+    let first = lists.next()?;
+    lists.next().is_none().then_some(first)
 }
 
 /// Like [`entries_within`], for JSON, whose entries keep their locations in the text.
@@ -341,5 +342,6 @@ fn raw_entries_within(value: &RawValue) -> Option<Vec<&RawValue>> {
                 .iter()
                 .all(|item| fields(item).is_some_and(|fields| fields.len() > 1))
     });
-    lists.next().filter(|_| lists.next().is_none())
+    let first = lists.next()?;
+    lists.next().is_none().then_some(first)
 }

@@ -50,9 +50,12 @@ impl Tracer {
             let task = &self.tasks[index];
             let tid = task.tid;
             let begun = task.begun;
-            let Some((until, error)) = task.limit.filter(|_| task.is_blocked()) else {
+            let Some((until, error)) = task.limit else {
                 continue;
             };
+            if !task.is_blocked() {
+                continue;
+            }
             if !self.is_over(until) || self.late.iter().any(|(late, _)| *late == tid) {
                 continue;
             }

@@ -268,8 +268,10 @@ impl Tracer {
             }
         }
         let best = counts.iter().min_by_key(|(_, rank)| **rank);
-        let anchor = best.filter(|_| visits == 0);
-        let anchor = anchor.and_then(|(address, _)| Site::new(tid, *address));
+        let anchor = match best {
+            Some((address, _)) if visits == 0 => Site::new(tid, *address),
+            _ => None,
+        };
         if let Some(task) = self.task(tid) {
             task.polling.anchor = anchor.or(Some(site));
             task.polling.search_anchor();

@@ -238,7 +238,11 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
                 .map(|node| engine.node_name(*node).to_owned())
                 .collect();
             engine.stop(Problem {
-                node: names.first().filter(|_| !self.are_sending).cloned(),
+                node: if self.are_sending {
+                    None
+                } else {
+                    names.first().cloned()
+                },
                 ..Problem::stands_still(names)
             });
         }

@@ -149,7 +149,8 @@ impl Engine {
 
         let time = self.history_time(now);
         // A second beginning replaces the active period.
-        let own = stop_active(self.journal.faults_mut(), &name, time).filter(|_| !begins);
+        let stopped = stop_active(self.journal.faults_mut(), &name, time);
+        let own = if begins { None } else { stopped };
         let ended: Vec<usize> = own.into_iter().chain(self.undone_periods()).collect();
         let periods = self.journal.faults_mut();
         for index in &ended {

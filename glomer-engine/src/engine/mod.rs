@@ -691,8 +691,10 @@ impl Engine {
 
     /// Returns when the next request times out.
     pub(crate) fn next_timeout(&self) -> Option<Duration> {
-        let running = !self.is_over();
-        self.clients.next_deadline().filter(|_| running)
+        if self.is_over() {
+            return None;
+        }
+        self.clients.next_deadline()
     }
 
     /// Returns the time of the engine's next event that is not a timeout.
@@ -706,10 +708,8 @@ impl Engine {
                 let end = self.replay_clock.when(self.plan.time_limit);
                 let op = match &self.scheduled {
                     Some(queues) => self.next_scheduled(queues).map(|(at, _)| at),
-                    None => {
-                        let pace = self.pace.as_ref().filter(|_| !self.blocked);
-                        pace.map(Pace::next)
-                    }
+                    None if self.blocked => None,
+                    None => self.pace.as_ref().map(Pace::next),
                 };
                 let read = self.reads_after_writes.front().map(|read| read.due);
                 let events = [end, op, read, self.next_nemesis_op()];

@@ -92,7 +92,9 @@ impl Engine {
             stuck, failover, ..
         } = &mut self.epilogue;
         recovered.retain(|earlier| stuck.iter().all(|still| still.node != earlier.node));
-        if let Some(failover) = failover.as_mut().filter(|_| !recovered.is_empty()) {
+        if let Some(failover) = failover.as_mut()
+            && !recovered.is_empty()
+        {
             failover.is_to_blame = true;
             *stuck = recovered;
         }

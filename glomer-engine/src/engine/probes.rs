@@ -245,7 +245,7 @@ impl Engine {
                 let tries_next = probing.step == Step::Probe && !self.plan.workload.is_own();
                 (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
                 prober.passed += 1;
-                let unseen = unseen.filter(|_| answer.is_result());
+                let unseen = if answer.is_result() { unseen } else { None };
                 let is_allowed = unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);
                 let stuck = Stuck {
                     node: node.clone(),

@@ -47,11 +47,10 @@ impl Engine {
     /// Checks whether Maelstrom would stop reading a node after a message to `dest`.
     pub(super) fn check_dest(&mut self, node: usize, dest: Address, body: &str) {
         // Maelstrom's run would have ended before the epilogue.
-        let Some(warn) = self
-            .unread_nodes
-            .warn
-            .filter(|_| self.epilogue.cut.is_none())
-        else {
+        if self.epilogue.cut.is_some() {
+            return;
+        }
+        let Some(warn) = self.unread_nodes.warn else {
             return;
         };
         match self.network.role(dest) {

@@ -44,11 +44,10 @@ impl Schedule {
 impl PlannedFault {
     /// Returns the name and the value of an option, if this entry of a schedule is one.
     pub(super) fn choice(&self) -> Option<(&str, &str)> {
-        match self
-            .value
-            .as_seq()
-            .filter(|_| self.meaning() == Meaning::Choice)?
-        {
+        if self.meaning() != Meaning::Choice {
+            return None;
+        }
+        match self.value.as_seq()? {
             [name, value] => name.name().zip(value.name()),
             _ => None,
         }

@@ -111,7 +111,10 @@ fn stochastic_ring(nodes: usize, rng: &Rng) -> Grudge {
         order.sort_by_key(|node| links[*node].len());
         let loneliest = order[0];
         let partner = order.iter().find(|node| !links[loneliest].contains(node));
-        let Some(&partner) = partner.filter(|_| links[loneliest].len() < majority(nodes)) else {
+        if links[loneliest].len() >= majority(nodes) {
+            break;
+        }
+        let Some(&partner) = partner else {
             break;
         };
         links[loneliest].insert(partner);

@@ -58,10 +58,14 @@ impl Faults {
             .iter()
             .filter(|fault| super::named(fault.name()).is_ok())
         {
-            match set.filter(|_| fault.is_of_set()) {
-                Some((name, _)) if words.contains(name) => {}
-                Some((name, _)) => words.push(name),
-                None => words.push(fault.name()),
+            if let Some((name, _)) = set
+                && fault.is_of_set()
+            {
+                if !words.contains(name) {
+                    words.push(name);
+                }
+            } else {
+                words.push(fault.name());
             }
         }
         words

@@ -396,7 +396,11 @@ fn is_mark(key: &str) -> bool {
 fn inner_keys(extra: &[(String, Edn)]) -> Vec<(String, Edn)> {
     let inner = extra.iter().filter(|(key, _)| key != ADDED);
     let unwrap = |(key, value): &(String, Edn)| {
-        let unwrapped = key.strip_prefix(INNER).filter(|_| is_mark(key));
+        let unwrapped = if is_mark(key) {
+            key.strip_prefix(INNER)
+        } else {
+            None
+        };
         (unwrapped.unwrap_or(key).to_owned(), value.clone())
     };
     inner.map(unwrap).collect()

@@ -63,7 +63,9 @@ impl<F: Copy + Ord> ProbeKeys<F> {
     ) {
         let thread = (process as usize).checked_rem(self.threads);
         let node = thread.and_then(|thread| thread.checked_rem(self.failed.len()));
-        if let Some(node) = node.filter(|_| !self.is_probing) {
+        if let Some(node) = node
+            && !self.is_probing
+        {
             self.new = self.new.max(access.0.wrapping_add(1));
             self.values.note(value);
             if has_result {

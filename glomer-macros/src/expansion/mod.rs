@@ -42,8 +42,10 @@ pub(crate) fn handler(arguments: TokenStream, item: TokenStream) -> TokenStream 
 pub(crate) fn every(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Attribute::Every, item, |function, errors| {
         let every = read::every(arguments, function, None, errors);
-        let every = every.filter(|_| errors.is_empty());
-        every.map(|every| expand::every(&every)).unwrap_or_default()
+        match every {
+            Some(every) if errors.is_empty() => expand::every(&every),
+            _ => TokenStream::new(),
+        }
     })
 }
 

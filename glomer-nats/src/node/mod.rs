@@ -136,9 +136,11 @@ impl Node {
                     process.end_input();
                 }
             }
-            let start = self
-                .next_start
-                .filter(|_| self.process.is_none() && !self.carrier.is_killed() && ends.is_none());
+            let start = if self.process.is_none() && !self.carrier.is_killed() && ends.is_none() {
+                self.next_start
+            } else {
+                None
+            };
             let silent = self.carrier.life() == Life::Starting && !self.carrier.is_paused();
             let limit = Duration::from_millis(self.program.init_timeout);
             let slow = self.started + SLOW_INIT.min(limit / 2);

@@ -201,8 +201,11 @@ impl Core {
 
     #[cold]
     fn log_caught_panics(&self) {
-        let caught = panic::take_caught().filter(|_| self.log_level.get() > Level::Off);
-        caught.for_each(|record| self.records.push(record));
+        for record in panic::take_caught() {
+            if self.log_level.get() > Level::Off {
+                self.records.push(record);
+            }
+        }
     }
 
     /// Puts back a task that still waits. If it keeps waking itself, warns at any level but `off`.

@@ -269,9 +269,9 @@ impl Output {
         });
         let end = self.writes.len();
         let is_new = !std::mem::replace(&mut self.step_writes, true);
-        match self.steps.last_mut().filter(|_| !is_new) {
-            Some(last) => last.end = end,
-            None => self.steps.push(StepWrites {
+        match self.steps.last_mut() {
+            Some(last) if !is_new => last.end = end,
+            _ => self.steps.push(StepWrites {
                 messages: self.step_start,
                 end,
             }),

@@ -153,7 +153,10 @@ fn version(bytes: &[u8]) -> Option<(u64, usize)> {
     let end = rest.iter().position(|byte| *byte == b'\n')?;
     let digits = str::from_utf8(&rest[..end]).ok()?;
     let is_number = digits.bytes().all(|byte| byte.is_ascii_digit()) && !digits.starts_with('0');
-    let version = digits.parse().ok().filter(|_| is_number)?;
+    if !is_number {
+        return None;
+    }
+    let version = digits.parse().ok()?;
     Some((version, MAGIC.len() + end + 1))
 }
 
@@ -219,7 +222,7 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
 fn length(bytes: &[u8]) -> Option<usize> {
     let head = bytes.get(..HEAD)?;
     let is_whole = format!(" {:08x} ", checksum(&head[1..18])).as_bytes() == &head[18..];
-    stated_length(head).filter(|_| is_whole)
+    if is_whole { stated_length(head) } else { None }
 }
 
 /// Returns the first number of a record, without a look at its checksum.

@@ -61,7 +61,10 @@ impl<S: 'static> Node<S> {
     /// Runs the first of these timers, and the tasks that can continue after it. Returns what ran, or
     /// `None` if the timer was cancelled or runs no code of the user.
     pub(crate) fn run_next_timer(&mut self, due: &mut DueTimers) -> Option<Trigger> {
-        let key = due.keys.next().filter(|_| !self.is_over())?;
+        let key = due.keys.next()?;
+        if self.is_over() {
+            return None;
+        }
         let action = self.core.timers.take(key)?;
         if let Some(recorded) = &self.recorded_timers {
             self.core.trace.add(|| TraceEvent::Timer(recorded.len()));

@@ -509,7 +509,11 @@ impl<S: 'static> Node<S> {
     ///
     /// Another thread may cause an earlier deadline; see [`set_waker`](Self::set_waker).
     pub fn deadline(&self) -> Option<Duration> {
-        self.core.deadline().filter(|_| !self.is_over())
+        if self.is_over() {
+            None
+        } else {
+            self.core.deadline()
+        }
     }
 
     /// Returns whether the node has ended itself: a handler panicked after

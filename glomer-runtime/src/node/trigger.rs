@@ -107,8 +107,11 @@ impl<S: 'static> Node<S> {
         } else {
             format!("the message {body} from {}", envelope.src)
         };
-        let kind = envelope.body.kind.as_deref();
-        let kind = kind.filter(|_| envelope.body.in_reply_to.is_none());
+        let kind = if envelope.body.in_reply_to.is_none() {
+            envelope.body.kind.as_deref()
+        } else {
+            None
+        };
         match kind.and_then(|kind| self.registry.handler(kind)) {
             Some(handler) => format!("{what} ({})", handler.function),
             None => what,

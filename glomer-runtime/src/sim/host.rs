@@ -411,7 +411,10 @@ impl Host {
     pub fn swap_output(&mut self, now: Duration, node: usize, output: &mut Output) {
         let member = &mut self.members[node];
         // The output of a paused node waits, too.
-        let Some(running) = member.node.as_mut().filter(|_| !member.paused) else {
+        if member.paused {
+            return output.clear();
+        }
+        let Some(running) = member.node.as_mut() else {
             return output.clear();
         };
         running.swap_output(output);
@@ -642,7 +645,10 @@ impl Host {
     /// Sets the alarm of a node after a tick or a line.
     fn update_alarm(&mut self, now: Duration, node: usize) {
         let member = &mut self.members[node];
-        let Some(running) = member.node.as_ref().filter(|_| !member.paused) else {
+        if member.paused {
+            return;
+        }
+        let Some(running) = member.node.as_ref() else {
             return;
         };
         let waiting = !running.is_idle() || member.disk.is_busy();

@@ -496,7 +496,11 @@ impl<T> Network<T> {
     /// Returns the connections of the network, if this link belongs to one.
     fn connection(&mut self, src: Address, dest: Address) -> Option<&mut Connections> {
         let has_one = self.connections.is_some() && self.is_between_servers(src, dest);
-        self.connections.as_mut().filter(|_| has_one)
+        if has_one {
+            self.connections.as_mut()
+        } else {
+            None
+        }
     }
 
     /// Drops an arriving message whose connection has broken, or breaks the connection that drops one.
@@ -911,7 +915,11 @@ impl<T: Clone> Network<T> {
             self.interceptions[index].how
         });
         let id = self.send_with_handling(now, src, dest, message, how);
-        self.last.arranged = arranged.map(Held).filter(|_| how != Handling::Usual);
+        self.last.arranged = if how == Handling::Usual {
+            None
+        } else {
+            arranged.map(Held)
+        };
         id
     }
 
@@ -1008,7 +1016,10 @@ impl<T: Clone> Network<T> {
         } else if let Some(held) = self.holds.queue_mut(sites) {
             held.push((late.saturating_add(latency), flight));
             self.last.is_held = true;
-        } else if let Some(latency) = again.filter(|_| !lost && !is_connected) {
+        } else if let Some(latency) = again
+            && !lost
+            && !is_connected
+        {
             let again = sent_late.saturating_add(latency);
             let copy = InFlight {
                 message: flight.message.clone(),

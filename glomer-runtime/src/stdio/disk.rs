@@ -50,7 +50,10 @@ impl NodeDisk {
     /// otherwise only the end of the process.
     #[cfg(feature = "disk")]
     pub(super) fn keep(&mut self, node: &AnyNode, output: &Output, syncs: bool) -> io::Result<()> {
-        let Some(store) = self.store.as_mut().filter(|_| output.has_writes()) else {
+        if !output.has_writes() {
+            return Ok(());
+        }
+        let Some(store) = self.store.as_mut() else {
             return Ok(());
         };
         let durability = if syncs {

@@ -59,9 +59,17 @@ impl Case {
         // Without its fault, a probability would apply during the whole run.
         let keeps = |fault: &str| drawn.has_fault(fault) || !self.has_fault(fault);
         let given = Case {
-            p_loss: self.p_loss.filter(|_| keeps(Loss.name())),
-            p_duplicate: self.p_duplicate.filter(|_| keeps(Duplicate.name())),
-            node_count: self.node_count.filter(|_| !self.swarm),
+            p_loss: if keeps(Loss.name()) {
+                self.p_loss
+            } else {
+                None
+            },
+            p_duplicate: if keeps(Duplicate.name()) {
+                self.p_duplicate
+            } else {
+                None
+            },
+            node_count: if self.swarm { None } else { self.node_count },
             rules: Rules {
                 drew_latency: drawn.latency.is_some(),
                 ..self.rules

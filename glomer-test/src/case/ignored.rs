@@ -261,7 +261,10 @@ impl Case {
         let warning = |(field, value, has_it): (&str, Option<String>, bool)| {
             let option = Style::Options.name(field);
             let name = style.name(field);
-            let value = value.filter(|_| !has_it)?;
+            if has_it {
+                return None;
+            }
+            let value = value?;
             Some(format!(
                 "the schedule was recorded with {option} {value}; without {name}, the replay may pass although \
                  its failure is not fixed"

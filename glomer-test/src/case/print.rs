@@ -111,10 +111,16 @@ impl Case {
         let case = Case {
             disk_latency: Some(Latency::default()),
             // The faults of the schedule have their probabilities.
-            p_loss: self.p_loss.filter(|_| !self.has_fault(Loss.name())),
-            p_duplicate: self
-                .p_duplicate
-                .filter(|_| !self.has_fault(Duplicate.name())),
+            p_loss: if self.has_fault(Loss.name()) {
+                None
+            } else {
+                self.p_loss
+            },
+            p_duplicate: if self.has_fault(Duplicate.name()) {
+                None
+            } else {
+                self.p_duplicate
+            },
             ..self.clone()
         };
         let calls = case
@@ -149,7 +155,11 @@ impl Case {
         if let Some(names) = &self.client_nodes {
             add("client-nodes", names.join(", "));
         }
-        let given = self.concurrency.filter(|_| plan.schedule.is_none());
+        let given = if plan.schedule.is_none() {
+            self.concurrency
+        } else {
+            None
+        };
         add(
             "concurrency",
             given.map_or(plan.setting.concurrency.to_string(), |clients| {

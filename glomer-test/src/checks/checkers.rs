@@ -69,10 +69,11 @@ pub(super) fn findings(
                 Finding::Rejected {
                     kind,
                     name: name(&reason.kind()),
-                    place: reason
-                        .place()
-                        .filter(|_| is_custom)
-                        .map(ToString::to_string),
+                    place: if is_custom {
+                        reason.place().map(ToString::to_string)
+                    } else {
+                        None
+                    },
                     all_dead: !faults.is_empty() && all_dead(span(run, reason))
                         || follows_power_loss(run, plan, reason),
                     reason: Box::new(reason.clone()),
@@ -137,10 +138,11 @@ fn failed_figures(verdict: &Verdict) -> Vec<String> {
 
 /// Returns whether the checker's reason rests on operations after the crash of all nodes that ended the run.
 pub(crate) fn follows_power_loss(run: &Run, plan: &Plan, reason: &Reason) -> bool {
-    let time = run
-        .epilogue
-        .power_loss
-        .filter(|_| run.epilogue.refuted.is_some());
+    let time = if run.epilogue.refuted.is_some() {
+        run.epilogue.power_loss
+    } else {
+        None
+    };
     // The checker of a final phase accepted everything before it, and may cite only the lost write.
     time.is_some_and(|time| {
         plan.workload.has_final_phase(&plan.setting) || time < span(run, reason).1

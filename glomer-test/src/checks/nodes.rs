@@ -29,10 +29,9 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
         .checked_states
         .iter()
         .find_map(|checked| checked.clone().err());
-    all.extend(
-        idle.filter(|_| run.unsettled.is_none())
-            .map(Finding::IdleInvariant),
-    );
+    if run.unsettled.is_none() {
+        all.extend(idle.map(Finding::IdleInvariant));
+    }
     let reported = |what: &str, remedy: Option<&str>| Finding::Reported {
         what: what.to_owned(),
         remedy: remedy.map(str::to_owned),

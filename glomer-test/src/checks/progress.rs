@@ -13,11 +13,11 @@ use crate::judge::finding::Finding;
 pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
     let unsettled = run.unsettled.clone().map(Finding::Unsettled);
     // If the user set a recovery time, a late value violates a guarantee.
-    let tolerated = run
-        .epilogue
-        .late
-        .as_ref()
-        .filter(|_| plan.given_recovery_time().is_none());
+    let tolerated = if plan.given_recovery_time().is_none() {
+        run.epilogue.late.as_ref()
+    } else {
+        None
+    };
     [
         unsettled,
         stuck_nodes(run, plan),
@@ -167,9 +167,11 @@ impl Symptom {
             }
             _ => (Scope::Node, since(&|_| true)),
         };
-        let replied = end
-            .completed
-            .filter(|_| Answer::new(last, end.completed) != Answer::Timeout);
+        let replied = if Answer::new(last, end.completed) == Answer::Timeout {
+            None
+        } else {
+            end.completed
+        };
         let ending = |request: &Request<'_>| Answer::new(request.invoked, request.completed);
         let alike = requests
             .iter()
@@ -203,9 +205,11 @@ impl Symptom {
             first_try: begun.time,
             last: last.clone(),
             error: replied.and_then(|request| request.error.clone()),
-            given_up: replied
-                .filter(|_| ending(end) == Answer::Unfinished)
-                .map(|op| op.time),
+            given_up: if ending(end) == Answer::Unfinished {
+                replied.map(|op| op.time)
+            } else {
+                None
+            },
             lacks: stuck.lacks.clone(),
             writes: stuck.writes.clone(),
             has_unique_value: stuck.has_unique_value,

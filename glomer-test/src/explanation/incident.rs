@@ -199,6 +199,8 @@ pub fn without_backtraces(errors: &str) -> String {
 pub(crate) fn explained_by(run: &Run, first: &Reason) -> Option<Incident> {
     let mut lines = first.lines_with_subjects().into_iter();
     let is_about_turn = lines.any(|(_, subjects)| subjects.contains(&Subject::FailedTurn));
-    let error = || first_error(run).filter(|_| is_about_turn);
-    run.violation.clone().or_else(error)
+    if run.violation.is_none() && is_about_turn {
+        return first_error(run);
+    }
+    run.violation.clone()
 }

@@ -159,9 +159,10 @@ impl Explanation {
         let missing = replies::missing(run, is_unavailable);
         let malformed = replies::malformed(&run.history, &cast, is_unavailable);
         // After an early end, operations lack replies anyway.
-        let unusable = missing.into_iter().chain(malformed);
-        why.reasons
-            .splice(0..0, unusable.filter(|_| run.problem.is_none()));
+        if run.problem.is_none() {
+            why.reasons
+                .splice(0..0, missing.into_iter().chain(malformed));
+        }
         follow_values(&mut why.reasons, run, workload);
         let cited = why.reasons.iter().flat_map(Reason::operations);
         let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());

@@ -61,7 +61,10 @@ pub(super) fn with_last_lines(
     let stderr = &run.journal.stderr;
     // A panic has a reason of its own.
     let has_panicked = stderr.panics.iter().any(|panic| panic.node == node);
-    let Some(lines) = stderr.last_lines.get(node).filter(|_| !has_panicked) else {
+    if has_panicked {
+        return reason;
+    }
+    let Some(lines) = stderr.last_lines.get(node) else {
         return reason;
     };
     let cast = plan.setting.cast();

@@ -79,8 +79,8 @@ pub(super) fn stuck(
                 cited(first, symptom, &requests)
             );
             let mut pairs = run.pairs().into_iter();
-            let ended =
-                pairs.find_map(|(begun, ended)| ended.filter(|_| begun.index == first.index));
+            let pair = pairs.find(|(begun, _)| begun.index == first.index);
+            let ended = pair.and_then(|(_, ended)| ended);
             with_last_event(
                 reason.because(text, [first.index]),
                 first,

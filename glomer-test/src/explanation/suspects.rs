@@ -62,7 +62,10 @@ impl Explanation {
     pub(crate) fn suspects(&self, run: &Run, plan: &Plan) -> Vec<Suspect> {
         let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
-        let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
+        if !is_wanted {
+            return Vec::new();
+        }
+        let Some(reason) = self.reasons.get(self.decisive) else {
             return Vec::new();
         };
         let messages = Suspects::new(reason, run, plan);

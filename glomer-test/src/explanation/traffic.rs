@@ -99,8 +99,12 @@ impl Turn {
             let is_immediate = causes.contains(&request);
             causes.retain(|cause| !is_immediate && !all[*cause].involves_client());
         }
-        let timers = self.timers.iter().filter(|_| !self.has_delivery);
-        (causes, timers.copied().collect())
+        let timers = if self.has_delivery {
+            Vec::new()
+        } else {
+            self.timers.clone()
+        };
+        (causes, timers)
     }
 }
 

@@ -17,7 +17,10 @@ const MAX_SHOWN: usize = 2;
 impl Explanation {
     /// Adds the errors that are nearest to the first reason.
     pub(crate) fn quote_errors(&mut self, run: &Run) {
-        let Some(first) = self.reasons.first().filter(|_| !run.unhandled.is_empty()) else {
+        if run.unhandled.is_empty() {
+            return;
+        }
+        let Some(first) = self.reasons.first() else {
             return;
         };
         for (event, delivery) in nearest(run, first) {

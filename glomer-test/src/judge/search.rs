@@ -111,7 +111,9 @@ impl Tally {
 
     /// Returns why the runs so far are inconclusive, although none of them failed.
     pub fn shows_too_little(&self) -> Option<Shortfall> {
-        if let Some(seed) = self.empty_baseline.filter(|_| !self.has_failure) {
+        if let Some(seed) = self.empty_baseline
+            && !self.has_failure
+        {
             return Some(Shortfall::EmptyBaseline { seed });
         }
         // The few operations of a schedule need not let each function succeed.
@@ -143,7 +145,11 @@ impl Tally {
     pub(crate) fn tolerated(&self) -> Option<Shortfall> {
         let is_accepted =
             self.rules.tolerates_unknown || self.is_independent() && self.empty_baseline.is_none();
-        self.shows_too_little().filter(|_| is_accepted)
+        if is_accepted {
+            self.shows_too_little()
+        } else {
+            None
+        }
     }
 
     fn is_independent(&self) -> bool {

@@ -169,9 +169,12 @@ impl Judged {
                 format!("{what}; in a replay, that can happen to correct nodes")
             }),
         });
-        let ended = run.node_errors.ended.iter();
-        let ended = ended.filter(|_| self.rules.errors == ErrorRule::Tolerate);
-        let ended = ended.map(|node| {
+        let ended = if self.rules.errors == ErrorRule::Tolerate {
+            run.node_errors.ended.as_slice()
+        } else {
+            &[]
+        };
+        let ended = ended.iter().map(|node| {
             format!(
                 "{node} ended after a panic, as `end_on_panic` or a part demands; it stays down \
                  unless a fault restarts it, and checks of states skip it"

@@ -63,15 +63,15 @@ impl Results {
     #[must_use]
     pub fn with_closed_map(mut self) -> Results {
         let warnings = Edn::vector(self.warnings.iter().map(String::as_str));
+        let delivery = if self.validity == Validity::True {
+            self.delivery.map(Edn::from)
+        } else {
+            None
+        };
         let last = [
             (WARNINGS, (!self.warnings.is_empty()).then_some(warnings)),
             (WHY, self.why.to_edn()),
-            (
-                "delivery",
-                self.delivery
-                    .filter(|_| self.validity == Validity::True)
-                    .map(Edn::from),
-            ),
+            ("delivery", delivery),
             ("valid?", Some(self.validity.into())),
         ];
         for (key, value) in last {
@@ -195,8 +195,11 @@ impl Results {
             why: judged.explanation(run, plan),
             asked_nothing: judged.asked_nothing(),
             delivery: hides.then_some(STALE_READS_MAY_HIDE),
-            messages_per_operation: per_operation(run.journal.servers(), invocations(run))
-                .filter(|_| !lacks_messages(run)),
+            messages_per_operation: if lacks_messages(run) {
+                None
+            } else {
+                per_operation(run.journal.servers(), invocations(run))
+            },
             map,
         }
     }

@@ -324,8 +324,10 @@ impl Tested {
     /// Returns the problem that ended the run, unless its reason says all about it.
     #[doc(hidden)]
     pub fn detailed_problem(&self) -> Option<&Problem> {
-        let problem = self.run.problem.as_ref();
-        problem.filter(|_| !self.has_reason(Kind::BrokenInvariant))
+        if self.has_reason(Kind::BrokenInvariant) {
+            return None;
+        }
+        self.run.problem.as_ref()
     }
 
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.

@@ -195,7 +195,11 @@ impl Search<'_> {
         step.of_its_kind = self.summary().add(&step.tested);
         step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
-        let replays = Replays::new(&step.tested, self.nodes).filter(|_| step.is_shrunk);
+        let replays = if step.is_shrunk {
+            Replays::new(&step.tested, self.nodes)
+        } else {
+            None
+        };
         let smallest = replays.map(|replays| replays.smallest()).transpose();
         step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
         locked(observer).examined(&mut step)?;

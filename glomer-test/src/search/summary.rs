@@ -177,16 +177,18 @@ impl Summary {
             all.and_modify(|all| all.add(fault))
                 .or_insert_with(|| fault.clone());
         }
-        let errors = tested.run.node_errors.causes.iter();
-        let errors = errors
-            .filter(|_| rules.errors == ErrorRule::Warn)
-            .map(|cause| {
-                format!(
-                    "{} reported an error: {}",
-                    cause.node,
-                    without_backtraces(&cause.sample)
-                )
-            });
+        let causes = if rules.errors == ErrorRule::Warn {
+            tested.run.node_errors.causes.as_slice()
+        } else {
+            &[]
+        };
+        let errors = causes.iter().map(|cause| {
+            format!(
+                "{} reported an error: {}",
+                cause.node,
+                without_backtraces(&cause.sample)
+            )
+        });
         let warnings = tested.results.warnings.iter().cloned().chain(errors);
         // Checkers and nodes give their warnings as sentences.
         count(
@@ -200,7 +202,10 @@ impl Summary {
                 .get_or_insert_default()
                 .add(seed, why.to_owned());
         }
-        let Some(failure) = tested.identity().filter(|_| tested.has_failed()) else {
+        if !tested.has_failed() {
+            return 0;
+        }
+        let Some(failure) = tested.identity() else {
             return 0;
         };
         let alike = self.failures.entry(failure).or_default();
@@ -228,7 +233,9 @@ impl Summary {
         });
         self.lacks_recovery |= answers.lacks_final;
         all.runs += 1;
-        if let Some(reason) = tested.reasons().next().filter(|_| seed <= all.seed) {
+        if let Some(reason) = tested.reasons().next()
+            && seed <= all.seed
+        {
             (all.seed, all.reason) = (seed, reason.headline().to_owned());
         }
         all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
@@ -504,10 +511,11 @@ impl Summary {
         }
         let most_frequent = by_frequency(&self.caveats).first().copied();
         let Some(group) = stuck.or(self.first_caveat(Kind::Panic)).or(most_frequent) else {
-            let unrepeatable = self
-                .unrepeatable
-                .as_ref()
-                .filter(|_| self.role == Role::Search);
+            let unrepeatable = if self.role == Role::Search {
+                self.unrepeatable.as_ref()
+            } else {
+                None
+            };
             let idle = self.idle_faults().next().map(idle);
             return idle
                 .or(unrepeatable

@@ -173,15 +173,16 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
         event: name,
         time: Some(event.time),
         id: Some(event.id),
-        operation: journal
-            .operation_of(event.id)
-            .filter(|_| event.kind == EventKind::Send),
-        because: journal
-            .causes
-            .sent
-            .get(&event.id)
-            .filter(|_| event.kind == EventKind::Send)
-            .cloned(),
+        operation: if event.kind == EventKind::Send {
+            journal.operation_of(event.id)
+        } else {
+            None
+        },
+        because: if event.kind == EventKind::Send {
+            journal.causes.sent.get(&event.id).cloned()
+        } else {
+            None
+        },
         ignored: event.kind == EventKind::Recv && journal.causes.ignored.contains(&event.id),
         cause: match event.kind {
             EventKind::Drop(Dropped::Loss) if journal.is_disconnected(event.id) => Some(CONNECTION),

@@ -59,9 +59,11 @@ impl Tests {
     /// Returns one line that says what the runs examined, such as `100 runs: 18,204 operations, 412 faults
     /// (partition), 96,300 states checked by 2 invariants; 3 runs inconclusive`.
     pub fn evidence(&self) -> String {
-        match self.coverage.as_ref().filter(|_| self.refused.is_none()) {
-            Some(coverage) => format!("{}; {coverage}", self.summary.evidence()),
-            None => self.summary.evidence(),
+        match self.coverage.as_ref() {
+            Some(coverage) if self.refused.is_none() => {
+                format!("{}; {coverage}", self.summary.evidence())
+            }
+            _ => self.summary.evidence(),
         }
     }
 

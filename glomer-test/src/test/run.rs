@@ -159,15 +159,19 @@ impl Test {
         let mut tests = self.conclude(nodes, summary, last, |seed| {
             case.of_seed(&self.workload, seed)
         })?;
-        if let Some(seed) = chosen.filter(|_| tests.summary.total() > 1) {
+        if let Some(seed) = chosen
+            && tests.summary.total() > 1
+        {
             tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} is inconclusive, so the test continued with its other seeds"));
         }
         if let Some(tested) = &tests.refused {
             let case = &tested.case;
             let drawn = &mut tests.drawn;
-            let max = case
-                .turn_latency_of(&tested.plan)
-                .filter(|_| case.turn_latency.is_none());
+            let max = if case.turn_latency.is_none() {
+                case.turn_latency_of(&tested.plan)
+            } else {
+                None
+            };
             drawn.clone_from(&case.drawn);
             drawn.extend(max.map(|max| format!("turn latency up to {} ms", millis(max))));
             drawn.extend(tested.run.described_choices());
@@ -193,10 +197,10 @@ impl Test {
             refused = Some(tested.noting(format!("The test fails because {shortfall}.")));
         }
         // The explanation of the whole run says this itself.
-        let explained = refused
-            .as_ref()
-            .filter(|_| !matches!(shrunk, Some(Some(Ok(_)))))
-            .map(|tested| tested.seed);
+        let explained = match shrunk {
+            Some(Some(Ok(_))) => None,
+            _ => refused.as_ref().map(|tested| tested.seed),
+        };
         let unrepeatable = summary
             .unrepeatable
             .iter()

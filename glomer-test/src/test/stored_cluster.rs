@@ -210,8 +210,11 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
         journal.record(nanos(entry.at), kind, id, &src, &dest, &body);
     }
     // Timers without the messages around them would mislead.
-    let first = failed.journal.entries().next().map(|entry| entry.at);
-    let first = first.filter(|_| failed.journal.forgotten() > 0);
+    let first = if failed.journal.forgotten() > 0 {
+        failed.journal.entries().next().map(|entry| entry.at)
+    } else {
+        None
+    };
     for (at, node, timer) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
         journal.add_fired_timer(nanos(*at), failed.nodes[*node].clone(), timer);
     }

@@ -209,8 +209,11 @@ impl<const MISTAKE: u8, const ORDER: u8> Replica for Map<MISTAKE, ORDER> {
     }
 
     fn value(&self) -> Self::Value {
-        let writes = self.writes.iter().filter(|_| MISTAKE != HIDES_ITS_VALUE);
-        writes
+        if MISTAKE == HIDES_ITS_VALUE {
+            return Self::Value::default();
+        }
+        self.writes
+            .iter()
             .filter_map(|(key, write)| Some((*key, write.1?)))
             .collect()
     }

@@ -144,7 +144,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         args: case.args.clone(),
     };
     // In a challenge, the error of a node is the failure.
-    if let Some(stored) = stored.as_ref().filter(|_| !is_of_test) {
+    if let Some(stored) = stored.as_ref()
+        && !is_of_test
+    {
         case.rules.errors = stored.case.rules.errors;
     }
     let output = Output {
@@ -164,9 +166,15 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     }
     if tested.ending() == Ending::Valid {
         let is_unsettled = stored.is_some_and(|stored| stored.run.unsettled.is_some());
-        let unsettled = summary.reason.as_ref().filter(|_| is_unsettled);
+        let unsettled = if is_unsettled {
+            summary.reason.as_ref()
+        } else {
+            None
+        };
         let failure = summary.objections.first().or(unsettled);
-        if let Some(failure) = failure.filter(|_| is_of_test) {
+        if let Some(failure) = failure
+            && is_of_test
+        {
             return Err(io::Error::other(format!(
                 "{}: the checkers accept this run with the program. Only the test objected, and the \
                  command cannot run its code: {failure}",

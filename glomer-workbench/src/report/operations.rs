@@ -70,8 +70,10 @@ pub(super) fn operations(history: &History) -> Vec<Pair<'_>> {
             completion,
             key: if are_keys_beside {
                 Some(invocation.key().unwrap_or(&Edn::Nil))
+            } else if are_keys_within {
+                key_within(invocation)
             } else {
-                key_within(invocation).filter(|_| are_keys_within)
+                None
             },
         })
         .collect()

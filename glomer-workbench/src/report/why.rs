@@ -41,7 +41,11 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     for reason in why.reasons() {
         // The change that saves the run is about the decisive reason. Its button copies the command.
         let has_remedy = reasons.len() == why.decisive && !run.replay.is_empty();
-        let remedy = why.remedy.as_ref().filter(|_| has_remedy);
+        let remedy = if has_remedy {
+            why.remedy.as_ref()
+        } else {
+            None
+        };
         reasons.push(reason_view(reason, shown, remedy));
     }
     html! {
@@ -164,9 +168,9 @@ fn linked(text: &str, moment: Option<&str>) -> Markup {
     parts.push((&text[done..], None));
     html! {
         @for (position, (text, operation)) in parts.into_iter().enumerate() {
-            @match moment.filter(|_| position == 0 && !text.is_empty()) {
-                Some(moment) => a.moment href=(moment) title="Show this moment" { (printable(text)) },
-                None => { (printable(text)) }
+            @match moment {
+                Some(moment) if position == 0 && !text.is_empty() => a.moment href=(moment) title="Show this moment" { (printable(text)) },
+                _ => { (printable(text)) }
             }
             @if let Some(operation) = operation { a href={ "#op-" (operation[1 + OPERATION.len()..]) } { (operation) } }
         }

@@ -34,12 +34,14 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
                     net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip)
                 }
             }
-            for ms in timers.iter().filter(|_| !is_lost) {
-                net.0.add_timer(TimerEvent {
-                    time: ms * 1_000_000,
-                    node: "n0".to_owned(),
-                    what: "the end of a sleep".to_owned(),
-                });
+            if !is_lost {
+                for ms in timers {
+                    net.0.add_timer(TimerEvent {
+                        time: ms * 1_000_000,
+                        node: "n0".to_owned(),
+                        what: "the end of a sleep".to_owned(),
+                    });
+                }
             }
             parts.journal = net.0;
             parts.states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);

@@ -22,13 +22,16 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     for run in trial.runs() {
         check_counts(run, tally);
         let lists = [&run.results, &run.summary].map(|json| list(&json["warnings"]));
-        let stored = lists.into_iter().flatten().filter_map(Value::as_str);
+        let mut warnings: BTreeSet<&str> = lists
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .collect();
         // Some warnings are only in the terminal.
-        let printed = outcome
-            .text
-            .lines()
-            .filter(|_| case.way == Way::Run && trial.runs().count() == 1);
-        check_warnings(run, stored.chain(printed).collect(), tally);
+        if case.way == Way::Run && trial.runs().count() == 1 {
+            warnings.extend(outcome.text.lines());
+        }
+        check_warnings(run, warnings, tally);
     }
     if matches!(case.way, Way::Search | Way::Test) {
         let repeats = !terminal::reports_nondeterminism(&outcome.text);

@@ -43,7 +43,8 @@ impl Trial<'_> {
             .iter()
             .flat_map(|run| run.smallest.as_deref());
         let is_described = !self.case.has("json") && !self.case.has("results");
-        all.next().filter(|_| all.next().is_none() && is_described)
+        let first = all.next()?;
+        (all.next().is_none() && is_described).then_some(first)
     }
 
     /// Returns the diagram of the [`smallest`](Trial::smallest) run.

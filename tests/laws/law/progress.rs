@@ -28,10 +28,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     case.options.retain(|name, _| !dropped.contains(name));
     case.give_each_node_a_client();
     let rng: Rng = trial.rng("progress");
-    let node: &str = rng
-        .choose(case.client_nodes())
-        .filter(|_| rng.chance(0.7))
-        .map_or("all", |node| node);
+    let node: &str = match rng.choose(case.client_nodes()) {
+        Some(node) if rng.chance(0.7) => node,
+        _ => "all",
+    };
     let is_stuck = rng.chance(0.6);
     let flaw: String = if is_stuck {
         // The checker of registers takes error 20 for a result.

@@ -52,11 +52,13 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
 /// invariant. Its nodes may end before they read them.
 fn cut_turn(trial: &Trial<'_>, run: &Stored) -> Vec<u64> {
     let ended_early: bool = trial.outcome.code == 255 || !run.results["problem"].is_null();
+    if !ended_early {
+        return Vec::new();
+    }
     let received = run
         .events
         .iter()
         .filter(|event| event["event"] == "receive");
-    let received = received.filter(|_| ended_early);
     let last: Option<i64> = received.clone().map(time).max();
     let cut = received.filter(|event| Some(time(event)) == last);
     cut.map(|event| number(&event["id"])).collect()

@@ -101,8 +101,10 @@ fn commit_offsets(_: &Logs, offsets: BTreeMap<String, u64>) {}
 
 #[handler("list_committed_offsets", reply = "offsets")]
 fn list_committed_offsets(node: &Logs, keys: Vec<String>) -> BTreeMap<String, u64> {
-    let keys = keys.into_iter().filter(|_| node.flaw == Flaw::Invents);
-    keys.map(|key| (key, 40)).collect()
+    if node.flaw != Flaw::Invents {
+        return BTreeMap::new();
+    }
+    keys.into_iter().map(|key| (key, 40)).collect()
 }
 
 fn kafka(nodes: usize) -> Test {

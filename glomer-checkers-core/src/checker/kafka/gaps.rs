@@ -223,16 +223,18 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                 last.values_mut()
                     .for_each(|position| position.had_timeout = true);
             }
-            for (key, messages) in side.messages(event).iter().filter(|_| counts) {
-                if let Some(message) = messages.last() {
-                    let position = Position {
-                        event: index,
-                        value: message.value,
-                        had_empty_poll: false,
-                        had_failed_poll: false,
-                        had_timeout: false,
-                    };
-                    last.insert(*key, position);
+            if counts {
+                for (key, messages) in side.messages(event).iter() {
+                    if let Some(message) = messages.last() {
+                        let position = Position {
+                            event: index,
+                            value: message.value,
+                            had_empty_poll: false,
+                            had_failed_poll: false,
+                            had_timeout: false,
+                        };
+                        last.insert(*key, position);
+                    }
                 }
             }
         }

@@ -44,9 +44,12 @@ pub(super) fn logs(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Ve
         }
     };
     for (event, transaction) in transactions(events) {
-        let committed = facts.must_have_committed(event, transaction);
-        let sends = transaction.sends.iter().filter(|_| committed);
-        for (key, messages) in sends.chain(&transaction.polls) {
+        if facts.must_have_committed(event, transaction) {
+            for (key, messages) in &transaction.sends {
+                messages.iter().for_each(|message| note(*key, message));
+            }
+        }
+        for (key, messages) in &transaction.polls {
             messages.iter().for_each(|message| note(*key, message));
         }
     }

@@ -430,7 +430,11 @@ impl Findings {
         if verdict.validity() == Validity::True || verdict.error().is_some() {
             return verdict;
         }
-        let future_read = future_read(txns, &self.cases).filter(|_| self.found_by_isolation);
+        let future_read = if self.found_by_isolation {
+            future_read(txns, &self.cases)
+        } else {
+            None
+        };
         // The order of versions assumes that a transaction writes after its reads of a key.
         let is_reliable = |case: &&Case| {
             let is_inferred =
@@ -484,8 +488,12 @@ impl Findings {
                  unknown at best"
             )
         });
-        let unproved = self.unproved.iter().filter(|_| self.anomalies.is_empty());
-        unchecked.chain(unproved.cloned())
+        let unproved = if self.anomalies.is_empty() {
+            self.unproved.as_slice()
+        } else {
+            &[]
+        };
+        unchecked.chain(unproved.iter().cloned())
     }
 
     pub(super) fn verdict(&self, valid: Validity) -> Verdict {
@@ -566,7 +574,7 @@ fn cases(
     let mut cases: Vec<Case> = found
         .iter()
         .map(|(kind, cases)| {
-            let theirs = anomalies.get(kind).filter(|_| kind != "internal");
+            let theirs = if kind == "internal" { None } else { anomalies.get(kind) };
             Case {
                 kind: kind.clone(),
                 count: cases.len(),

@@ -63,7 +63,11 @@ impl RegisterSearch {
         let from_null = from_null.as_ref().map(|all| TxnHistory::new(all, "w"));
         let txns = from_null.as_ref().unwrap_or(&whole);
         let is_proved = matches!(self.searched, Searched::Proved);
-        let confusion = txns.confused_registers().filter(|_| !is_proved);
+        let confusion = if is_proved {
+            None
+        } else {
+            txns.confused_registers()
+        };
         let reduced = without_ambiguous_reads(txns.transactions());
         let reduced = reduced.as_ref().map(|rest| TxnHistory::new(rest, "w"));
         let txns = reduced.as_ref().unwrap_or(txns);

@@ -472,7 +472,9 @@ impl<'a> Accesses<'a> {
                 } else {
                     guarantee.keeps_causes()
                 };
-                if let Some(had) = had.filter(|_| keeps || everywhere) {
+                if let Some(had) = had
+                    && (keeps || everywhere)
+                {
                     later.entry(had).or_default().push(index);
                 }
             } else if let Some(&now) = self.seen_by(index).first()
@@ -563,7 +565,9 @@ impl<'a> Accesses<'a> {
             let began = transaction.invocation.at;
             moments.push((began, began, None, first));
             let end = transaction.completion.as_ref();
-            if let Some(end) = end.filter(|_| is_ok(transaction)) {
+            if let Some(end) = end
+                && is_ok(transaction)
+            {
                 moments.push((end.at, began, Some(next - 1), first));
             }
             first = next;

@@ -166,8 +166,13 @@ impl Registers {
     }
 
     fn are_same(&self, one: &Edn, other: &Edn) -> bool {
-        let number =
-            |value: &Edn| integer(value).filter(|_| !self.is_literal || value.name().is_none());
+        let number = |value: &Edn| {
+            if !self.is_literal || value.name().is_none() {
+                integer(value)
+            } else {
+                None
+            }
+        };
         one == other
             || self.has_computed_values && number(one).is_some_and(|n| number(other) == Some(n))
     }

@@ -71,7 +71,11 @@ pub(super) fn with_versions(
             op: Versioned {
                 op: operation.op.clone(),
                 expected,
-                returned: returned.filter(|_| operation.output().is_some()),
+                returned: if operation.output().is_some() {
+                    returned
+                } else {
+                    None
+                },
                 is_refused: operation.outcome == Outcome::Fail
                     && expected.is_some()
                     && error_name(operation) == Some(REFUSED),
@@ -136,7 +140,8 @@ impl Model for Versions {
         let before = agreed(*version, op.expected)?;
         let value = self.values.step(value, &op.op, output)?;
         let after = match (before, op.returned) {
-            _ if value.0.is_nil() => agreed(Some(0), op.returned.filter(|_| op.is_read()))?,
+            _ if value.0.is_nil() && op.is_read() => agreed(Some(0), op.returned)?,
+            _ if value.0.is_nil() => Some(0),
             _ if op.is_read() => agreed(before, op.returned)?,
             (Some(before), _) if self.rises_by_one => Some(before.checked_add(1)?),
             (Some(before), Some(after)) if after <= before => return None,
@@ -156,7 +161,8 @@ impl Model for Versions {
     }
 
     fn words(&self, op: &Versioned, output: Option<&KeyedOutput>) -> String {
-        let mut words = self.values.words(&op.op, output.filter(|_| !op.is_refused));
+        let accepted = if op.is_refused { None } else { output };
+        let mut words = self.values.words(&op.op, accepted);
         if let Some(version) = op.expected {
             words += &format!(" if its version is {version}");
         }

@@ -157,7 +157,10 @@ impl Conditions {
     pub(super) fn guess_about_empty(&self, mapping: &Mapping<'_>) -> Option<Guess> {
         // A key that is always null is not in use.
         let is_used = mapping.column(Field::Expected)?.count > 0;
-        let (first, value) = self.first_empty.as_ref().filter(|_| is_used)?;
+        if !is_used {
+            return None;
+        }
+        let (first, value) = self.first_empty.as_ref()?;
         let word = word_of(value);
         let readings = vec![
             Reading::new(Effect::None, "such a write has none").word("write", &word),
@@ -254,7 +257,9 @@ pub(super) fn versions(mapping: &Mapping<'_>) -> Option<Guess> {
         }
     }
     let mut readings = vec![reading, ignoring];
-    if let Some(Column { name, .. }) = returned.filter(|_| !is_paired) {
+    if let Some(Column { name, .. }) = returned
+        && !is_paired
+    {
         let returning = Reading::new(Effect::None, "each write returns its new version");
         readings.insert(1, returning.field("version", name).field("expected", ""));
     }

@@ -231,9 +231,11 @@ fn trials<'a>(monotone: &Trial<'a>, others: &Trial<'a>, is_invalid: bool) -> Vec
     }
     // A log with one unusual name often has another, and only both together may explain it.
     let firsts = &others[..others.len().min(MAX_PAIRED)];
-    for (position, one) in firsts.iter().enumerate().filter(|_| is_invalid) {
-        let partners = firsts[..position].iter().filter(|other| other.0 != one.0);
-        trials.extend(partners.map(|other| [&[*other, *one], &monotone[..]].concat()));
+    if is_invalid {
+        for (position, one) in firsts.iter().enumerate() {
+            let partners = firsts[..position].iter().filter(|other| other.0 != one.0);
+            trials.extend(partners.map(|other| [&[*other, *one], &monotone[..]].concat()));
+        }
     }
     trials
 }

@@ -442,7 +442,11 @@ impl<'a> Mapping<'a> {
             let is_free = !self.is_used(column) && self.may_hold(field, column);
             // A table has no column `output` around `output.value`.
             let is_inner = field == Field::Result && INNER.contains(&column.key());
-            let key = column.flattened_from().filter(|_| is_inner);
+            let key = if is_inner {
+                column.flattened_from()
+            } else {
+                None
+            };
             let rank = field.rank(column.key()).or_else(|| field.rank(key?));
             // A variant is a word under any name, and never data.
             let rank = match field {
@@ -450,7 +454,7 @@ impl<'a> Mapping<'a> {
                 Field::Type | Field::F | Field::Outcome => rank.or(Some(usize::MAX)),
                 _ => None,
             };
-            Some((rank.filter(|_| is_free)?, *column))
+            is_free.then_some((rank?, *column))
         });
         let mut ranked: Vec<(usize, &Column)> = ranked.collect();
         ranked.sort_by_key(|(rank, _)| *rank);
@@ -667,7 +671,7 @@ impl<'a> Mapping<'a> {
                 )));
             }
             let unit = stated(field, column).or(shown);
-            let unit = unit.or_else(|| column_unit(column).filter(|_| are_dates));
+            let unit = unit.or_else(|| if are_dates { column_unit(column) } else { None });
             if unit.is_none() && has_stamps && column.times.has_numbers() {
                 return Err(unknown(field, column, "timestamps"));
             }

@@ -166,7 +166,11 @@ impl Field {
                 .filter(|word| !is_noise(word))
                 .collect();
             let rank = position(if stem.is_empty() { "time" } else { &stem });
-            rank.filter(|_| self.is_time()).map(|rank| rank + 100)
+            if self.is_time() {
+                rank.map(|rank| rank + 100)
+            } else {
+                None
+            }
         })
     }
 }

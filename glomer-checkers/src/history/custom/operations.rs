@@ -96,10 +96,11 @@ impl<'a> Operations<'a> {
         let is_start = mapping.form == Form::StartsAndEnds && mapping.is_start(&type_word);
         let is_end = mapping.form == Form::StartsAndEnds && !is_start;
         // The end may repeat nothing of the start.
-        let f = mapping
-            .named
-            .function(&f_word)
-            .filter(|_| !is_end || !f_word.is_empty());
+        let f = if is_end && f_word.is_empty() {
+            None
+        } else {
+            mapping.named.function(&f_word)
+        };
         if self.is_about_fault(entry, f.as_deref(), &type_word) {
             self.left_out.get_or_insert((0, location)).0 += 1;
             return Ok(());
@@ -279,11 +280,12 @@ impl<'a> Operations<'a> {
         let time =
             time.ok_or_else(|| format!("has the {} {value}, which is not a time", field.name()))?;
         let unit = self.mapping.shown_unit(field);
-        let text =
-            match unit.filter(|_| field == Field::Duration && Time::from_edn(value).is_some()) {
-                Some(unit) => format!("{} {unit}", time_text(value)),
-                None => time_text(value).into_owned(),
-            };
+        let text = match unit {
+            Some(unit) if field == Field::Duration && Time::from_edn(value).is_some() => {
+                format!("{} {unit}", time_text(value))
+            }
+            _ => time_text(value).into_owned(),
+        };
         Ok(Some((time, text)))
     }
 
@@ -381,7 +383,9 @@ impl<'a> Operations<'a> {
             end_timeouts(&mut self.whole);
         }
         let ties = ties(&self.whole);
-        caveats.extend(lack_of_order(&self.whole, &ties).filter(|_| mapping.form != Form::Ends));
+        if mapping.form != Form::Ends {
+            caveats.extend(lack_of_order(&self.whole, &ties));
+        }
         warnings.extend_from_slice(&caveats);
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),
@@ -431,9 +435,11 @@ impl<'a> Operations<'a> {
         let back = halves
             .windows(2)
             .find(|pair| pair[1].0.time < pair[0].0.time);
-        let back = back
-            .filter(|_| self.timeless.is_none())
-            .map(|pair| self.origins.location(pair[1].0.index));
+        let back = if self.timeless.is_none() {
+            back.map(|pair| self.origins.location(pair[1].0.index))
+        } else {
+            None
+        };
         if back.is_some() {
             sort_by_time(&mut halves);
         }
@@ -443,7 +449,11 @@ impl<'a> Operations<'a> {
                 .location(origin)
                 .error(format!("{message}. {advice}"))
         })?;
-        let timeless = self.timeless.filter(|_| self.mapping.has(Field::Time));
+        let timeless = if self.mapping.has(Field::Time) {
+            self.timeless
+        } else {
+            None
+        };
         let timeless = timeless
             .map(|location| format!("{location} has no time, so the order of the file counts"));
         Ok(back.map(ordered_by_time).or(timeless))

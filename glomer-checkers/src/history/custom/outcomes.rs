@@ -259,7 +259,11 @@ impl<'a> Outcomes<'a> {
 
     /// Returns the result of a `cas`, if that is a flag.
     pub(super) fn answer(&self, end: &Op) -> Option<bool> {
-        self.said[end.index].answer.filter(|_| is_conditional(end))
+        if is_conditional(end) {
+            self.said[end.index].answer
+        } else {
+            None
+        }
     }
 
     pub(super) fn count_without_end(&mut self) {
@@ -345,7 +349,9 @@ impl<'a> Outcomes<'a> {
         if f == "cas" && (meaning == Meaning::Declined || is_missed) {
             end.error = Some(Edn::vector([Edn::kw(REFUSED)]));
         }
-        if let Some(found) = found.filter(|_| end.kind == OpType::Ok) {
+        if let Some(found) = found
+            && end.kind == OpType::Ok
+        {
             end.value = Edn::kw(if found { HAD_VALUE } else { HAD_NO_VALUE });
         } else if said.found == Some(true) && !is_reader(f) && end.kind == OpType::Ok {
             dropped.insert((Field::Found, end.f.clone()));
@@ -394,7 +400,11 @@ impl<'a> Outcomes<'a> {
     fn guesses_about_refusals(&self) -> impl Iterator<Item = Guess> {
         // Go omits `false`.
         let has = |answer| self.answers.contains_key(&Some(answer));
-        let silent = self.answers.get(&None).filter(|_| has(true) && !has(false));
+        let silent = if has(true) && !has(false) {
+            self.answers.get(&None)
+        } else {
+            None
+        };
         let groups = [
             (Some(&self.unclear), Effect::Tightens),
             (silent, Effect::Changes),
@@ -563,10 +573,8 @@ impl<'a> Outcomes<'a> {
                     when(writes && is_unclear || is_of_cas, Effect::Changes),
                     FAIL,
                 );
-                (
-                    "success",
-                    [Some(ok), Some(info), Some(fail), nil.filter(|_| is_unclear)],
-                )
+                let nil = if is_unclear { nil } else { None };
+                ("success", [Some(ok), Some(info), Some(fail), nil])
             }
         };
         let readings = readings.into_iter().flatten();
@@ -588,9 +596,10 @@ impl<'a> Outcomes<'a> {
 
     /// Returns the guess about results such as 1 and `true`, which may only mean success.
     fn guess_about_deletions(&self) -> Option<Guess> {
-        let first = self
-            .first_deletion
-            .filter(|_| self.mapping.lacks(Field::Found))?;
+        if !self.mapping.lacks(Field::Found) {
+            return None;
+        }
+        let first = self.first_deletion?;
         let name = &self.mapping.column(Field::Result)?.name;
         Some(Guess::new(
             format!(

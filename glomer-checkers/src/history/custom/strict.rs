@@ -104,7 +104,11 @@ impl Strict {
     /// Notes a start or an end, and returns its origin.
     fn origin(&mut self, location: Location, name: &str, value: &Edn) -> Result<usize, String> {
         let is_stamp = (value.name()).is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok());
-        let time = Time::from_edn(value).filter(|_| is_stamp || value.name().is_none());
+        let time = if is_stamp || value.name().is_none() {
+            Time::from_edn(value)
+        } else {
+            None
+        };
         let time = time.ok_or_else(|| wrong(name, value, "a number or a timestamp of RFC 3339"))?;
         if !self.times.is_empty() && self.range.has_stamps != is_stamp {
             return Err("either all times must be numbers, or all timestamps".to_owned());

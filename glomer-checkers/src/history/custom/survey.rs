@@ -72,7 +72,11 @@ impl Column {
 
     /// Returns the key of the map around the values, if a table has flattened that map.
     pub(super) fn flattened_from(&self) -> Option<&str> {
-        self.outer_keys().next().filter(|_| self.path.len() == 1)
+        if self.path.len() == 1 {
+            self.outer_keys().next()
+        } else {
+            None
+        }
     }
 
     pub(super) fn is_within(&self, outer: &Column) -> bool {

@@ -53,7 +53,11 @@ impl TimeRange {
         };
         let (least, greatest) = self.numbers?;
         let are_close = (date(greatest)? - date(least)?).abs() < LONGEST;
-        self.numbers.filter(|_| are_close && greatest > 2.0 * least)
+        if are_close && greatest > 2.0 * least {
+            self.numbers
+        } else {
+            None
+        }
     }
 
     pub(super) fn has_numbers(&self) -> bool {

@@ -159,8 +159,9 @@ pub(super) fn http_meaning(word: &str) -> Option<Meaning> {
 /// stands for itself, because logs use it as a word, too.
 pub(super) fn matches(given: &str, word: &str) -> bool {
     let ends = given.split_once('*').zip(given.rsplit_once('*'));
-    let Some(((first, _), (_, last))) = ends.filter(|_| given.contains(char::is_alphabetic)) else {
-        return given == word;
+    let (first, last) = match ends {
+        Some(((first, _), (_, last))) if given.contains(char::is_alphabetic) => (first, last),
+        _ => return given == word,
     };
     let inner = word
         .strip_prefix(first)

@@ -118,7 +118,10 @@ impl Readback<Op, Output> for LogReads {
             lacking.retain(|(key, ..)| reader.probed.is_some_and(|(probed, _)| probed == *key));
         }
         let Some((key, _, last)) = lacking.first() else {
-            let (key, offset) = reader.probed.filter(|_| !reader.has_listed)?;
+            if reader.has_listed {
+                return None;
+            }
+            let (key, offset) = reader.probed?;
             let example = format!(
                 "the committed offset {offset} of key {}, in `list_committed_offsets_ok`",
                 name(key)

@@ -86,7 +86,10 @@ impl Readback<AddOrRead, Edn> for CounterReads {
             // Waiting repairs a sum that is too high only if the node may lack a negative addition.
             None => self.has_negative && (!self.is_probing || self.had_outage),
         };
-        let distance = u64::try_from(read.abs_diff(sum)).ok().filter(|_| lags)?;
+        if !lags {
+            return None;
+        }
+        let distance = u64::try_from(read.abs_diff(sum)).ok()?;
         Some((
             AddOrRead::Read,
             Unseen {

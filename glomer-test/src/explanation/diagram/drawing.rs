@@ -315,7 +315,11 @@ impl Diagram<'_> {
                 let src = &*message.sent.src;
                 let dest = &*message.sent.dest;
                 let mut cells = lanes.row(Mark::Sent(src, dest, end.is_some()));
-                let operation = message.operation.filter(|_| is_client(src));
+                let operation = if is_client(src) {
+                    message.operation
+                } else {
+                    None
+                };
                 let operation = operation.map(|index| format!("operation {index}: "));
                 let content = self.truncate(&words::content(message), BODY);
                 let text = format!(
@@ -476,8 +480,11 @@ impl Diagram<'_> {
                 .is_some_and(|cut| cut < fault.start);
             let is_of_node =
                 |change: &Change| matches!(change, Change::Node(..) | Change::Speed(_));
-            let effect =
-                words::effect(fault).filter(|_| is_outage || fault.changes.iter().any(is_of_node));
+            let effect = if is_outage || fault.changes.iter().any(is_of_node) {
+                words::effect(fault)
+            } else {
+                None
+            };
             rows.push(row(fault.start, note("begins", effect)));
             // A period lasts until its nodes have started again, and they send messages before that.
             let (time, effect) = match (&fault.repair, fault.stop) {
@@ -491,10 +498,11 @@ impl Diagram<'_> {
                 .iter()
                 .flat_map(|index| &self.traffic.messages[*index].ends);
             let drops = ends.filter(|end| end.time == time && end.kind != EventKind::Recv);
-            let order = drops
-                .map(|end| end.order + 2)
-                .max()
-                .filter(|_| fault.start < time);
+            let order = if fault.start < time {
+                drops.map(|end| end.order + 2).max()
+            } else {
+                None
+            };
             rows.push(Row {
                 order: order.unwrap_or(0),
                 ..end

@@ -25,10 +25,13 @@ impl Diagram<'_> {
             what: What::Sign(node.to_owned(), sign, text.replace(char::is_control, " ")),
         };
         let mut rows: Vec<Row> = Vec::new();
-        let records = self.tested.records.iter().filter(|_| self.is_whole);
-        for (now, node, line) in records.flat_map(|records| &records.lines) {
-            let node: &str = &self.tested.plan.setting.nodes[*node];
-            rows.push(row(run.time_of(*now), node, LOG, format!("{node}: {line}")));
+        if self.is_whole
+            && let Some(records) = &self.tested.records
+        {
+            for (now, node, line) in &records.lines {
+                let node: &str = &self.tested.plan.setting.nodes[*node];
+                rows.push(row(run.time_of(*now), node, LOG, format!("{node}: {line}")));
+            }
         }
         let mut last = None;
         for event in &run.unhandled {
@@ -41,9 +44,12 @@ impl Diagram<'_> {
                         .iter()
                         .any(|end| event.follows(&message.sent, end.time))
                 });
-            let Some(time) = event.time.filter(|_| is_shown) else {
+            let Some(time) = event.time else {
                 continue;
             };
+            if !is_shown {
+                continue;
+            }
             let node = &event.node;
             let error = &event.error;
             let words = Some((error.code, &error.function, &error.text));
@@ -76,11 +82,11 @@ impl Diagram<'_> {
             && self
                 .why()
                 .is_some_and(|reason| reason.operations().is_empty());
-        let error = run
-            .violation
-            .as_ref()
-            .or(run.first_error.as_ref())
-            .filter(|_| is_about_error);
+        let error = if is_about_error {
+            run.violation.as_ref().or(run.first_error.as_ref())
+        } else {
+            None
+        };
         let all = run
             .journal
             .crashes()

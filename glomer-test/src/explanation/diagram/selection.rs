@@ -353,9 +353,10 @@ fn add(
 fn sort_by_distance(diagram: &Diagram<'_>, shown: &BTreeSet<usize>, indices: &mut [usize]) {
     let messages = &diagram.traffic.messages;
     let of_messages = shown.iter().map(|index| messages[*index].last_time());
-    let of_faults = diagram.faults.iter().filter_map(|fault| fault.stop);
-    let of_faults = of_faults.filter(|_| diagram.is_small());
-    let times: Vec<i64> = of_messages.chain(of_faults).collect();
+    let mut times: Vec<i64> = of_messages.collect();
+    if diagram.is_small() {
+        times.extend(diagram.faults.iter().filter_map(|fault| fault.stop));
+    }
     indices.sort_by_cached_key(|index| {
         let time = messages[*index].last_time();
         times.iter().map(|other| other.abs_diff(time)).min()

@@ -48,7 +48,8 @@ pub(super) fn mostly_fails<T>(
             None => passed += 1,
         }
     }
-    Ok((total, last.filter(|_| failed > passed)))
+    let failure = if failed > passed { last } else { None };
+    Ok((total, failure))
 }
 
 /// Measures how often a run fails. The last run always fails, since its logs are kept. Returns

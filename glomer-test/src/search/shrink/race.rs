@@ -56,7 +56,10 @@ impl<T> Race<T> {
         let mut runs = 0;
         let mut left = self.limit;
         for (index, turns) in self.turns.iter().enumerate() {
-            let Some(turns) = turns.filter(|_| left > 0 && index <= last) else {
+            if left == 0 || index > last {
+                break;
+            }
+            let Some(turns) = *turns else {
                 break;
             };
             runs += 1;

@@ -75,7 +75,11 @@ impl<'a> Replays<'a> {
     fn remember_or_search(&self) -> io::Result<Smallest> {
         let whole = &self.whole.run.schedule;
         let failure = self.failure.identity();
-        let file = self.nodes.cache().filter(|_| !self.runs_differ());
+        let file = if self.runs_differ() {
+            None
+        } else {
+            self.nodes.cache()
+        };
         let cache =
             file.and_then(|file| SearchCache::new(file, whole, &failure, self.limits.turns));
         if let Some(cached) = cache.as_ref().and_then(SearchCache::get) {

@@ -203,13 +203,15 @@ mod sets {
     #[handler("add")]
     fn add(node: &mut Node, cx: &Context, element: u64) {
         node.1.insert(element);
-        for peer in cx.peers().filter(|_| node.0 == Design::SendsOnce) {
-            cx.send(
-                peer,
-                Merge {
-                    elements: [element].into(),
-                },
-            );
+        if node.0 == Design::SendsOnce {
+            for peer in cx.peers() {
+                cx.send(
+                    peer,
+                    Merge {
+                        elements: [element].into(),
+                    },
+                );
+            }
         }
     }
 
@@ -269,10 +271,11 @@ mod shards {
     #[handler("swap", reply = "old")]
     fn swap(node: &mut Node, key: u64, from: Option<u64>, to: Option<u64>) -> Option<u64> {
         let old = node.0.get(&key).copied();
-        node.0.extend(
-            to.filter(|_| from.is_none() || from == old)
-                .map(|to| (key, to)),
-        );
+        if let Some(to) = to
+            && (from.is_none() || from == old)
+        {
+            node.0.insert(key, to);
+        }
         old
     }
 

@@ -396,7 +396,11 @@ fn a_minority_is_less_than_half_of_an_even_cluster() {
     let largest = per_run::<Tally, _>(test, |tested| {
         let kills = entries(&tested.run.schedule, &["kill"]);
         let largest = kills.iter().map(|kill| kill.effects.len()).max();
-        largest.filter(|_| tested.plan.keeps_majority)
+        if tested.plan.keeps_majority {
+            largest
+        } else {
+            None
+        }
     });
     assert_eq!(largest.into_iter().flatten().max(), Some(1));
 }

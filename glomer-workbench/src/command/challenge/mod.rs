@@ -245,7 +245,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         worst = worst.max(ending);
         if !args.json {
             print(&if wanted.len() == 1 {
-                let more = challenge.advice(args).filter(|_| outcome.done);
+                let more = if outcome.done {
+                    challenge.advice(args)
+                } else {
+                    None
+                };
                 outcome.in_full(smallest.as_deref(), more)
             } else {
                 outcome.in_a_line(challenge)
@@ -300,7 +304,11 @@ impl Challenge {
             },
             args: args.args.clone(),
             clock: Some(args.clock),
-            topology: args.topology.filter(|_| self.has_topology()),
+            topology: if self.has_topology() {
+                args.topology
+            } else {
+                None
+            },
             // With these two, a stuck node or a late value fails the run, including when the user
             // reproduces it.
             require_progress: Some(true),
@@ -539,8 +547,9 @@ impl ChallengeResult {
                 "the whole run"
             }
             None => {
-                let why = self.why.iter().filter(|_| !self.done);
-                lines.extend(why.map(|line| format!("  {line}")));
+                if !self.done {
+                    lines.extend(self.why.iter().map(|line| format!("  {line}")));
+                }
                 "this run"
             }
         };
@@ -548,9 +557,11 @@ impl ChallengeResult {
         lines.push(format!("To repeat {whole}:\n  {}", self.command));
         lines.extend(advice);
         let state = if self.done { "done" } else { "not done yet" };
-        lines.push(match self.caveat.as_ref().filter(|_| self.done) {
-            Some(caveat) => format!("Challenge {} is done, but {caveat}.", self.challenge),
-            None => format!("Challenge {} is {state}.", self.challenge),
+        lines.push(match self.caveat.as_ref() {
+            Some(caveat) if self.done => {
+                format!("Challenge {} is done, but {caveat}.", self.challenge)
+            }
+            _ => format!("Challenge {} is {state}.", self.challenge),
         });
         lines.join("\n")
     }

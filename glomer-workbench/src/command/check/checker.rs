@@ -282,9 +282,11 @@ impl<'a> Checker<'a> {
                 self.check(other).workload.validity()
             }
         })?;
-        let object = self
-            .object()
-            .filter(|_| validity == Validity::False && !given.is_run);
+        let object = if validity == Validity::False && !given.is_run {
+            self.object()
+        } else {
+            None
+        };
         let keys = object.map_or(0, |object| object.keys_with_unwritten_reads(history));
         if keys == 0 {
             return Ok(None);

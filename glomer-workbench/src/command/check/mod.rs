@@ -55,7 +55,12 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if file != args.history {
         print_error(&format!("Checking {}", file.display()));
     }
-    match file.parent().filter(|_| args.history.is_dir()) {
+    let folder = if args.history.is_dir() {
+        file.parent()
+    } else {
+        None
+    };
+    match folder {
         Some(dir) if page::is_report(dir) => Err(io::Error::other(format!(
             "{}: this is a report of `glomer check`. Check the log itself, or show the report \
              with `glomer explain`",
@@ -91,7 +96,11 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
     }
 
     let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
-    let run_dir = file.parent().filter(|_| is_run || args.history.is_dir());
+    let run_dir = if is_run || args.history.is_dir() {
+        file.parent()
+    } else {
+        None
+    };
     let mut crash = run_dir.map(maelstrom_crash).transpose()?.flatten();
     if let Some(crash) = crash.take_if(|_| !args.history.is_dir()) {
         warnings.push(format!(
@@ -152,7 +161,11 @@ impl<'a> Input<'a> {
     fn read(file: &Path, args: &'a Args, workloads: &'a Workloads) -> io::Result<Self> {
         let mut recording = args.reader().map_err(io::Error::other)?.open(file)?;
         let is_custom_log = recording.is_own_log();
-        let stored_workload = workload_of_run(file, args, workloads).filter(|_| !is_custom_log);
+        let stored_workload = if is_custom_log {
+            None
+        } else {
+            workload_of_run(file, args, workloads)
+        };
         let is_run = stored_workload.is_some();
         if is_run && recording.is_cut() {
             let error = "the history of this run is truncated: copy the whole file";

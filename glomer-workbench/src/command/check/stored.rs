@@ -114,7 +114,10 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
 /// If it is the history of a run, and that run is half-written or counts other entries.
 pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bool> {
     let is_history = HISTORIES.iter().any(|name| file.ends_with(name));
-    let Some(dir) = file.parent().filter(|_| is_history) else {
+    if !is_history {
+        return Ok(false);
+    }
+    let Some(dir) = file.parent() else {
         return Ok(false);
     };
     folder::require_finished(dir)?;

@@ -388,7 +388,9 @@ impl CaseOptions {
             None => Vec::new(),
         };
         names.extend(self.nodes.iter().chain(&self.node).cloned());
-        if let Some(file) = self.nodes_file.as_ref().filter(|_| names.is_empty()) {
+        if let Some(file) = self.nodes_file.as_ref()
+            && names.is_empty()
+        {
             return Err(format!(
                 "--nodes-file {}: the file has no names; write one on each line, or use --node-count",
                 file.display()

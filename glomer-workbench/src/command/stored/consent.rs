@@ -35,10 +35,11 @@ pub(crate) fn programs(case: &Case) -> String {
 
 /// Returns the path of the program, unless Cargo builds the program.
 pub(crate) fn path_of_program(case: &Case) -> Option<&String> {
-    case.program
-        .bin
-        .as_ref()
-        .filter(|_| case.program.package.is_none())
+    if case.program.package.is_none() {
+        case.program.bin.as_ref()
+    } else {
+        None
+    }
 }
 
 fn words(case: &Case, path: impl Fn(&Path) -> String) -> Vec<String> {
@@ -88,7 +89,9 @@ fn read(mut list: &File) -> io::Result<String> {
 /// Notes that the user named the programs of this case. If the list cannot be written, a later
 /// command asks before it starts them.
 pub(crate) fn remember(case: &Case) {
-    if let Some(folder) = home::state().filter(|_| !case.program.is_empty()) {
+    if let Some(folder) = home::state()
+        && !case.program.is_empty()
+    {
         let _ = move_to_end(&folder, &entry(case));
     }
 }

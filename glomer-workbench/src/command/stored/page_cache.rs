@@ -63,7 +63,10 @@ fn cache_dir(dir: &Path) -> Option<PathBuf> {
     // Cargo relinks a program for each `cargo run`, which changes its `ctime`.
     let program = env::current_exe().ok()?.metadata().ok()?;
     (program.len(), program.modified().ok()?).hash(&mut name);
-    let pages = home::cache().filter(|_| bytes >= LARGE)?.join("pages");
+    if bytes < LARGE {
+        return None;
+    }
+    let pages = home::cache()?.join("pages");
     Some(pages.join(format!("{:016x}", name.finish())))
 }
 

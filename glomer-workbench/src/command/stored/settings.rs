@@ -85,8 +85,16 @@ impl CheckOptions {
             return Ok(CheckOptions {
                 file: RunSummary::FILE,
                 workload: summary.workload,
-                consistency_models: case.consistency_models.filter(|_| needs_models),
-                availability: case.availability.filter(|_| needs_availability),
+                consistency_models: if needs_models {
+                    case.consistency_models
+                } else {
+                    None
+                },
+                availability: if needs_availability {
+                    case.availability
+                } else {
+                    None
+                },
             });
         }
         let (file, words) = if folder::has_file(dir, SCHEDULE)? {
@@ -96,14 +104,20 @@ impl CheckOptions {
         };
         let options: BTreeMap<&str, String> = options_in(&words).into_iter().collect();
         let value = |name: &str| options.get(name).map(String::as_str);
-        let models = value("consistency-models").filter(|_| needs_models);
+        let models = if needs_models {
+            value("consistency-models")
+        } else {
+            None
+        };
         let models = models.map(|models| {
             let models = models.split(',').map(|model| model.trim().parse());
             models.collect::<Result<Vec<ConsistencyModel>, _>>()
         });
-        let availability = value("availability")
-            .filter(|_| needs_availability)
-            .map(forms::availability);
+        let availability = if needs_availability {
+            value("availability").map(forms::availability)
+        } else {
+            None
+        };
         let wrong =
             |option: &str, error: &dyn Display| in_file(dir, file, format!("{option}: {error}"));
         let workload = value("workload").or_else(|| value("w"));

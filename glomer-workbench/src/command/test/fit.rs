@@ -29,7 +29,9 @@ pub(in crate::command) fn checked_plan(
 ) -> io::Result<Plan> {
     let asked = case.unchecked_plan(workload, 0);
     let clients = asked.setting.concurrency;
-    if let Some(given) = case.concurrency.filter(|_| clients > MAX_CLIENTS) {
+    if let Some(given) = case.concurrency
+        && clients > MAX_CLIENTS
+    {
         return Err(io::Error::other(format!(
             "--concurrency {given} makes {clients} clients; the maximum is {MAX_CLIENTS}"
         )));

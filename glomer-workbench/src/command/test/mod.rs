@@ -169,7 +169,9 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     if selection.jobs.is_some() && !case.is_virtual() {
         return Err(fit::needs_virtual_time("--jobs"));
     }
-    notes.extend(fit::size_warning(&plan).filter(|_| file.is_none()));
+    if file.is_none() {
+        notes.extend(fit::size_warning(&plan));
+    }
     notes.extend(given.ignored(&plan, Style::Options));
     notes.extend(typed.missing_commas());
     notes.extend(ignored_variables());

@@ -97,11 +97,8 @@ impl Job<'_> {
         }
         let dir = RunDir::create(&self.output.store, self.workload.name(), &Zoned::now())?;
         folder::mark_unfinished(dir.path())?;
-        if let Some(schedule) = self
-            .case
-            .schedule
-            .as_ref()
-            .filter(|_| self.case.rules.is_shrunk)
+        if let Some(schedule) = self.case.schedule.as_ref()
+            && self.case.rules.is_shrunk
         {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
             small.write_with(SCHEDULE, |file| {

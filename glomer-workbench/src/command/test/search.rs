@@ -125,11 +125,11 @@ impl Printer<'_> {
         } = &self.saver;
         let tested = &step.tested;
         let location = is_stored(step).then(|| format!(", in {}", dir.display()));
-        let problem = tested
-            .run
-            .problem
-            .as_ref()
-            .filter(|_| tested.fails_with_any_seed());
+        let problem = if tested.fails_with_any_seed() {
+            tested.run.problem.as_ref()
+        } else {
+            None
+        };
         // The first run of each kind has its reason, even if it could not be shrunk.
         let why = (step.of_its_kind == 1 && problem.is_none()).then(|| {
             format!(
@@ -138,6 +138,20 @@ impl Printer<'_> {
                 job.command(tested, dir)
             )
         });
+        let unrepeatable = if step.of_its_kind == 1 {
+            tested
+                .run
+                .timing
+                .unrepeatable()
+                .map(|why| format!("seed {}: {why}", tested.seed))
+        } else {
+            None
+        };
+        let explanation = if job.output.json {
+            None
+        } else {
+            smallest.clone().or(why).map(|text| format!("\n{text}\n"))
+        };
         let texts = [
             problem.map(|problem| format!("\n{problem}")),
             (!job.output.quiet).then(|| {
@@ -148,17 +162,8 @@ impl Printer<'_> {
                     location.unwrap_or_default()
                 )
             }),
-            smallest
-                .clone()
-                .or(why)
-                .filter(|_| !job.output.json)
-                .map(|text| format!("\n{text}\n")),
-            tested
-                .run
-                .timing
-                .unrepeatable()
-                .filter(|_| step.of_its_kind == 1)
-                .map(|why| format!("seed {}: {why}", tested.seed)),
+            explanation,
+            unrepeatable,
         ];
         for text in texts.into_iter().flatten() {
             job.progress.print_always(&fitted(text));

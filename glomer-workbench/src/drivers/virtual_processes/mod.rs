@@ -181,12 +181,15 @@ fn run_as(
         return Err(error);
     }
     let broken = nodes.lines.as_ref().and_then(StateLines::broken);
-    let skipped = broken
-        .filter(|_| nodes.checker.is_some())
-        .map(|(node, line)| {
+    let skipped = match broken {
+        Some((node, line)) if nodes.checker.is_some() => {
             let node = &nodes.slots[node].name;
-            format!("--always skipped a state of {node} that is not JSON: {line}")
-        });
+            Some(format!(
+                "--always skipped a state of {node} that is not JSON: {line}"
+            ))
+        }
+        _ => None,
+    };
     let origin = engine.origin().unwrap_or_default();
     let of_crashes = nodes.crashes.warning().map(str::to_owned);
     for warning in nodes.logs.finish(origin)?.into_iter().chain(of_crashes) {
@@ -206,11 +209,8 @@ fn run_as(
     let mut run = Run::of(engine, errors, timing);
     nodes.logs.add_unhandled(&mut run)?;
     run.doubts.extend(skipped);
-    if let Some(node) = nodes
-        .lines
-        .as_ref()
-        .and_then(StateLines::truncated_node)
-        .filter(|_| states.are_checked())
+    if let Some(node) = nodes.lines.as_ref().and_then(StateLines::truncated_node)
+        && states.are_checked()
     {
         let node = &nodes.slots[node].name;
         run.doubts.push(format!(
@@ -220,7 +220,9 @@ fn run_as(
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     nodes.crashes.finish(&mut run);
-    if let Some(states) = nodes.states.as_ref().filter(|_| run.fails_in_the_end()) {
+    if let Some(states) = nodes.states.as_ref()
+        && run.fails_in_the_end()
+    {
         let last = states.last(&run.stuck_nodes()).into_iter();
         run.last_states = last.map(|(node, state)| (node, start_of(&state))).collect();
     }

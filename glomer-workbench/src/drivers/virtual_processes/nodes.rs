@@ -367,10 +367,11 @@ impl ProcessNodes<'_> {
         state: String,
     ) -> Result<(), Box<Problem>> {
         let name = &self.slots[node].name;
-        let checker = self
-            .checker
-            .as_mut()
-            .filter(|_| self.checks_states && self.failure.is_none());
+        let checker = if self.checks_states && self.failure.is_none() {
+            self.checker.as_mut()
+        } else {
+            None
+        };
         let interrupt = self.control.interrupt;
         let checked = checker.map_or(Ok(None), |checker| {
             checker.check(now, name, &state, interrupt)

@@ -184,7 +184,7 @@ impl<'a> Prover<'a> {
                 Ok(schedule) => search(history, versions, isolation, schedule),
                 Err(cycle) => Outcome::Refuted(cycle, Vec::new()),
             };
-            let assumed = lag.filter(|_| order != Order::RealTime);
+            let assumed = if order == Order::RealTime { None } else { lag };
             match (outcome, assumed) {
                 (Outcome::Refuted(cycle, choices), Some(assumed))
                     if cites(Cause::RealTime, &cycle, &choices) =>

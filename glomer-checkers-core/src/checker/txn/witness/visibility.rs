@@ -39,9 +39,12 @@ pub(super) fn missed_write(
         while let Some((seen, reader, cause)) = open.pop_front() {
             steps += 1;
             let version = &versions.all[seen];
-            let Some(writer) = version.writer.filter(|_| position(seen) >= min_position) else {
+            let Some(writer) = version.writer else {
                 continue;
             };
+            if position(seen) < min_position {
+                continue;
+            }
             // A read of a list sees all its elements.
             if cause == Cause::Read(seen) {
                 open.push_front((version.previous, reader, Cause::Read(version.previous)));

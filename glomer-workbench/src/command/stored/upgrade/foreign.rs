@@ -52,12 +52,16 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     let has_messages = folder::has_file(dir, messages::FILE)?;
     let parent = dir.canonicalize()?;
     let parent = parent.parent().and_then(|dir| dir.file_name()?.to_str());
-    let guessed = objects::guess(&history).map(str::to_owned);
+    // The messages of a tool may be those of a workload that only resembles a known one.
+    let guessed = if has_messages {
+        None
+    } else {
+        objects::guess(&history).map(str::to_owned)
+    };
     let name = workload
         .or(stored.workload.as_deref())
         .or(parent.filter(|name| folder.workloads.get(name).is_ok()))
-        // The messages of a tool may be those of a workload that only resembles a known one.
-        .or(guessed.as_deref().filter(|_| !has_messages));
+        .or(guessed.as_deref());
     let name = name.ok_or_else(|| {
         io::Error::other(format!(
             "{}: name the workload of this run with -w",
@@ -113,7 +117,8 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         let trial = Tested::of(case.clone(), plan.clone(), run);
         let why = confirm_log(&file, name, trial.validity(), folder.workloads)?;
         // Only the reasons of the run cite its messages.
-        (run, remarks.why) = (trial.run, why.filter(|_| !has_messages));
+        remarks.why = if has_messages { None } else { why };
+        run = trial.run;
     }
     Ok(Record {
         summary,

@@ -142,12 +142,14 @@ impl Contents {
         for range in self.changed() {
             for data in data_in(&file, range.start..range.end.min(end))? {
                 let sectors = data.start / SECTOR..data.end.div_ceil(SECTOR);
-                for sector in sectors.filter(|_| rng.chance(0.5)) {
-                    copy_data(
-                        &file,
-                        &copy,
-                        sector * SECTOR..end.min((sector + 1) * SECTOR),
-                    )?;
+                for sector in sectors {
+                    if rng.chance(0.5) {
+                        copy_data(
+                            &file,
+                            &copy,
+                            sector * SECTOR..end.min((sector + 1) * SECTOR),
+                        )?;
+                    }
                 }
             }
         }
