@@ -149,13 +149,20 @@ impl Op {
 
     /// Returns the key that the entry has beside its value, if any.
     pub fn key(&self) -> Option<&Edn> {
-        self.beside(KEY)
+        self.extra(KEY)
     }
 
-    /// Returns what the entry has under a name beside its value.
-    pub fn beside(&self, name: &str) -> Option<&Edn> {
+    /// Returns the value of a further key of the operation map, such as `poll-ms`.
+    pub fn extra(&self, name: &str) -> Option<&Edn> {
         let mut extra = self.extra.iter();
         extra.find_map(|(other, value)| (other == name).then_some(value))
+    }
+
+    /// Former name of [`extra`](Op::extra()).
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `extra`")]
+    pub fn beside(&self, name: &str) -> Option<&Edn> {
+        self.extra(name)
     }
 
     /// Returns the operation as results print it: `#jepsen.history.Op{…}`.
@@ -165,7 +172,7 @@ impl Op {
 
     /// Returns the name of the client that the process belongs to, if it has one.
     pub fn client(&self) -> Option<&Edn> {
-        self.beside(CLIENT)
+        self.extra(CLIENT)
     }
 }
 

@@ -62,7 +62,7 @@ impl History {
             .client_ops()
             .filter(|op| op.kind == OpType::Invoke)
             .peekable();
-        starts.peek().is_some() && starts.all(|op| op.beside(LITERAL).is_some())
+        starts.peek().is_some() && starts.all(|op| op.extra(LITERAL).is_some())
     }
 
     /// Returns the entries of clients, without those of the nemesis.

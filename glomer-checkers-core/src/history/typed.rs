@@ -281,7 +281,7 @@ impl<Op: NotedOp, Output: NotedOutput> Operation<Op, Output> {
         let wrong = |error, op: &Entry| {
             let located = format!("{error}, in operation {}", invocation.index);
             // Such an entry was converted from a line of a log, and its user would not recognize it.
-            if invocation.beside(history::LITERAL).is_some() {
+            if invocation.extra(history::LITERAL).is_some() {
                 return located;
             }
             format!("{located}: {}", op.to_edn())

@@ -48,8 +48,8 @@ fn reads(start: &Op, end: &Op) -> bool {
         // Only the error of a failure can show something, such as a missing key.
         f if end.kind == OpType::Fail && (f == "txn" || end.error.is_none()) => false,
         _ if start
-            .beside(EXPECTED_VERSION)
-            .or(start.beside(RETURNED_VERSION))
+            .extra(EXPECTED_VERSION)
+            .or(start.extra(RETURNED_VERSION))
             .is_some() =>
         {
             true
@@ -58,7 +58,7 @@ fn reads(start: &Op, end: &Op) -> bool {
         | "send" | "assign" | "subscribe" | "crash" => false,
         "delete" | "del" | "remove" => matches!(end.value.name(), Some(HAD_VALUE | HAD_NO_VALUE)),
         "incr" | "increment" | "inc" | "decr" | "decrement" | "dec" => {
-            !end.value.is_nil() && (end.value != start.value || start.beside(LITERAL).is_some())
+            !end.value.is_nil() && (end.value != start.value || start.extra(LITERAL).is_some())
         }
         "txn" => !end.value.as_seq().unwrap_or_default().iter().all(is_write),
         _ => true,

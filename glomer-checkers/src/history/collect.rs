@@ -218,7 +218,7 @@ impl<'a> Collector<'a> {
 /// Returns the identifier that an entry has beside the fields of Jepsen. A transaction needs none,
 /// because its result repeats its request.
 fn id(op: &Op) -> Edn {
-    match op.beside("id") {
+    match op.extra("id") {
         Some(id) => id.clone(),
         None if is_transaction(&op.value) => Edn::vector([op.process.into(), request(op)]),
         None => Edn::Nil,

@@ -194,7 +194,7 @@ impl SearchSettings {
     pub fn few_writes(&self, workload: &AnyWorkload, has_rounds: bool) -> Option<u64> {
         let rng = Rng::named(self.seed, &["search", "writes"]);
         let keyed = [LinKv::NAME, TxnListAppend::NAME, TxnRwRegister::NAME];
-        let has_keys = keyed.contains(&workload.name()) && !workload.is_own();
+        let has_keys = keyed.contains(&workload.name()) && !workload.is_custom();
         let has_few = rng.chance(if has_rounds { 0.875 } else { 0.25 });
         (has_keys && has_few).then(|| 1 + rng.below(FEW_WRITES))
     }

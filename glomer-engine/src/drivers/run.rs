@@ -235,7 +235,7 @@ impl Run {
         let names = self.epilogue.stuck.iter().map(|stuck| {
             let mut tries = pairs.iter();
             let last = tries.find(|(invoked, _)| Some(&invoked.index) == stuck.tries.last());
-            let sent_to = last.and_then(|(_, completed)| (*completed)?.beside(SENT_TO)?.name());
+            let sent_to = last.and_then(|(_, completed)| (*completed)?.extra(SENT_TO)?.name());
             sent_to.unwrap_or(&stuck.node)
         });
         let names: Vec<&str> = names.collect();

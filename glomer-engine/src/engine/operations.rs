@@ -76,7 +76,7 @@ impl Engine {
         let has_failed = is_error(&reply.body);
         // A custom workload may provoke these errors on purpose.
         let mut is_rejected =
-            has_failed && is_rejection(&reply.body) && !self.plan.workload.is_own();
+            has_failed && is_rejection(&reply.body) && !self.plan.workload.is_custom();
         let action =
             self.workload
                 .continue_operation(now, thread, ClientEvent::Reply(number, reply));

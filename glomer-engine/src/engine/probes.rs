@@ -242,7 +242,7 @@ impl Engine {
             prober.due = Some(now + pause.min(PAUSE.1).mul_f64(0.5 + probing.rng.unit()));
             if prober.is_last_try && now >= probing.deadline {
                 // One try of the next probe shows whether the node is stuck on other functions, too.
-                let tries_next = probing.step == Step::Probe && !self.plan.workload.is_own();
+                let tries_next = probing.step == Step::Probe && !self.plan.workload.is_custom();
                 (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
                 prober.passed += 1;
                 let unseen = if answer.is_result() { unseen } else { None };

@@ -148,7 +148,7 @@ impl Engine {
         if self.workload.has_final_phase() {
             self.workload.reads_back()
         } else {
-            !self.plan.workload.is_own() || self.plan.setting.requires_progress
+            !self.plan.workload.is_custom() || self.plan.setting.requires_progress
         }
     }
 

@@ -53,7 +53,7 @@ impl Answer {
         // An operation with a result or an error has asked a node, whatever its name.
         let is_crash =
             invoked.f == CRASH && completed.kind == OpType::Info && completed.error.is_none();
-        if is_crash || completed.beside(WITHOUT_REQUEST).is_some() {
+        if is_crash || completed.extra(WITHOUT_REQUEST).is_some() {
             return Answer::NotAsked;
         }
         if let (OpType::Fail, Some(code)) = (
@@ -62,7 +62,7 @@ impl Answer {
         ) {
             return Answer::Unexamined(code);
         }
-        let error = completed.beside(ERROR_NAME).or(completed.error.as_ref());
+        let error = completed.extra(ERROR_NAME).or(completed.error.as_ref());
         match (completed.kind, error.and_then(error_name)) {
             (OpType::Ok, _) => Answer::Success,
             (OpType::Fail, Some("txn-conflict")) => Answer::Conflict,
@@ -147,10 +147,10 @@ mod tests {
                     ..op(kind)
                 };
                 let mut today = Op {
-                    extra: error.beside(&noted),
+                    extra: error.extra(&noted),
                     ..earlier.clone()
                 };
-                if today.beside(ERROR_NAME).is_some() {
+                if today.extra(ERROR_NAME).is_some() {
                     today.error = Some("other words".into());
                 }
                 for completed in [earlier, today] {

@@ -62,9 +62,16 @@ impl AnyWorkload {
     }
 
     /// Returns whether this is a user's workload. Its name may still be one of Maelstrom's.
-    pub fn is_own(&self) -> bool {
+    pub fn is_custom(&self) -> bool {
         !Workloads::default()
             .iter()
             .any(|built_in| built_in.has_type_of(self))
+    }
+
+    /// Former name of [`is_custom`](AnyWorkload::is_custom).
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_custom`")]
+    pub fn is_own(&self) -> bool {
+        self.is_custom()
     }
 }

@@ -101,7 +101,7 @@ impl RequestError {
     }
 
     /// Returns the further keys of the completion with this `:error`.
-    pub(super) fn beside(&self, noted: &Edn) -> Vec<(String, Edn)> {
+    pub(super) fn extra(&self, noted: &Edn) -> Vec<(String, Edn)> {
         let mut keys = Vec::new();
         if let RequestError::Error { code, .. } = self
             && error_name(*code).0 == UNKNOWN

@@ -305,7 +305,7 @@ impl<W: Workload> PendingOp<W> {
         }
         self.error = Some(noted.clone());
         Completion {
-            extra: error.beside(&noted),
+            extra: error.extra(&noted),
             error: Some(noted),
             ..Completion::new(kind)
         }

@@ -40,12 +40,13 @@ impl Case {
         let without = |field: &str| format!("without {}", style.name(field));
         let on_workload = || format!("on the workload {workload}");
         // A custom workload may read any setting.
-        let is_other_than = |users: &[&str]| !plan.workload.is_own() && !users.contains(&workload);
+        let is_other_than =
+            |users: &[&str]| !plan.workload.is_custom() && !users.contains(&workload);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
         let has_latency = self.latency.is_some()
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
-        let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_own();
+        let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_custom();
         let rules: [Rule; 11] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),

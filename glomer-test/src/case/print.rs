@@ -93,7 +93,7 @@ impl Case {
     /// The disks of processes take no virtual time, so those of the test must not either.
     pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {
         let workload = match workload.name() {
-            _ if workload.is_own() || self.faults().any(|fault| fault.needs_tracer()) => {
+            _ if workload.is_custom() || self.faults().any(|fault| fault.needs_tracer()) => {
                 return None;
             }
             "echo" => "Echo",

@@ -86,7 +86,7 @@ impl Answers {
                 || run.impact.faults.iter().any(|fault| fault.disturbs()),
             ..Answers::default()
         };
-        let is_custom = plan.workload.is_own();
+        let is_custom = plan.workload.is_custom();
         let mut failed: Vec<(&Op, Answer)> = Vec::new();
         let mut first_success: i64 = i64::MAX;
         let later = run

@@ -65,7 +65,7 @@ pub(super) fn findings(
             }),
             reasons => findings.extend(reasons.iter().map(|reason| {
                 // The headlines of Glomer's own checkers differ only in numbers.
-                let is_custom = kind == of_workload && expected.workload.is_own();
+                let is_custom = kind == of_workload && expected.workload.is_custom();
                 Finding::Rejected {
                     kind,
                     name: name(&reason.kind()),

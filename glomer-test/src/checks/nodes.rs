@@ -61,7 +61,7 @@ fn unasked(plan: &Plan) -> Option<Finding> {
     let nodes = plan.setting.client_nodes();
     let clients = plan.setting.concurrency;
     // A history of another tool may not say how many clients it had.
-    let lacks_clients = (1..nodes.len()).contains(&clients) && !plan.workload.is_own();
+    let lacks_clients = (1..nodes.len()).contains(&clients) && !plan.workload.is_custom();
     lacks_clients.then(|| Finding::Unasked(nodes[clients..].to_vec()))
 }
 

@@ -11,7 +11,7 @@ use crate::judge::finding::{Finding, Requests};
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let cast = plan.setting.cast();
     let fault_free_until = first_fault(run);
-    let is_custom = plan.workload.is_own();
+    let is_custom = plan.workload.is_custom();
     // The reason of a stuck node, or of a run without any answer, says more.
     let reports_timeouts =
         run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;

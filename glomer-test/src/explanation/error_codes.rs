@@ -18,11 +18,11 @@ pub(crate) fn warnings(run: &Run, plan: &Plan) -> impl Iterator<Item = String> {
         .history
         .client_ops()
         .filter(|op| op.kind == OpType::Info);
-    for code in unknown.filter_map(|op| op.beside(ERROR_CODE)) {
+    for code in unknown.filter_map(|op| op.extra(ERROR_CODE)) {
         *counts.entry(code.as_int()).or_default() += 1;
     }
     // A custom workload defines its own codes.
-    counts.retain(|code, _| !plan.workload.is_own() || *code < Some(FIRST_CUSTOM_CODE.into()));
+    counts.retain(|code, _| !plan.workload.is_custom() || *code < Some(FIRST_CUSTOM_CODE.into()));
     counts.into_iter().take(SHOWN).map(|(code, count)| {
         let error = match code {
             Some(code) => format!("error {code}, which the protocol does not define"),

@@ -90,7 +90,7 @@ impl Tally {
     pub(crate) fn judge(&self, unreached: Vec<String>) -> (Ending, Option<Shortfall>) {
         let has = |ending: Ending| self.endings[ending as usize] > 0;
         let worst = self.worst.unwrap_or(Ending::Valid);
-        let shortfall = match self.shows_too_little() {
+        let shortfall = match self.shortfall() {
             // Further runs could not have undone a violated guarantee.
             _ if self.is_interrupted && has(Ending::Invalid) => return (Ending::Invalid, None),
             _ if self.is_interrupted => return (Ending::Broken, None),
@@ -110,7 +110,7 @@ impl Tally {
     }
 
     /// Returns why the runs so far are inconclusive, although none of them failed.
-    pub fn shows_too_little(&self) -> Option<Shortfall> {
+    pub fn shortfall(&self) -> Option<Shortfall> {
         if let Some(seed) = self.empty_baseline
             && !self.has_failure
         {
@@ -145,11 +145,7 @@ impl Tally {
     pub(crate) fn tolerated(&self) -> Option<Shortfall> {
         let is_accepted =
             self.rules.tolerates_unknown || self.is_independent() && self.empty_baseline.is_none();
-        if is_accepted {
-            self.shows_too_little()
-        } else {
-            None
-        }
+        if is_accepted { self.shortfall() } else { None }
     }
 
     fn is_independent(&self) -> bool {

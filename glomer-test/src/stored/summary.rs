@@ -134,7 +134,7 @@ impl RunSummary {
                 .collect(),
             clock: Some(clock.to_owned()),
             seed: Some(tested.seed),
-            own_workload: plan.workload.is_own(),
+            own_workload: plan.workload.is_custom(),
             seconds: Some(run.end() as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
@@ -203,7 +203,7 @@ impl RunSummary {
     /// Returns whether a command with these workloads has the one of the run, whose name this is.
     pub fn has_workload(&self, name: &str, workloads: &Workloads) -> bool {
         let found = workloads.get(name);
-        found.is_ok_and(|workload| !self.own_workload || workload.is_own())
+        found.is_ok_and(|workload| !self.own_workload || workload.is_custom())
     }
 
     /// Writes the summary to the directory of the run.

@@ -177,7 +177,7 @@ impl Tests {
         {
             end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
         }
-        if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_own() {
+        if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_custom() {
             end.push_str(
                 "If a run only shows too little, let the checker return `Verdict::inconclusive`.\n",
             );

@@ -148,7 +148,7 @@ impl Test {
         };
         // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
         let continues = |index: &u64| {
-            chosen.is_none() || *index == 0 || search.summary().tally.shows_too_little().is_some()
+            chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
         };
         let indices = (0..seeds.len() as u64).take_while(continues);
         let inputs = |index: u64| case.of_seed(&self.workload, seeds[index as usize]);

@@ -9,7 +9,7 @@ use crate::history::{Op as Entry, Process};
 pub const SENT_TO: &str = "sent-to";
 
 pub(super) fn sent_to(completion: &Entry) -> Option<&str> {
-    completion.beside(SENT_TO)?.name()
+    completion.extra(SENT_TO)?.name()
 }
 
 /// The assignment of processes to nodes, as in Jepsen: process `p` is thread `p mod t`, and thread

@@ -55,7 +55,7 @@ pub(super) fn with_versions(
     initial: &Edn,
 ) -> Option<(TypedHistory<Versioned, KeyedOutput>, Versions)> {
     let versions = record.client_ops().filter_map(|op| {
-        let both = [EXPECTED_VERSION, RETURNED_VERSION].map(|name| op.beside(name)?.as_int());
+        let both = [EXPECTED_VERSION, RETURNED_VERSION].map(|name| op.extra(name)?.as_int());
         (both != [None; 2]).then_some((op.index, both))
     });
     let versions: FxHashMap<usize, [Option<i64>; 2]> = versions.collect();

@@ -207,7 +207,7 @@ impl Conditions {
 
 /// Returns whether an operation expects a value or a version, and so ends as a `cas` does.
 pub(super) fn is_conditional(op: &Op) -> bool {
-    op.f == "cas" || op.beside(EXPECTED_VERSION).is_some()
+    op.f == "cas" || op.extra(EXPECTED_VERSION).is_some()
 }
 
 /// Returns an empty value as `--word` names it.

@@ -492,8 +492,8 @@ impl<'a> Operations<'a> {
             idle.extend([Field::Expected, Field::New]);
         }
         if !any(|op| {
-            op.beside(EXPECTED_VERSION)
-                .or(op.beside(RETURNED_VERSION))
+            op.extra(EXPECTED_VERSION)
+                .or(op.extra(RETURNED_VERSION))
                 .is_some()
         }) {
             idle.push(Field::Version);

@@ -343,7 +343,7 @@ impl<'a> Outcomes<'a> {
             (end.value, end.error) = (Edn::Nil, None);
         }
         // A key without a value differs from any expectation but an empty one.
-        let expected = end.beside(EXPECTED_VERSION);
+        let expected = end.extra(EXPECTED_VERSION);
         let expected = expected.or_else(|| argument.as_seq()?.first());
         let is_missed = meaning == Meaning::Nil && expected.is_some_and(|value| !is_blank(value));
         if f == "cas" && (meaning == Meaning::Declined || is_missed) {

@@ -170,7 +170,7 @@ impl<'a> Checker<'a> {
                     expected = Expected::default();
                 }
                 // A workload of another crate may have the name of an object.
-                if workload.is_own() {
+                if workload.is_custom() {
                     workload.about().to_owned()
                 } else {
                     object.model(history, &expected)
@@ -207,7 +207,7 @@ impl<'a> Checker<'a> {
             }
         };
         let is_custom_workload =
-            matches!(self.subject, Subject::Both(workload, _) if workload.is_own());
+            matches!(self.subject, Subject::Both(workload, _) if workload.is_custom());
         let is_known_object = self.object().is_some() && !is_custom_workload;
         if is_known_object && !self.requirements.is_run {
             checked.workload = requiring_reads(history, checked.workload);

@@ -35,9 +35,8 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         Summary::allowing_unreached(&selection.allow_unreached).drawing(&faults),
         selection.until_failure,
     );
-    let is_in_vain = |runs: &Summary| {
-        runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shows_too_little().is_some()
-    };
+    let is_in_vain =
+        |runs: &Summary| runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shortfall().is_some();
     let indices = seeds
         .indices()
         .take_while(|_| !selection.until_failure || !is_in_vain(&search.summary()));
