@@ -32,9 +32,16 @@ pub struct Tally {
     inconclusive: Option<u64>,
     lacked_dependencies: bool,
     succeeded: BTreeSet<String>,
-    /// For each function that never succeeded in some inconclusive run: the smallest of their seeds, and
-    /// the number of those in which it failed without a fault.
-    failed: BTreeMap<String, (u64, u64)>,
+    /// The functions that never succeeded in some inconclusive run.
+    failed: BTreeMap<String, FailedFunction>,
+}
+
+/// The inconclusive runs in which a function never succeeded.
+#[derive(Clone, Copy, Debug)]
+struct FailedFunction {
+    smallest_seed: u64,
+    /// Number of runs in which neither a fault nor missing data explains the failures.
+    unexplained_runs: u64,
 }
 
 /// The reason why a search fails although none of its runs did.
@@ -80,33 +87,48 @@ impl Tally {
         self.inconclusive = Some(self.inconclusive.unwrap_or(seed).min(seed));
         self.lacked_dependencies |= why == Inconclusive::NoDependencies;
         for function in &answers.failed {
-            let (first, blamed) = self.failed.entry(function.clone()).or_insert((seed, 0));
-            *first = seed.min(*first);
-            *blamed += u64::from(answers.is_unexplained());
+            let failed = self
+                .failed
+                .entry(function.clone())
+                .or_insert(FailedFunction {
+                    smallest_seed: seed,
+                    unexplained_runs: 0,
+                });
+            failed.smallest_seed = failed.smallest_seed.min(seed);
+            failed.unexplained_runs += u64::from(answers.is_unexplained());
         }
     }
 
     /// Decides the verdict of the search. `unreached` has the cases that it had to reach, and did not.
     pub(crate) fn judge(&self, unreached: Vec<String>) -> (Ending, Option<Shortfall>) {
-        let has = |ending: Ending| self.endings[ending as usize] > 0;
-        let worst = self.worst.unwrap_or(Ending::Valid);
-        let shortfall = match self.shortfall() {
+        if self.is_interrupted {
             // Further runs could not have undone a violated guarantee.
-            _ if self.is_interrupted && has(Ending::Invalid) => return (Ending::Invalid, None),
-            _ if self.is_interrupted => return (Ending::Broken, None),
-            _ if self.has_failure => return (worst, None),
-            Some(shortfall) if self.tolerated().is_none() => shortfall,
-            _ if !has(Ending::Valid) && !self.is_independent() => Shortfall::NoValidRun,
-            _ if worst == Ending::Valid && !unreached.is_empty() => Shortfall::Unreached(unreached),
-            _ => return (worst, None),
-        };
-        let ending = match shortfall {
-            Shortfall::NeverSucceeded {
-                is_blamed: true, ..
-            } => Ending::Invalid,
-            _ => Ending::Unknown,
-        };
-        (ending.max(worst), Some(shortfall))
+            if self.has_run(Ending::Invalid) {
+                return (Ending::Invalid, None);
+            }
+            return (Ending::Broken, None);
+        }
+
+        let worst = self.worst.unwrap_or(Ending::Valid);
+        // A failed run fails the search, however little the other runs examined.
+        if self.has_failure {
+            return (worst, None);
+        }
+
+        if let Some(shortfall) = self.shortfall()
+            && !self.tolerates_shortfall()
+        {
+            return (shortfall.ending().max(worst), Some(shortfall));
+        }
+        // A user who accepts unknown runs still needs one run that passed.
+        if !self.has_run(Ending::Valid) && !self.is_independent() {
+            return (Ending::Unknown.max(worst), Some(Shortfall::NoValidRun));
+        }
+        // Unreached cases matter only to a search that would otherwise be valid.
+        if worst == Ending::Valid && !unreached.is_empty() {
+            return (Ending::Unknown, Some(Shortfall::Unreached(unreached)));
+        }
+        (worst, None)
     }
 
     /// Returns why the runs so far are inconclusive, although none of them failed.
@@ -116,38 +138,59 @@ impl Tally {
         {
             return Some(Shortfall::EmptyBaseline { seed });
         }
-        // The few operations of a schedule need not let each function succeed.
-        if self.worst > Some(Ending::Valid)
-            || self.worst.is_some() && self.rules.role == Role::Replay
-        {
+        // A run that is not valid has a reason of its own.
+        if self.worst.is_some_and(|worst| worst != Ending::Valid) {
             return None;
         }
-        let runs: u64 = self.endings.iter().sum();
-        let failed = self
-            .failed
-            .iter()
-            .filter(|(function, _)| !self.succeeded.contains(*function));
-        match failed.min_by_key(|(_, (_, blamed))| Reverse(*blamed)) {
-            Some((function, &(seed, blamed))) => Some(Shortfall::NeverSucceeded {
-                function: function.clone(),
-                seed,
-                runs,
-                is_blamed: blamed >= RUNS_TO_BLAME,
-            }),
-            None if self.worst.is_some() => None,
-            None => self
-                .inconclusive
-                .map(|seed| Shortfall::NothingJudged { seed, runs }),
+
+        let has_conclusive_run = self.worst.is_some();
+        // The few operations of a schedule need not let each function succeed.
+        if has_conclusive_run && self.rules.role == Role::Replay {
+            return None;
         }
+
+        let runs = self.endings.iter().sum();
+        if let Some((function, failed)) = self.most_suspect_function() {
+            return Some(Shortfall::NeverSucceeded {
+                function: function.clone(),
+                seed: failed.smallest_seed,
+                runs,
+                is_blamed: failed.unexplained_runs >= RUNS_TO_BLAME,
+            });
+        }
+        if has_conclusive_run {
+            return None;
+        }
+        let seed = self.inconclusive?;
+        Some(Shortfall::NothingJudged { seed, runs })
+    }
+
+    /// Of the functions that succeeded in no run, returns the first with the most unexplained failures.
+    fn most_suspect_function(&self) -> Option<(&String, &FailedFunction)> {
+        self.failed
+            .iter()
+            .filter(|(function, _)| !self.succeeded.contains(*function))
+            .min_by_key(|(_, failed)| Reverse(failed.unexplained_runs))
     }
 
     /// Returns a shortfall that the rules accept, so that it only gets a warning.
     pub(crate) fn tolerated(&self) -> Option<Shortfall> {
-        let is_accepted =
-            self.rules.tolerates_unknown || self.is_independent() && self.empty_baseline.is_none();
-        if is_accepted { self.shortfall() } else { None }
+        if self.tolerates_shortfall() {
+            self.shortfall()
+        } else {
+            None
+        }
     }
 
+    fn tolerates_shortfall(&self) -> bool {
+        self.rules.tolerates_unknown || (self.is_independent() && self.empty_baseline.is_none())
+    }
+
+    fn has_run(&self, ending: Ending) -> bool {
+        self.endings[ending as usize] > 0
+    }
+
+    /// Returns whether transactions lacked dependencies, and the search accepts that.
     fn is_independent(&self) -> bool {
         self.accepts_independence && self.lacked_dependencies
     }
@@ -170,6 +213,15 @@ impl Shortfall {
             | Shortfall::NothingJudged { seed, .. }
             | Shortfall::EmptyBaseline { seed } => Some(*seed),
             Shortfall::NoValidRun | Shortfall::Unreached(_) => None,
+        }
+    }
+
+    fn ending(&self) -> Ending {
+        match self {
+            Shortfall::NeverSucceeded {
+                is_blamed: true, ..
+            } => Ending::Invalid,
+            _ => Ending::Unknown,
         }
     }
 }
