@@ -79,41 +79,98 @@ enum Weight {
     Invalid,
 }
 
+/// A finding with its weight.
+#[derive(Clone, Copy, Debug)]
+struct Weighed {
+    index: usize,
+    kind: Kind,
+    weight: Weight,
+}
+
 /// Decides the verdict of a run from the kinds of its findings.
 pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
-    let has = |kinds: fn(Kind) -> bool| findings.iter().any(|kind| kinds(*kind));
-    let ended_early = has(Kind::ends_the_run);
-    let is_stuck = has(|kind| kind == Kind::Stuck);
-    let kind = |index: usize| findings[index];
-    let weight = |index: usize| {
-        if ended_early && may_follow_from_early_end(kind(index), answers) {
-            Weight::Nothing
-        } else {
-            weigh(kind(index), answers, rules, is_stuck)
-        }
-    };
-    let mut ranked: Vec<usize> = (0..findings.len()).collect();
-    ranked.sort_by_key(|index| kind(*index));
-    let select = |is_wanted: &dyn Fn(usize) -> bool| -> Vec<usize> {
-        ranked
-            .iter()
-            .copied()
-            .filter(|index| is_wanted(*index))
-            .collect()
-    };
-
-    let worst = ranked.iter().map(|index| weight(*index)).max();
-    let worst = worst.unwrap_or(Weight::Nothing);
+    let ranked = weigh_and_rank(findings, answers, rules);
+    let worst = ranked
+        .iter()
+        .map(|finding| finding.weight)
+        .max()
+        .unwrap_or(Weight::Nothing);
     let validity = match worst {
         Weight::Nothing | Weight::Caveat => Validity::True,
         Weight::Inconclusive | Weight::Unknown => Validity::Unknown,
         Weight::Invalid => Validity::False,
     };
-    let is_cut_short = has(|kind| matches!(kind, Kind::CutShort | Kind::RefusedStart));
-    let is_wrong = |index: usize| weight(index) == Weight::Invalid && kind(index) <= Kind::Stuck;
-    let exposes_bug = ranked.iter().any(|index| is_wrong(*index));
-    let is_reason = |index: usize| match kind(index) {
-        Kind::NodeError | Kind::Panic => weight(index) > Weight::Nothing,
+    let is_cut_short = findings.contains(&Kind::CutShort) || findings.contains(&Kind::RefusedStart);
+    let ending = if is_cut_short {
+        Ending::Broken
+    } else {
+        Ending::of(None, validity)
+    };
+
+    let reasons = if validity == Validity::True {
+        Vec::new()
+    } else {
+        select_reasons(&ranked, answers, rules)
+    };
+    // An early end is the failure, even if a guarantee was violated before it.
+    let early_ends = ranked.iter().filter(|finding| finding.kind.ends_the_run());
+    let heaviest = reasons
+        .iter()
+        .filter(|reason| reason.weight == worst && !reason.kind.ends_the_run());
+    let caveats = ranked
+        .iter()
+        .filter(|finding| finding.weight == Weight::Caveat);
+
+    // A user who accepts unknown runs still wants each invariant to check something.
+    let has_idle_invariant = reasons
+        .iter()
+        .any(|reason| reason.kind == Kind::IdleInvariant);
+    let is_tolerated = rules.tolerates_unknown && worst == Weight::Unknown && !has_idle_invariant;
+    Judgement {
+        validity,
+        ending,
+        has_failed: worst > Weight::Inconclusive && !is_tolerated,
+        reasons: indices(reasons.iter()),
+        failures: indices(early_ends.chain(heaviest)),
+        caveats: indices(caveats),
+        inconclusive: (worst == Weight::Inconclusive).then(|| why_inconclusive(answers)),
+    }
+}
+
+fn indices<'a>(findings: impl Iterator<Item = &'a Weighed>) -> Vec<usize> {
+    findings.map(|finding| finding.index).collect()
+}
+
+/// Returns the findings with their weights, the highest rank first. Findings of one kind keep their order.
+fn weigh_and_rank(findings: &[Kind], answers: &Answers, rules: Rules) -> Vec<Weighed> {
+    let ended_early = findings.iter().any(|kind| kind.ends_the_run());
+    let is_stuck = findings.contains(&Kind::Stuck);
+    let mut ranked = Vec::new();
+    for (index, &kind) in findings.iter().enumerate() {
+        let weight = if ended_early && may_follow_from_early_end(kind, answers) {
+            Weight::Nothing
+        } else {
+            weigh(kind, answers, rules, is_stuck)
+        };
+        ranked.push(Weighed {
+            index,
+            kind,
+            weight,
+        });
+    }
+    ranked.sort_by_key(|finding| finding.kind);
+    ranked
+}
+
+/// Returns the findings that explain a verdict other than valid.
+fn select_reasons(ranked: &[Weighed], answers: &Answers, rules: Rules) -> Vec<Weighed> {
+    // The kinds that rank below `Stuck` say that the run examined too little, and not what a node did wrong.
+    let exposes_bug = ranked
+        .iter()
+        .any(|finding| finding.weight == Weight::Invalid && finding.kind <= Kind::Stuck);
+    let is_reason = |finding: &Weighed| match finding.kind {
+        // An error may have caused the failure, even if it is only a caveat by itself.
+        Kind::NodeError | Kind::Panic => finding.weight > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
         Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
         Kind::NothingChecked | Kind::NoOperation if exposes_bug => false,
@@ -123,38 +180,18 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
         {
             false
         }
-        _ => weight(index) > Weight::Caveat,
+        _ => finding.weight > Weight::Caveat,
     };
-    let reasons = select(&|index| validity != Validity::True && is_reason(index));
-    // An early end is the failure, even if a guarantee was violated before it.
-    let mut failures = select(&|index| kind(index).ends_the_run());
-    failures.extend(select(&|index| {
-        weight(index) == worst && reasons.contains(&index) && !kind(index).ends_the_run()
-    }));
-    let is_tolerated = rules.tolerates_unknown
-        && worst == Weight::Unknown
-        && reasons
-            .iter()
-            .all(|index| kind(*index) != Kind::IdleInvariant);
-    Judgement {
-        validity,
-        has_failed: worst > Weight::Inconclusive && !is_tolerated,
-        ending: if is_cut_short {
-            Ending::Broken
-        } else {
-            Ending::of(None, validity)
-        },
-        reasons,
-        failures,
-        caveats: select(&|index| weight(index) == Weight::Caveat),
-        inconclusive: (worst == Weight::Inconclusive).then(|| why_inconclusive(answers)),
-    }
+    ranked.iter().copied().filter(is_reason).collect()
 }
 
+/// Returns whether an early end of the run may be the only cause of a finding.
 fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
     match kind {
+        // A checker may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise => answers.checked_no_success(),
         Kind::FailedCheck | Kind::Doubt | Kind::UnusedOption => false,
+        // The kinds up to `RefusedStart` are the early ends themselves, and the errors of nodes.
         _ => kind > Kind::RefusedStart,
     }
 }
@@ -188,11 +225,13 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             Weight::Invalid
         }
         Kind::NeverSucceeded
-            if is_hopeless(answers, rules) || is_alone && answers.is_unexplained() =>
+            if is_hopeless(answers, rules) || (is_alone && answers.is_unexplained()) =>
         {
             Weight::Invalid
         }
-        Kind::NothingChecked if answers.is_rejected() || is_alone && answers.failed.is_empty() => {
+        Kind::NothingChecked
+            if answers.is_rejected() || (is_alone && answers.failed.is_empty()) =>
+        {
             Weight::Unknown
         }
         Kind::NoOperation if is_alone => Weight::Caveat,
@@ -207,21 +246,31 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
 
 /// Returns whether a function that never succeeded would not succeed in a longer run either.
 fn is_hopeless(answers: &Answers, rules: Rules) -> bool {
-    answers.is_rejected() || answers.probes == Probes::Failed && !rules.tolerates_unknown
+    answers.is_rejected() || (answers.probes == Probes::Failed && !rules.tolerates_unknown)
 }
 
 /// Returns whether an otherwise inconclusive replay passes, as a smallest run must once its failure
 /// is gone.
 fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
+    // Without a result of the final phase, the checker cannot see whether the failure is gone.
+    if answers.lacks_final {
+        return false;
+    }
     let is_small = rules.is_shrunk || answers.operations <= SMALL;
-    let is_mute = !answers.has_answer
-        && (is_stuck || !answers.has_faults && answers.missing > Some(Missing::Refused));
     match answers.probes {
-        _ if answers.lacks_final => false,
         Probes::Passed => is_small || why_inconclusive(answers) != Inconclusive::Undecided,
-        Probes::Absent => is_small && !is_mute,
+        Probes::Absent => is_small && !is_mute(answers, is_stuck),
         Probes::Failed => false,
     }
+}
+
+/// Returns whether the nodes answered nothing, and have no excuse. Nodes that do nothing must not pass a replay.
+fn is_mute(answers: &Answers, is_stuck: bool) -> bool {
+    if answers.has_answer {
+        return false;
+    }
+    let fails_without_faults = !answers.has_faults && answers.missing > Some(Missing::Refused);
+    is_stuck || fails_without_faults
 }
 
 fn why_inconclusive(answers: &Answers) -> Inconclusive {
