@@ -73,76 +73,102 @@ pub enum Lack {
     Dependencies,
 }
 
+/// How the operations of a history ended.
+struct Outcomes<'a> {
+    /// The functions that succeeded.
+    succeeded: BTreeSet<&'a str>,
+    /// The functions that succeeded in the final phase.
+    succeeded_finally: BTreeSet<&'a str>,
+    /// The time of the first success, or `i64::MAX`.
+    first_success: i64,
+    /// The invocations of the operations that did not succeed.
+    failed: Vec<(&'a Op, Answer)>,
+}
+
 impl Answers {
     /// Counts the operations of a run. `verdict` is that of the workload's checker.
     pub(crate) fn new(run: &Run, plan: &Plan, verdict: &Verdict) -> Answers {
-        let mut answers = Answers {
-            lack: if verdict.lacks_dependencies() {
-                Some(Lack::Dependencies)
-            } else {
-                verdict.is_inconclusive().then_some(Lack::Results)
-            },
-            has_faults: run.schedule.changes_messages()
-                || run.impact.faults.iter().any(|fault| fault.disturbs()),
-            ..Answers::default()
-        };
-        let is_custom = plan.workload.is_custom();
-        let mut failed: Vec<(&Op, Answer)> = Vec::new();
-        let mut first_success: i64 = i64::MAX;
-        let later = run
+        let succeeded_in_epilogue: BTreeSet<&str> = run
             .epilogue
             .history
             .client_ops()
-            .filter(|op| op.kind == OpType::Ok);
-        let later: BTreeSet<&str> = later.map(|op| &*op.f).collect();
-        answers.is_refuted_by_probes = run.epilogue.refuted.is_some() && !later.is_empty();
-        let mut succeeded = BTreeSet::<&str>::new();
-        let mut in_the_end = later.clone();
+            .filter(|op| op.kind == OpType::Ok)
+            .map(|op| &*op.f)
+            .collect();
+        let mut answers = Answers {
+            lack: Lack::new(verdict),
+            has_faults: run.schedule.changes_messages()
+                || run.impact.faults.iter().any(|fault| fault.disturbs()),
+            is_refuted_by_probes: run.epilogue.refuted.is_some()
+                && !succeeded_in_epilogue.is_empty(),
+            ..Answers::default()
+        };
+
+        let mut outcomes = answers.count_operations(run, plan);
+        // The epilogue retries the final operations that failed.
+        outcomes.succeeded_finally.extend(&succeeded_in_epilogue);
+        answers.note_missing(&outcomes);
+        answers.succeeded = outcomes.succeeded.into_iter().map(str::to_owned).collect();
+
+        let unserved: Vec<&String> = answers
+            .failed
+            .iter()
+            .filter(|f| !succeeded_in_epilogue.contains(f.as_str()))
+            .collect();
+        answers.probes = Probes::new(run, plan, &answers, &unserved);
+        answers
+    }
+
+    fn count_operations<'a>(&mut self, run: &'a Run, plan: &Plan) -> Outcomes<'a> {
+        let is_custom = plan.workload.is_custom();
+        let mut outcomes = Outcomes {
+            succeeded: BTreeSet::new(),
+            succeeded_finally: BTreeSet::new(),
+            first_success: i64::MAX,
+            failed: Vec::new(),
+        };
         for (invoked, completed) in run.history.pairs() {
             let answer = plan.workload.answer(invoked, completed);
-            answers.operations += u64::from(completed.is_some());
-            answers.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
+            self.operations += u64::from(completed.is_some());
+            self.results += u64::from(answer.is_result() || answer == Answer::NotAsked);
             let answer = match answer {
                 // A custom workload may expect these errors without saying so.
                 Answer::Unexamined(_) if is_custom => Answer::NoData,
                 answer => answer,
             };
-            answers.has_answer |= answer.is_result();
+            self.has_answer |= answer.is_result();
             if let (Answer::Success, Some(completed)) = (answer, completed) {
-                first_success = first_success.min(completed.time);
+                outcomes.first_success = outcomes.first_success.min(completed.time);
             }
             if completed.is_some_and(|op| op.kind == OpType::Ok) {
-                succeeded.insert(&invoked.f);
-                in_the_end.extend(invoked.is_final.then_some(&*invoked.f));
+                outcomes.succeeded.insert(&invoked.f);
+                if invoked.is_final {
+                    outcomes.succeeded_finally.insert(&invoked.f);
+                }
             } else if answer != Answer::NotAsked {
-                failed.push((invoked, answer));
+                outcomes.failed.push((invoked, answer));
             }
         }
-        for (op, answer) in failed {
-            let lacks_final = op.is_final && !in_the_end.contains(&*op.f);
-            if !succeeded.contains(&*op.f) {
-                answers.failed.insert(op.f.clone());
-            } else if !lacks_final {
+        outcomes
+    }
+
+    /// Notes the functions that never succeeded, at all or in the final phase, and how their operations ended.
+    fn note_missing(&mut self, outcomes: &Outcomes<'_>) {
+        for &(op, answer) in &outcomes.failed {
+            let never_succeeded = !outcomes.succeeded.contains(&*op.f);
+            let lacks_final = op.is_final && !outcomes.succeeded_finally.contains(&*op.f);
+            // Single operations also fail on correct nodes.
+            if !never_succeeded && !lacks_final {
                 continue;
             }
-            answers.lacks_final |= lacks_final;
-            answers.fails_after_success |=
-                op.time > first_success && !matches!(answer, Answer::NoData | Answer::Conflict);
-            answers.missing = answers.missing.max(Some(match answer {
-                Answer::Rejected => Missing::Rejected,
-                Answer::NoData => Missing::NoData,
-                Answer::Unavailable | Answer::Conflict => Missing::Refused,
-                _ => Missing::Failed,
-            }));
+            if never_succeeded {
+                self.failed.insert(op.f.clone());
+            }
+            self.lacks_final |= lacks_final;
+            self.fails_after_success |= op.time > outcomes.first_success
+                && !matches!(answer, Answer::NoData | Answer::Conflict);
+            self.missing = self.missing.max(Some(Missing::new(answer)));
         }
-        answers.succeeded = succeeded.into_iter().map(str::to_owned).collect();
-        let unserved: Vec<&String> = answers
-            .failed
-            .iter()
-            .filter(|f| !later.contains(f.as_str()))
-            .collect();
-        answers.probes = Probes::new(run, plan, &answers, &unserved);
-        answers
     }
 
     /// Returns whether the checker saw no operation that succeeded. It may reject a history for that alone.
@@ -162,28 +188,64 @@ impl Answers {
     }
 }
 
+impl Missing {
+    fn new(answer: Answer) -> Missing {
+        match answer {
+            Answer::Rejected => Missing::Rejected,
+            Answer::NoData => Missing::NoData,
+            Answer::Unavailable | Answer::Conflict => Missing::Refused,
+            _ => Missing::Failed,
+        }
+    }
+}
+
+impl Lack {
+    fn new(verdict: &Verdict) -> Option<Lack> {
+        if verdict.lacks_dependencies() {
+            return Some(Lack::Dependencies);
+        }
+        verdict.is_inconclusive().then_some(Lack::Results)
+    }
+}
+
 impl Probes {
     /// `unserved` has the functions that succeeded neither during nor after the main phase.
     fn new(run: &Run, plan: &Plan, answers: &Answers, unserved: &[&String]) -> Probes {
         let epilogue = &run.epilogue;
-        let is_stuck_on = |op: &Op| {
+        let client_nodes = plan.setting.client_nodes().len();
+        // The probes of a node end with the first that misses its deadline. So if all nodes are stuck, some
+        // functions may have had no probe.
+        let are_all_stuck = epilogue.stuck.len() >= client_nodes && !epilogue.had_outage();
+
+        if unserved.is_empty() {
+            let has_failed = !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
+            if are_all_stuck && has_failed {
+                return Probes::Failed;
+            }
+            if epilogue.has_probed {
+                return Probes::Passed;
+            }
+            return Probes::Absent;
+        }
+        // A node without a client may be the only one that serves requests.
+        if plan.setting.concurrency < client_nodes {
+            return Probes::Absent;
+        }
+
+        let is_try_of_stuck_node = |op: &Op| {
             epilogue
                 .stuck
                 .iter()
                 .any(|stuck| stuck.tries.contains(&op.index))
         };
-        // The probes of a node end with the first that misses its deadline.
-        let are_all_stuck =
-            epilogue.stuck.len() >= plan.setting.client_nodes().len() && !epilogue.had_outage();
-        let mut tries = epilogue.history.client_ops().filter(|op| is_stuck_on(op));
-        let has_failed = !answers.failed.is_empty() && answers.missing > Some(Missing::NoData);
-        match unserved {
-            [] if are_all_stuck && has_failed => Probes::Failed,
-            [] if epilogue.has_probed => Probes::Passed,
-            // A node without a client may be the only one that serves requests.
-            _ if plan.setting.concurrency < plan.setting.client_nodes().len() => Probes::Absent,
-            [_, ..] if are_all_stuck || tries.any(|op| unserved.contains(&&op.f)) => Probes::Failed,
-            _ => Probes::Absent,
+        let is_stuck_on_unserved = epilogue
+            .history
+            .client_ops()
+            .any(|op| is_try_of_stuck_node(op) && unserved.contains(&&op.f));
+        if are_all_stuck || is_stuck_on_unserved {
+            Probes::Failed
+        } else {
+            Probes::Absent
         }
     }
 }
