@@ -10,33 +10,43 @@ use glomer_engine::internal::{Answer, SettingExt};
 use crate::judge::finding::Finding;
 
 /// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
-pub(super) fn findings(run: &Run, plan: &Plan) -> impl Iterator<Item = Finding> {
-    let unsettled = run.unsettled.clone().map(Finding::Unsettled);
-    // If the user set a recovery time, a late value violates a guarantee.
-    let tolerated = if plan.given_recovery_time().is_none() {
-        run.epilogue.late.as_ref()
-    } else {
-        None
-    };
-    [
-        unsettled,
-        stuck_nodes(run, plan),
-        run.epilogue
-            .first_isolated
-            .clone()
-            .map(Finding::NotReplicated),
-        tolerated.cloned().map(Finding::Late),
-    ]
-    .into_iter()
-    .flatten()
+pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
+    let epilogue = &run.epilogue;
+    let mut findings = Vec::new();
+    findings.extend(run.unsettled.clone().map(Finding::Unsettled));
+    findings.extend(stuck_nodes(run, plan));
+    findings.extend(epilogue.first_isolated.clone().map(Finding::NotReplicated));
+    // If the user set a recovery time, a late value violates a guarantee, and the checker reports it.
+    if plan.given_recovery_time().is_none() {
+        findings.extend(epilogue.late.clone().map(Finding::Late));
+    }
+    findings
 }
 
+#[derive(Clone, Copy)]
 struct Request<'a> {
     invoked: &'a Op,
     completed: Option<&'a Op>,
     is_served: bool,
 }
 
+impl Request<'_> {
+    fn answer(&self) -> Answer {
+        Answer::new(self.invoked, self.completed)
+    }
+
+    /// Returns whether a fault was active when the request began, or began before it ended.
+    fn overlaps_fault(&self, run: &Run) -> bool {
+        let start = self.invoked.time;
+        let end = self.completed.map_or(i64::MAX, |op| op.time);
+        run.journal
+            .faults()
+            .iter()
+            .any(|fault| fault.covers(start) || (start..=end).contains(&fault.start))
+    }
+}
+
+/// Returns the requests of the clients that belong to a node.
 fn requests<'a>(run: &'a Run, plan: &Plan, node: &str) -> Vec<Request<'a>> {
     let cast = plan.setting.cast();
     let is_of_node =
@@ -113,107 +123,150 @@ impl Symptom {
         let cast = plan.setting.cast();
         let tries = &stuck.tries;
         let mut requests = requests(run, plan, &stuck.node);
-        let last_try = requests
-            .iter()
-            .find(|request| Some(&request.invoked.index) == tries.last())?;
+        let find = |index: usize| {
+            requests
+                .iter()
+                .copied()
+                .find(|request| request.invoked.index == index)
+        };
+        let first_try = find(*tries.first()?)?;
+        let last_try = find(*tries.last()?)?;
         let node = cast.node_of(last_try.invoked, last_try.completed)?;
         // What other nodes did for the client says nothing about this one.
         requests.retain(|request| {
             tries.contains(&request.invoked.index)
                 || cast.node_of(request.invoked, request.completed) == Some(node)
         });
-        let find = |index: &usize| {
-            requests
-                .iter()
-                .find(|request| request.invoked.index == *index)
+        let stall = Stall {
+            run,
+            plan,
+            requests,
+            first_try: first_try.invoked,
+            last_try,
         };
-        let begun = find(tries.first()?)?.invoked;
-        let end = find(tries.last()?)?;
-        let last = end.invoked;
-        let f = &end.invoked.f;
-        let keys = plan.workload.keys_of(last);
-        let has_key = |op: &Op| {
-            op.f == *f
-                && keys
-                    .first()
-                    .is_some_and(|key| plan.workload.keys_of(op).contains(key))
+
+        let scope = if stuck.lacks.is_some() {
+            Scope::Write
+        } else {
+            stall.scope()
         };
-        // Each scope with the first request after the last one that the node served in it.
-        let since = |is_meant: &dyn Fn(&Op) -> bool| {
-            let meant = requests
-                .iter()
-                .rev()
-                .filter(|request| request.invoked.index <= last.index && is_meant(request.invoked));
-            meant
-                .take_while(|request| !request.is_served)
-                .last()
-                .map_or(begun, |request| request.invoked)
-        };
-        let is_probe = |op: &Op| run.epilogue.last_change() < Some(op.time);
-        let serves = |is_meant: &dyn Fn(&Op) -> bool| {
-            requests
-                .iter()
-                .any(|request| request.is_served && is_meant(request.invoked))
-        };
-        let of_function = since(&|op| op.f == *f);
-        let of_key = since(&has_key);
-        let (scope, first) = match keys.first() {
-            _ if stuck.lacks.is_some() => (Scope::Write, begun),
-            Some(key) if !is_probe(of_key) && serves(&|op| op.f == *f && is_probe(op)) => {
-                (Scope::Key(key.clone()), of_key)
-            }
-            _ if serves(&|op| op.f != *f && (op.index > of_function.index || is_probe(op))) => {
-                (Scope::Function(f.clone()), of_function)
-            }
-            _ => (Scope::Node, since(&|_| true)),
-        };
-        let replied = if Answer::new(last, end.completed) == Answer::Timeout {
+        let start = stall.start(&scope).index;
+        let answer = last_try.answer();
+        let reply = if answer == Answer::Timeout {
             None
         } else {
-            end.completed
+            last_try.completed
         };
-        let ending = |request: &Request<'_>| Answer::new(request.invoked, request.completed);
-        let alike = requests
-            .iter()
-            .filter(|request| ending(request) == ending(end));
-        let (before, streak): (Vec<_>, Vec<_>) =
-            alike.partition(|request| request.invoked.index < first.index);
-        let alike = streak
-            .into_iter()
-            .map(|request| request.invoked)
-            .filter(|op| match scope {
-                Scope::Node => true,
-                Scope::Key(_) => has_key(op),
-                Scope::Function(_) | Scope::Write => op.f == *f,
-            });
         // After passed probes, or with constant loss, an earlier timeout says nothing.
-        let may_hang = replied.is_none() && !run.epilogue.had_outage() && plan.p_loss.is_none();
-        let earlier = before.into_iter().filter(|request| {
-            let times = request.invoked.time..=request.completed.map_or(i64::MAX, |op| op.time);
-            let mut faults = run.journal.faults().iter();
-            may_hang
-                && request.invoked.f == *f
-                && !faults.any(|fault| fault.covers(*times.start()) || times.contains(&fault.start))
-        });
+        let may_hang = reply.is_none() && !run.epilogue.had_outage() && plan.p_loss.is_none();
+
+        let mut alike = Vec::new();
+        let mut earlier = Vec::new();
+        for request in &stall.requests {
+            if request.answer() != answer {
+                continue;
+            }
+            let op = request.invoked;
+            if op.index >= start {
+                if stall.is_in(&scope, op) {
+                    alike.push(op.clone());
+                }
+            } else if may_hang && op.f == last_try.invoked.f && !request.overlaps_fault(run) {
+                earlier.push(op.clone());
+            }
+        }
+        let given_up = if answer == Answer::Unfinished {
+            reply.map(|op| op.time)
+        } else {
+            None
+        };
         Some(Symptom {
-            alike: alike.cloned().collect(),
-            earlier: earlier.map(|request| request.invoked.clone()).collect(),
             node: node.to_owned(),
             home: stuck.node.clone(),
             scope,
+            alike,
+            earlier,
             tries: tries.len(),
-            first_try: begun.time,
-            last: last.clone(),
-            error: replied.and_then(|request| request.error.clone()),
-            given_up: if ending(end) == Answer::Unfinished {
-                replied.map(|op| op.time)
-            } else {
-                None
-            },
+            first_try: first_try.invoked.time,
+            last: last_try.invoked.clone(),
+            error: reply.and_then(|op| op.error.clone()),
+            given_up,
             lacks: stuck.lacks.clone(),
             writes: stuck.writes.clone(),
             has_unique_value: stuck.has_unique_value,
         })
+    }
+}
+
+/// The requests to a stuck node, which show what it is stuck on, and since when.
+struct Stall<'a> {
+    run: &'a Run,
+    plan: &'a Plan,
+    requests: Vec<Request<'a>>,
+    /// The first and the last try of the probe that failed.
+    first_try: &'a Op,
+    last_try: Request<'a>,
+}
+
+impl<'a> Stall<'a> {
+    /// Returns the narrowest scope outside which the node still served requests.
+    fn scope(&self) -> Scope {
+        let last = self.last_try.invoked;
+        // The key failed before the probes, and probes of the same function succeeded.
+        if let Some(key) = self.plan.workload.keys_of(last).first() {
+            let scope = Scope::Key(key.clone());
+            if !self.is_probe(self.start(&scope))
+                && self.served().any(|op| op.f == last.f && self.is_probe(op))
+            {
+                return scope;
+            }
+        }
+        // Another function succeeded after this one began to fail, or in a probe.
+        let scope = Scope::Function(last.f.clone());
+        let start = self.start(&scope).index;
+        if self
+            .served()
+            .any(|op| op.f != last.f && (op.index > start || self.is_probe(op)))
+        {
+            return scope;
+        }
+        Scope::Node
+    }
+
+    /// Returns the first request in a scope after the last one that the node served in it.
+    fn start(&self, scope: &Scope) -> &'a Op {
+        // A read that lacks a write was served, so only the tries show the symptom.
+        if *scope == Scope::Write {
+            return self.first_try;
+        }
+        let last = self.last_try.invoked.index;
+        self.requests
+            .iter()
+            .rev()
+            .filter(|request| request.invoked.index <= last && self.is_in(scope, request.invoked))
+            .take_while(|request| !request.is_served)
+            .last()
+            .map_or(self.first_try, |request| request.invoked)
+    }
+
+    fn is_in(&self, scope: &Scope, op: &Op) -> bool {
+        let has_function = op.f == self.last_try.invoked.f;
+        match scope {
+            Scope::Node => true,
+            Scope::Function(_) | Scope::Write => has_function,
+            Scope::Key(key) => has_function && self.plan.workload.keys_of(op).contains(key),
+        }
+    }
+
+    fn is_probe(&self, op: &Op) -> bool {
+        self.run.epilogue.last_change() < Some(op.time)
+    }
+
+    fn served(&self) -> impl Iterator<Item = &'a Op> {
+        self.requests
+            .iter()
+            .filter(|request| request.is_served)
+            .map(|request| request.invoked)
     }
 }
 
@@ -233,12 +286,14 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
             None => symptoms.push(symptom),
         }
     }
-    match run.epilogue.failed_failover().cloned() {
-        _ if symptoms.is_empty() => None,
-        Some(failover) => Some(Finding::NoFailover { failover, symptoms }),
-        None => Some(Finding::Stuck {
-            symptoms,
-            requires_progress: plan.setting.requires_progress,
-        }),
+    if symptoms.is_empty() {
+        return None;
     }
+    if let Some(failover) = run.epilogue.failed_failover().cloned() {
+        return Some(Finding::NoFailover { failover, symptoms });
+    }
+    Some(Finding::Stuck {
+        symptoms,
+        requires_progress: plan.setting.requires_progress,
+    })
 }
