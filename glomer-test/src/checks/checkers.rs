@@ -1,11 +1,12 @@
 //! Turns the verdicts of the checkers into findings.
 
+use std::ops::RangeInclusive;
+
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{ReasonExt, VerdictExt, without_numbers};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::period::FaultPeriod;
 
 use super::expectations::Expectations;
 use super::verdicts::Verdicts;
@@ -31,57 +32,76 @@ pub(super) fn findings(
     }
     let repeated = after_repeated_reads(run, plan, &checked.workload);
     let workload = repeated.as_ref().unwrap_or(&checked.workload);
-    // A checker may not be able to read a history only because it lacks results.
-    let is_unreadable = workload.error().is_some()
-        && !workload.is_inconclusive()
-        && checked.stats.validity() == Validity::True;
-    let of_workload = match workload.validity() {
-        Validity::False => Kind::BrokenPromise,
-        _ if is_unreadable => Kind::Unreadable,
-        _ => Kind::NothingChecked,
-    };
-    let faults = run.journal.faults();
-    let mut findings: Vec<Finding> = Vec::new();
-    for (part, verdict, kind) in [
+    let of_workload = kind_of_rejection(workload, &checked.stats);
+    let nodes = &expected.setting.nodes;
+    let mut findings = Vec::new();
+    for (checker, verdict, kind) in [
         ("workload", workload, of_workload),
         ("availability", &checked.availability, Kind::TooFewSucceeded),
         ("stats", &checked.stats, Kind::NeverSucceeded),
     ] {
-        let name = |text: &str| match (verdict.validity(), text) {
-            (Validity::Unknown, "") => format!("unknown: {part}"),
-            (Validity::Unknown, _) => format!("unknown: {part}: {text}"),
-            (_, "") => part.to_owned(),
-            _ => format!("{part}: {text}"),
-        };
-        let all_dead = |span: (i64, i64)| all_dead(faults, &expected.setting.nodes, span);
-        match verdict.reasons() {
-            _ if verdict.validity() == Validity::True => {}
-            [] => findings.push(Finding::Rejected {
+        if verdict.validity() == Validity::True {
+            continue;
+        }
+        if verdict.reasons().is_empty() {
+            // Figures cite no operations, so the failure may have happened at any time.
+            findings.push(Finding::Rejected {
                 kind,
-                name: name(&failed_figures(verdict).join(", ")),
-                all_dead: all_dead((i64::MIN, i64::MAX)),
+                name: name(checker, verdict, &failed_figures(verdict).join(", ")),
                 place: None,
                 reason: Box::new(reason_of_figures(verdict)),
-            }),
-            reasons => findings.extend(reasons.iter().map(|reason| {
-                // The headlines of Glomer's own checkers differ only in numbers.
-                let is_custom = kind == of_workload && expected.workload.is_custom();
-                Finding::Rejected {
-                    kind,
-                    name: name(&reason.kind()),
-                    place: if is_custom {
-                        reason.place().map(ToString::to_string)
-                    } else {
-                        None
-                    },
-                    all_dead: !faults.is_empty() && all_dead(span(run, reason))
-                        || follows_power_loss(run, plan, reason),
-                    reason: Box::new(reason.clone()),
-                }
-            })),
+                all_dead: all_dead(run, nodes, i64::MIN..=i64::MAX),
+            });
+            continue;
+        }
+        // The headlines of Glomer's own checkers differ only in numbers, so they need no source location.
+        let is_custom = kind == of_workload && expected.workload.is_custom();
+        // A span takes a pass over the history, which a run without faults can skip.
+        let has_faults = !run.journal.faults().is_empty();
+        for reason in verdict.reasons() {
+            let place = if is_custom {
+                reason.place().map(ToString::to_string)
+            } else {
+                None
+            };
+            findings.push(Finding::Rejected {
+                kind,
+                name: name(checker, verdict, &reason.kind()),
+                place,
+                reason: Box::new(reason.clone()),
+                all_dead: (has_faults && all_dead(run, nodes, span(run, reason)))
+                    || follows_power_loss(run, plan, reason),
+            });
         }
     }
     findings
+}
+
+/// Returns what it means if the workload's checker does not accept the history.
+fn kind_of_rejection(workload: &Verdict, stats: &Verdict) -> Kind {
+    if workload.validity() == Validity::False {
+        return Kind::BrokenPromise;
+    }
+    // A checker may not be able to read a history only because it lacks results.
+    let lacks_results = workload.is_inconclusive() || stats.validity() != Validity::True;
+    if workload.error().is_some() && !lacks_results {
+        return Kind::Unreadable;
+    }
+    Kind::NothingChecked
+}
+
+/// Returns the name of a finding, such as `workload: lost` or `unknown: stats`.
+fn name(checker: &str, verdict: &Verdict, failure: &str) -> String {
+    let prefix = if verdict.validity() == Validity::Unknown {
+        "unknown: "
+    } else {
+        ""
+    };
+    if failure.is_empty() {
+        format!("{prefix}{checker}")
+    } else {
+        format!("{prefix}{checker}: {failure}")
+    }
 }
 
 /// Returns the verdict that replaces the main phase's, if the checker accepts the retried final
@@ -138,38 +158,40 @@ fn failed_figures(verdict: &Verdict) -> Vec<String> {
 
 /// Returns whether the checker's reason rests on operations after the crash of all nodes that ended the run.
 pub(crate) fn follows_power_loss(run: &Run, plan: &Plan, reason: &Reason) -> bool {
-    let time = if run.epilogue.refuted.is_some() {
-        run.epilogue.power_loss
-    } else {
-        None
+    let Some(time) = run.epilogue.power_loss else {
+        return false;
     };
+    if run.epilogue.refuted.is_none() {
+        return false;
+    }
     // The checker of a final phase accepted everything before it, and may cite only the lost write.
-    time.is_some_and(|time| {
-        plan.workload.has_final_phase(&plan.setting) || time < span(run, reason).1
-    })
+    plan.workload.has_final_phase(&plan.setting) || time < *span(run, reason).end()
 }
 
-/// Returns the time from the first to the last operation of a reason, in ns.
-fn span(run: &Run, reason: &Reason) -> (i64, i64) {
-    let cited = run.pairs().into_iter();
-    let cited = cited.filter(|(invoked, _)| reason.operations().contains(&invoked.index));
-    cited.fold(
-        (i64::MAX, i64::MIN),
-        |(from, until), (invoked, completed)| {
-            let end = completed.map_or(i64::MAX, |op| op.time);
-            (from.min(invoked.time), until.max(end))
-        },
-    )
+/// Returns the time from the first to the last operation of a reason, in ns. It is empty if the reason cites none.
+fn span(run: &Run, reason: &Reason) -> RangeInclusive<i64> {
+    let mut from = i64::MAX;
+    let mut until = i64::MIN;
+    for (invoked, completed) in run.pairs() {
+        if reason.operations().contains(&invoked.index) {
+            from = from.min(invoked.time);
+            until = until.max(completed.map_or(i64::MAX, |op| op.time));
+        }
+    }
+    from..=until
 }
 
-/// Returns whether all nodes were dead at some moment of this time.
-fn all_dead(faults: &[FaultPeriod], nodes: &[String], (from, until): (i64, i64)) -> bool {
-    let moments = faults.iter().map(|fault| fault.start);
-    let mut moments = moments.filter(|time| (from..=until).contains(time));
-    moments.any(|time| {
-        nodes.iter().all(|node| {
-            let mut faults = faults.iter();
-            faults.any(|fault| fault.covers(time) && fault.killed(node))
-        })
-    })
+/// Returns whether all nodes were dead at the start of a fault within this time.
+fn all_dead(run: &Run, nodes: &[String], span: RangeInclusive<i64>) -> bool {
+    let faults = run.journal.faults();
+    let is_dead = |node: &str, time: i64| {
+        faults
+            .iter()
+            .any(|fault| fault.covers(time) && fault.killed(node))
+    };
+    faults
+        .iter()
+        .map(|fault| fault.start)
+        .filter(|time| span.contains(time))
+        .any(|time| nodes.iter().all(|node| is_dead(node, time)))
 }

@@ -9,51 +9,64 @@ use glomer_runtime::internal::is_self_waking;
 use crate::judge::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
-    let mut all: Vec<Finding> = run
-        .problem
-        .iter()
-        .map(|problem| early_end(run, problem))
-        .collect();
-    all.extend(
-        run.node_errors
-            .causes
-            .first()
-            .map(|first| Finding::NodeErrors {
-                place: first.place().map(str::to_owned),
-            }),
-    );
-    let panic = run.journal.stderr.panics.first();
-    all.extend(panic.cloned().map(Finding::Panicked));
+    let mut all = Vec::new();
+    if let Some(problem) = &run.problem {
+        all.push(Finding::EarlyEnd {
+            kind: kind_of_early_end(run, problem),
+            problem: Box::new(problem.clone()),
+        });
+    }
+    if let Some(first) = run.node_errors.causes.first() {
+        all.push(Finding::NodeErrors {
+            place: first.place().map(str::to_owned),
+        });
+    }
+    if let Some(first) = run.journal.stderr.panics.first() {
+        all.push(Finding::Panicked(first.clone()));
+    }
     // After a failed check of `eventually`, the later ones do not run.
-    let idle = run
-        .checked_states
-        .iter()
-        .find_map(|checked| checked.clone().err());
     if run.unsettled.is_none() {
+        let idle = run
+            .checked_states
+            .iter()
+            .find_map(|checked| checked.clone().err());
         all.extend(idle.map(Finding::IdleInvariant));
     }
-    let reported = |what: &str, remedy: Option<&str>| Finding::Reported {
-        what: what.to_owned(),
-        remedy: remedy.map(str::to_owned),
-    };
-    let former = run.epilogue.former_doubts.iter().flatten();
-    // A long computation wakes itself, too, so that warning is no caveat.
-    let unused = run.node_errors.unused_functions.iter();
-    for warning in unused.filter(|text| !is_self_waking(text)).chain(former) {
-        // The node or an earlier version wrote the warning, with its remedy.
-        let (what, remedy) = warning.split_once("; ").unzip();
-        all.push(reported(what.unwrap_or(warning), remedy));
+    for warning in &run.node_errors.unused_functions {
+        // A long computation wakes itself, too, so that warning is no caveat.
+        if !is_self_waking(warning) {
+            all.push(reported(warning));
+        }
     }
-    let options = plan
-        .setting
-        .choices
-        .keys()
-        .filter(|name| !run.choices.contains_key(*name));
-    all.extend(options.cloned().map(Finding::UnusedOption));
-    all.extend(run.doubts.iter().map(|caveat| reported(caveat, None)));
+    for warning in run.epilogue.former_doubts.iter().flatten() {
+        all.push(reported(warning));
+    }
+    for name in plan.setting.choices.keys() {
+        if !run.choices.contains_key(name) {
+            all.push(Finding::UnusedOption(name.clone()));
+        }
+    }
+    for caveat in &run.doubts {
+        all.push(Finding::Reported {
+            what: caveat.clone(),
+            remedy: None,
+        });
+    }
     all.extend(unasked(plan));
     all.extend(refused_message(run, plan));
     all
+}
+
+/// Returns the finding for a warning that a node or an earlier version wrote, with its remedy after a semicolon.
+fn reported(warning: &str) -> Finding {
+    let (what, remedy) = match warning.split_once("; ") {
+        Some((what, remedy)) => (what, Some(remedy.to_owned())),
+        None => (warning, None),
+    };
+    Finding::Reported {
+        what: what.to_owned(),
+        remedy,
+    }
 }
 
 /// Finds nodes without a client. Only the clients of a custom workload ask other nodes.
@@ -82,20 +95,21 @@ fn refused_message(run: &Run, plan: &Plan) -> Option<Finding> {
     first.map(Finding::RefusedMessage)
 }
 
-fn early_end(run: &Run, problem: &Problem) -> Finding {
-    let mut causes = run.node_errors.causes.iter();
-    let kind = match problem.kind {
-        _ if problem.breaks_invariant() => Kind::BrokenInvariant,
-        _ if problem.is_refused_start()
-            && causes.any(|cause| Some(&cause.node) == problem.node.as_ref()) =>
-        {
-            Kind::RefusedStart
-        }
-        _ if problem.is_violation() => Kind::BrokenProtocol,
-        _ => Kind::CutShort,
-    };
-    Finding::EarlyEnd {
-        kind,
-        problem: Box::new(problem.clone()),
+fn kind_of_early_end(run: &Run, problem: &Problem) -> Kind {
+    if problem.breaks_invariant() {
+        return Kind::BrokenInvariant;
     }
+    // If the node reported an error, that error explains the refusal, and so ranks before it.
+    let has_error = run
+        .node_errors
+        .causes
+        .iter()
+        .any(|cause| Some(&cause.node) == problem.node.as_ref());
+    if problem.is_refused_start() && has_error {
+        return Kind::RefusedStart;
+    }
+    if problem.is_violation() {
+        return Kind::BrokenProtocol;
+    }
+    Kind::CutShort
 }

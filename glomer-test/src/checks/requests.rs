@@ -9,40 +9,83 @@ use super::answers::Answers;
 use crate::judge::finding::{Finding, Requests};
 
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
-    let cast = plan.setting.cast();
-    let fault_free_until = first_fault(run);
-    let is_custom = plan.workload.is_custom();
-    // The reason of a stuck node, or of a run without any answer, says more.
-    let reports_timeouts =
-        run.epilogue.stuck.is_empty() && run.epilogue.former_doubts.is_none() && answers.has_answer;
-    // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
-    // fault.
-    let reports_crashes = run.epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
-    let [mut timeouts, mut crashes, mut rejections, mut unfinished]: [Option<Requests>; 4] =
-        Default::default();
-    let mut unanswered: Vec<SentRequest> = Vec::new();
-    for (invoked, completed) in run.history.pairs() {
-        if let Some(end) = completed
-            && let Some(node) = cast.node_of(invoked, completed)
-        {
+    let mut findings = Vec::new();
+    for requests in &run.epilogue.unusable {
+        // An operation that never succeeded has a finding of its own.
+        let invoked = run.history.0.get(requests.first.operation);
+        if invoked.is_some_and(|op| answers.succeeded.contains(&op.f)) {
+            findings.push(Finding::Unusable(requests.clone()));
+        }
+    }
+
+    let failures = Failures::new(run, plan, answers);
+    findings.extend(failures.unfinished.map(Finding::Unfinished));
+    // A reply that never came says more than one that may only have been late.
+    if let Some(&first) = failures.unanswered.first() {
+        findings.push(Finding::Unanswered {
+            count: failures.unanswered.len(),
+            first: first.clone(),
+        });
+    } else if let Some(requests) = failures.timeouts {
+        findings.push(Finding::TimedOut {
+            requests,
+            has_latency: !plan.latency.mean().is_zero(),
+        });
+    }
+    findings.extend(failures.crashes.map(Finding::CrashReplies));
+    findings.extend(failures.rejections.map(Finding::Unsupported));
+    findings
+}
+
+/// The failed requests that neither a fault nor another finding explains, by the way in which they failed.
+#[derive(Default)]
+struct Failures<'a> {
+    unanswered: Vec<&'a SentRequest>,
+    timeouts: Option<Requests>,
+    unfinished: Option<Requests>,
+    crashes: Option<Requests>,
+    rejections: Option<Requests>,
+}
+
+impl<'a> Failures<'a> {
+    fn new(run: &'a Run, plan: &Plan, answers: &Answers) -> Failures<'a> {
+        let epilogue = &run.epilogue;
+        let cast = plan.setting.cast();
+        let fault_free_until = first_fault(run);
+        // The reason of a stuck node, or of a run without any answer, says more.
+        let reports_timeouts =
+            epilogue.stuck.is_empty() && epilogue.former_doubts.is_none() && answers.has_answer;
+        // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
+        // fault.
+        let reports_crashes = epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
+        // A custom workload may expect rejections, and an unusable request type has a finding of its own.
+        let reports_rejections = !plan.workload.is_custom() && epilogue.unusable.is_empty();
+
+        let mut failures = Failures::default();
+        for (invoked, completed) in run.history.pairs() {
+            let Some(end) = completed else {
+                continue;
+            };
+            let Some(node) = cast.node_of(invoked, completed) else {
+                continue;
+            };
             // The effects of disk faults, and of faults over NATS, are known only after the run.
-            let overdue = &run.epilogue.unanswered;
-            if end.time < fault_free_until
-                && let Ok(index) =
-                    overdue.binary_search_by_key(&invoked.index, |request| request.operation)
+            let is_fault_free = end.time < fault_free_until;
+            if is_fault_free
+                && let Ok(index) = epilogue
+                    .unanswered
+                    .binary_search_by_key(&invoked.index, |request| request.operation)
             {
-                unanswered.push(overdue[index].clone());
+                failures.unanswered.push(&epilogue.unanswered[index]);
             }
             let alike = match Answer::new(invoked, completed) {
-                Answer::Timeout if reports_timeouts && end.time < fault_free_until => &mut timeouts,
-                Answer::Unfinished => &mut unfinished,
-                Answer::Crash if reports_crashes => &mut crashes,
+                Answer::Timeout if reports_timeouts && is_fault_free => &mut failures.timeouts,
+                Answer::Unfinished => &mut failures.unfinished,
+                Answer::Crash if reports_crashes => &mut failures.crashes,
                 Answer::Rejected
-                    if !is_custom
-                        && run.epilogue.unusable.is_empty()
-                        && answers.succeeded.contains(&invoked.f) =>
+                    if reports_rejections && answers.succeeded.contains(&invoked.f) =>
                 {
-                    &mut rejections
+                    &mut failures.rejections
                 }
                 _ => continue,
             };
@@ -54,53 +97,30 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
             });
             requests.count += 1;
         }
+        failures
     }
-    let has_latency = !plan.latency.mean().is_zero();
-    let timeouts = timeouts.map(|requests| Finding::TimedOut {
-        requests,
-        has_latency,
-    });
-    let caveats = [
-        unfinished.map(Finding::Unfinished),
-        unanswered
-            .first()
-            .map(|first| Finding::Unanswered {
-                count: unanswered.len(),
-                first: first.clone(),
-            })
-            .or(timeouts),
-        crashes.map(Finding::CrashReplies),
-        rejections.map(Finding::Unsupported),
-    ];
-    // An operation that never succeeded has a finding of its own.
-    let unusable = run.epilogue.unusable.iter().filter(|requests| {
-        let invoked = run.history.0.get(requests.first.operation);
-        invoked.is_some_and(|op| answers.succeeded.contains(&op.f))
-    });
-    let unusable = unusable.cloned().map(Finding::Unusable);
-    unusable.chain(caveats.into_iter().flatten()).collect()
 }
 
 /// Returns the time from which a fault may explain a timeout.
 fn first_fault(run: &Run) -> i64 {
-    let mut permanent = run
-        .impact
-        .faults
+    let faults = &run.impact.faults;
+    // A fault that disturbed the run without a beginning, such as constant loss, was active all the time.
+    let has_permanent_fault = faults
         .iter()
-        .filter(|fault| fault.began.is_none());
-    if permanent.any(|fault| fault.disturbs()) || run.schedule.changes_messages() {
+        .any(|fault| fault.began.is_none() && fault.disturbs());
+    if has_permanent_fault || run.schedule.changes_messages() {
         return i64::MIN;
     }
     let is_harmless = |name: &str| {
-        run.impact
-            .faults
+        faults
             .iter()
             .any(|fault| fault.name == name && !fault.disturbs())
     };
-    let faults = run.journal.faults().iter();
-    faults
-        .filter(|fault| !is_harmless(&fault.kind))
-        .map(|fault| fault.start)
+    run.journal
+        .faults()
+        .iter()
+        .filter(|period| !is_harmless(&period.kind))
+        .map(|period| period.start)
         .min()
         .unwrap_or(i64::MAX)
 }
