@@ -12,10 +12,17 @@ pub(crate) struct SetReads<Op> {
     /// Returns the element that an operation adds, or `None` for a read.
     added: fn(&Op) -> Option<&Edn>,
     indices: FxHashMap<Edn, usize>,
-    /// Each element, whether reads must have it because a node acknowledged or returned it, and its operation.
-    elements: Vec<(Edn, bool, usize)>,
+    elements: Vec<Element>,
     /// For each thread: whether its last read has each element.
     reads: FxHashMap<usize, Vec<bool>>,
+}
+
+struct Element {
+    value: Edn,
+    /// Whether reads must have it, because a node acknowledged or returned it.
+    is_owed: bool,
+    /// The index of the first operation that added it.
+    write: usize,
 }
 
 impl<Op> SetReads<Op> {
@@ -35,17 +42,21 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         match ((self.added)(&operation.op), &operation.outcome) {
             (Some(element), Outcome::Ok(_) | Outcome::Info) => {
                 let index = *self.indices.entry(element.clone()).or_insert_with(|| {
-                    self.elements
-                        .push((element.clone(), false, operation.invoked.index));
+                    self.elements.push(Element {
+                        value: element.clone(),
+                        is_owed: false,
+                        write: operation.invoked.index,
+                    });
                     self.elements.len() - 1
                 });
-                self.elements[index].1 |= operation.output().is_some();
+                self.elements[index].is_owed |= operation.output().is_some();
             }
             (None, Outcome::Ok(read)) if stage == Stage::Final => {
                 let mut has: Vec<bool> = vec![false; self.elements.len()];
                 let returned = read.as_seq().unwrap_or_default().iter();
                 for index in returned.filter_map(|element| self.indices.get(element)) {
-                    (has[*index], self.elements[*index].1) = (true, true);
+                    has[*index] = true;
+                    self.elements[*index].is_owed = true;
                 }
                 self.reads.insert(thread, has);
             }
@@ -59,14 +70,14 @@ impl<Op: Clone> Readback<Op, Edn> for SetReads<Op> {
         };
         let all = self.elements.iter().enumerate();
         let mut lacking =
-            all.filter(|(index, (_, is_owed, _))| *is_owed && has.get(*index) != Some(&true));
-        let (_, (first, _, write)) = lacking.next()?;
-        let example = format!("value {}", Excerpt(first));
+            all.filter(|(index, element)| element.is_owed && has.get(*index) != Some(&true));
+        let (_, first) = lacking.next()?;
+        let example = format!("value {}", Excerpt(&first.value));
         Some((
             self.read.clone(),
             Unseen {
                 has_unique_value: true,
-                ..Unseen::new(1 + lacking.count() as u64, example, [*write])
+                ..Unseen::new(1 + lacking.count() as u64, example, [first.write])
             },
         ))
     }
