@@ -6,7 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{Sentence, Subject, capital, counted, listed};
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
-use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_engine::internal::period::Change;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
@@ -16,6 +16,21 @@ use crate::explanation::seconds;
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.
 const MAX_MARKED: usize = 1_000;
+
+/// What happened to a message that did not arrive. A sentence lists the fates in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fate {
+    /// The fault with this index dropped it, through a partition or through loss.
+    Fault(usize),
+    Disconnected,
+    /// A partition dropped it, and no known fault was active on its link.
+    Partitioned,
+    /// The network lost it, and no known fault that loses messages was active.
+    Lost,
+    /// Its receiver was down.
+    Down,
+    InFlight,
+}
 
 /// The messages and nodes that sentences speak of.
 #[derive(Default)]
@@ -366,24 +381,23 @@ impl Messages<'_> {
                 count - 1
             ),
         };
-        let mut fates: BTreeMap<usize, (String, usize)> = BTreeMap::new();
-        for message in messages {
-            let (rank, fate) = self.fate(node, until, message);
-            let entry = fates.entry(rank).or_insert((fate, 0));
-            entry.1 += 1;
+        let mut by_fate: BTreeMap<Fate, Vec<&ValueMessage<'_>>> = BTreeMap::new();
+        for &message in messages {
+            by_fate
+                .entry(self.fate(node, until, message))
+                .or_default()
+                .push(message);
         }
-        let fates: Vec<String> = fates
-            .into_values()
-            .map(|(fate, times)| {
-                let what = match (count, times) {
-                    (1, _) => "the message".to_owned(),
-                    (2, 2) => "both messages".to_owned(),
-                    (all, times) if all == times => "all of them".to_owned(),
-                    (_, times) => format!("{times} of them"),
-                };
-                fate.replace("{}", &what)
-            })
-            .collect();
+        let mut fates = Vec::new();
+        for (fate, alike) in by_fate {
+            let what = match (count, alike.len()) {
+                (1, _) => "the message".to_owned(),
+                (2, 2) => "both messages".to_owned(),
+                (all, times) if all == times => "all of them".to_owned(),
+                (_, times) => format!("{times} of them"),
+            };
+            fates.push(self.describe_fate(fate, node, until, alike[0], &what));
+        }
         let fates: Vec<&str> = fates.iter().map(String::as_str).collect();
         format!(
             "{} sent it to {node} at {}{more}, but {}.",
@@ -393,47 +407,58 @@ impl Messages<'_> {
         )
     }
 
-    /// Describes what happened to a message that did not arrive, with `{}` for the message. Also
-    /// returns its rank among such descriptions.
-    fn fate(&self, node: &str, until: i64, message: &ValueMessage<'_>) -> (usize, String) {
-        let ended = message.dropped.iter().find(|(time, _)| *time <= until);
-        let Some((time, why)) = ended else {
-            let text = format!("{{}} had not arrived by {}", seconds(until));
-            return (usize::MAX, text);
+    /// Returns what happened to a message that did not arrive.
+    fn fate(&self, node: &str, until: i64, message: &ValueMessage<'_>) -> Fate {
+        let Some((time, why)) = first_drop(message, until) else {
+            return Fate::InFlight;
         };
-        let src = &*message.sent.src;
-        let active_fault = |of: &dyn Fn(&FaultPeriod) -> bool, when: i64| {
-            let periods = self.faults.iter();
-            periods
-                .enumerate()
-                .find(|(_, fault)| fault.covers(when) && of(fault))
-        };
-        let partitions = |fault: &FaultPeriod| fault.cuts(src, node);
-        let loses = |fault: &FaultPeriod| fault.changes.contains(&Change::Loss);
+        let sent = &message.sent;
         match why {
-            Dropped::Partition => match active_fault(&partitions, *time) {
-                Some((index, fault)) => (index, format!("{} dropped {{}}", fault.words())),
-                None => (usize::MAX - 3, "a partition dropped {}".to_owned()),
-            },
-            Dropped::Loss if self.journal.is_disconnected(message.sent.id) => {
-                (usize::MAX - 4, "a broken connection lost {}".to_owned())
+            Dropped::Partition => self
+                .faults
+                .iter()
+                .position(|fault| fault.covers(time) && fault.cuts(&sent.src, node))
+                .map_or(Fate::Partitioned, Fate::Fault),
+            Dropped::Loss if self.journal.is_disconnected(sent.id) => Fate::Disconnected,
+            Dropped::Loss => self
+                .faults
+                .iter()
+                .position(|fault| fault.covers(sent.time) && fault.changes.contains(&Change::Loss))
+                .map_or(Fate::Lost, Fate::Fault),
+            Dropped::Down => Fate::Down,
+        }
+    }
+
+    /// Describes the fate of some messages, with the details of the first one. `what` stands for them in the sentence.
+    fn describe_fate(
+        &self,
+        fate: Fate,
+        node: &str,
+        until: i64,
+        first: &ValueMessage<'_>,
+        what: &str,
+    ) -> String {
+        let dropped = first_drop(first, until);
+        match fate {
+            Fate::Fault(index) => {
+                let fault = self.faults[index].words();
+                match dropped {
+                    Some((_, Dropped::Partition)) => format!("{fault} dropped {what}"),
+                    _ => format!("the network lost {what} during {fault}"),
+                }
             }
-            Dropped::Loss => match active_fault(&loses, message.sent.time) {
-                Some((index, fault)) => (
-                    index,
-                    format!("the network lost {{}} during {}", fault.words()),
-                ),
-                None => (usize::MAX - 2, "the network lost {}".to_owned()),
-            },
-            Dropped::Down => {
-                let killed = self.kills(node, i64::MIN, *time).max();
+            Fate::Disconnected => format!("a broken connection lost {what}"),
+            Fate::Partitioned => format!("a partition dropped {what}"),
+            Fate::Lost => format!("the network lost {what}"),
+            Fate::Down => {
+                let killed = dropped.and_then(|(time, _)| self.kills(node, i64::MIN, time).max());
                 let killed = killed.map(|at| format!(", killed at {},", seconds(at)));
-                let text = format!(
-                    "{node}{} was down when {{}} arrived",
+                format!(
+                    "{node}{} was down when {what} arrived",
                     killed.unwrap_or_default()
-                );
-                (usize::MAX - 1, text)
+                )
             }
+            Fate::InFlight => format!("{what} had not arrived by {}", seconds(until)),
         }
     }
 
@@ -478,6 +503,15 @@ impl Path<'_> {
             seconds(sent.time)
         ))
     }
+}
+
+/// Returns when and why a message was first dropped, if that was by this time.
+fn first_drop(message: &ValueMessage<'_>, until: i64) -> Option<(i64, Dropped)> {
+    message
+        .dropped
+        .iter()
+        .copied()
+        .find(|(time, _)| *time <= until)
 }
 
 /// Returns the numbers of the messages to mark for a value that a node lacks.
