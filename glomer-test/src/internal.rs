@@ -21,6 +21,10 @@ pub mod explanation {
 
 pub mod judge {
     pub use crate::judge::*;
+
+    // Former paths.
+    pub use crate::case::rules;
+    pub use crate::checks::finding;
 }
 
 pub mod results {

@@ -12,11 +12,11 @@ use glomer_engine::internal::drivers::{FaultCourse, SearchSettings, up_to};
 use glomer_runtime::Rng;
 
 use super::ignored::targets_nodes;
+use super::rules::Rules;
 use super::{
     Case, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming, duration, millis,
     seconds,
 };
-use crate::judge::rules::Rules;
 
 impl Case {
     /// Completes the case: the seed draws each setting that the user did not give.

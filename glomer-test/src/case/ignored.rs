@@ -6,8 +6,8 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
+use super::rules::Role;
 use super::{Case, InReplay, Style, seconds};
-use crate::judge::rules::Role;
 
 /// Returns the names of those of these settings that a case has.
 macro_rules! given {

@@ -8,6 +8,7 @@ pub mod forms;
 mod ignored;
 mod plan;
 mod print;
+pub mod rules;
 mod stored;
 mod table;
 mod values;
@@ -24,8 +25,8 @@ use glomer_engine::workloads::{Asks, Topology};
 use glomer_runtime::sim::Latency;
 use serde::{Deserialize, Serialize};
 
+use self::rules::Rules;
 use self::table::{Entry, InReplay, table};
-use crate::judge::rules::Rules;
 
 pub use self::forms::{duration, millis, seconds};
 pub use self::print::{Style, option};

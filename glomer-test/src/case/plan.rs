@@ -8,8 +8,8 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Fault, Faults, Needs};
 use glomer_engine::internal::{AnyWorkload, drivers};
 
+use super::rules::Role;
 use super::{Case, Concurrency, numbered_nodes};
-use crate::judge::rules::Role;
 
 /// Maximum number of clients for each node, if the user does not give a number.
 const MAX_PER_NODE: usize = 10;

@@ -9,8 +9,8 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 
 use super::expectations::Expectations;
+use super::finding::{Finding, Kind};
 use super::verdicts::Verdicts;
-use crate::judge::finding::{Finding, Kind};
 
 /// The figures of checkers that name a failure, unless they are empty or 0.
 const FAILURE_FIGURES: [&str; 5] = [

@@ -3,6 +3,7 @@
 pub mod answers;
 mod checkers;
 pub(crate) mod expectations;
+pub mod finding;
 mod nodes;
 mod progress;
 mod requests;
@@ -15,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use self::answers::Answers;
 pub(crate) use self::checkers::follows_power_loss;
 use self::expectations::Expectations;
+use self::finding::Finding;
 pub(crate) use self::progress::Scope;
 pub use self::progress::Symptom;
 use self::verdicts::Verdicts;
-use crate::judge::finding::Finding;
 
 /// A check of a `Test` that failed. Only the test has its code, so a stored run keeps this result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,7 +6,7 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::Error;
 use glomer_runtime::internal::is_self_waking;
 
-use crate::judge::finding::{Finding, Kind};
+use super::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     let mut all = Vec::new();

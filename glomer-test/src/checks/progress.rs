@@ -7,7 +7,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
 use glomer_engine::internal::{Answer, SettingExt};
 
-use crate::judge::finding::Finding;
+use super::finding::Finding;
 
 /// Returns the findings of late and stuck nodes, and of a check of the states that did not hold in the end.
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {

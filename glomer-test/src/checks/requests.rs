@@ -6,7 +6,7 @@ use glomer_engine::internal::engine::epilogue::SentRequest;
 use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
 
 use super::answers::Answers;
-use crate::judge::finding::{Finding, Requests};
+use super::finding::{Finding, Requests};
 
 pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
     let mut findings = Vec::new();

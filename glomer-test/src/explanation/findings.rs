@@ -11,7 +11,7 @@ use super::states::with_states;
 use super::stuck::{self, stuck};
 use super::{incident, outages, seconds, stderr};
 use crate::checks::FailedCheck;
-use crate::judge::finding::{Finding, NO_FAILOVER, Requests};
+use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
 
 /// Maximum number of characters of the error for a malformed reply, which quotes that reply.
 const ERROR: usize = 400;

@@ -46,7 +46,7 @@ use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use self::traffic::Traffic;
-use crate::judge::finding::{Finding, Kind};
+use crate::checks::finding::{Finding, Kind};
 
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;

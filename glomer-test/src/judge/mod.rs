@@ -15,17 +15,15 @@
 //! the same facts their verdicts differ only as their [`Rules`] do.
 
 pub mod ending;
-pub mod finding;
-pub mod rules;
 mod search;
 
 use glomer_checkers_core::verdict::Validity;
 
 use self::ending::Ending;
-use self::finding::Kind;
-use self::rules::{ErrorRule, Role, Rules};
 pub use self::search::{Shortfall, Tally, judge_challenge};
+use crate::case::rules::{ErrorRule, Role, Rules};
 use crate::checks::answers::{Answers, Lack, Missing, Probes};
+use crate::checks::finding::Kind;
 
 /// Without probes, a replay of up to this many operations counts as a smallest run. A schedule that a person
 /// copied or wrote does not say that it is one.

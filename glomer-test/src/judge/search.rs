@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::ending::Ending;
-use super::rules::{Role, Rules};
 use super::{Inconclusive, Judgement};
+use crate::case::rules::{Role, Rules};
 use crate::checks::answers::Answers;
 
 /// A function without probes that fails without a fault in this many runs, and never succeeds, makes a search invalid.

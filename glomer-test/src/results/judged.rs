@@ -11,13 +11,13 @@ use glomer_runtime::internal::is_self_waking;
 
 use super::remarks::Remarks;
 use crate::case::millis;
+use crate::case::rules::{ErrorRule, Rules};
 use crate::checks;
 use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
+use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
 use crate::explanation::{Explanation, error_codes, outages};
-use crate::judge::finding::{Finding, Kind};
-use crate::judge::rules::{ErrorRule, Rules};
 use crate::judge::{Inconclusive, Judgement, judge};
 
 /// A judgement, with the input of the judge.

@@ -18,11 +18,11 @@ use hdrhistogram::Histogram;
 use self::failures::Failures;
 use self::judged::Judged;
 use self::remarks::Remarks;
+use crate::case::rules::Rules;
 pub use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::{Verdicts, WARNINGS, WHY, check_history, with_verdict};
 use crate::explanation::Explanation;
 pub use crate::judge::ending::{Ending, FAILURE};
-use crate::judge::rules::Rules;
 
 /// Name of the file with the results as JSON.
 pub const FILE: &str = "results.json";

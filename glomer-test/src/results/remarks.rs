@@ -5,10 +5,10 @@ use glomer_checkers_core::verdict::{Validity, Verdict};
 
 use super::Results;
 use crate::checks::FailedCheck;
+use crate::checks::finding::Finding;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
 use crate::explanation::suspects::Cause;
-use crate::judge::finding::Finding;
 use crate::search::what_if::SavingChange;
 
 /// Figures of the original run that do not follow from its files. Logs may lack node errors.

@@ -15,13 +15,13 @@ use super::judged::Judged;
 use super::remarks::Remarks;
 use super::{Ending, Expectations, Results};
 use crate::case::Case;
+use crate::case::rules::{ErrorRule, Rules};
 use crate::checks::answers::{Lack, Missing};
+use crate::checks::finding::{Finding, Identity, Kind};
 use crate::checks::verdicts::Verdicts;
 use crate::explanation::crashes;
 use crate::explanation::incident::without_backtraces;
 use crate::explanation::stderr;
-use crate::judge::finding::{Finding, Identity, Kind};
-use crate::judge::rules::{ErrorRule, Rules};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;

@@ -8,7 +8,7 @@ use std::{fs, process};
 use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use crate::judge::finding::Identity;
+use crate::checks::finding::Identity;
 
 /// The file with the smallest run of a test, and the failure that the run must have.
 pub(crate) struct SearchCache {

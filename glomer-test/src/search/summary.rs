@@ -11,10 +11,10 @@ use glomer_engine::internal::engine::Hits;
 use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
 
 use super::coverage::Coverage;
+use crate::case::rules::{ErrorRule, Role};
+use crate::checks::finding::{Identity, Kind};
 use crate::explanation::incident::without_backtraces;
 use crate::judge::ending::Ending;
-use crate::judge::finding::{Identity, Kind};
-use crate::judge::rules::{ErrorRule, Role};
 use crate::judge::{Inconclusive, Shortfall, Tally};
 use crate::results::tested::Tested;
 

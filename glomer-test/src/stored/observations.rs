@@ -9,8 +9,8 @@ use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::stderr::Stderr;
 use serde::{Deserialize, Serialize};
 
+use crate::case::rules::Rules;
 use crate::checks::FailedCheck;
-use crate::judge::rules::Rules;
 use crate::results::tested::Tested;
 use crate::search::summary::Summary;
 

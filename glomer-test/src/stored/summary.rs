@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use super::folder;
 use crate::case::Case;
+use crate::checks::finding::Identity;
 use crate::explanation::suspects::Cause;
-use crate::judge::finding::Identity;
 use crate::results::tested::Tested;
 use crate::results::{self, Results};
 use crate::stored::observations::Observations;

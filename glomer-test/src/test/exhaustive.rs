@@ -28,8 +28,8 @@ use glomer_runtime::sim::Latency;
 
 use super::nodes::{InProcess, cores};
 use super::{Test, Tested, Tests};
+use crate::case::rules::Role;
 use crate::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
-use crate::judge::rules::Role;
 use crate::search::summary::Summary;
 use crate::search::{Observer, Search, Step, Threads};
 

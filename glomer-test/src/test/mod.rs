@@ -22,10 +22,10 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
+use crate::case::rules::{ErrorRule, Role, Rules};
 use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
 };
-use crate::judge::rules::{ErrorRule, Role, Rules};
 use crate::results::tested::Tested;
 use crate::search::shrink::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;

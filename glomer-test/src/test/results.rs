@@ -12,12 +12,12 @@ use glomer_runtime::sim::command_for;
 
 use super::screen::Screen;
 use super::stored_run;
+use crate::case::rules::ErrorRule;
+use crate::checks::finding::Kind;
 use crate::explanation::diagram::Diagram;
 use crate::explanation::incident::without_backtraces;
 use crate::explanation::wrap::rows;
 use crate::judge::Shortfall;
-use crate::judge::finding::Kind;
-use crate::judge::rules::ErrorRule;
 use crate::printable::printable;
 use crate::results::tested::{Tested, WIDTH};
 use crate::search::shrink::{Shrunk, Smallest};

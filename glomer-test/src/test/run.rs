@@ -12,8 +12,8 @@ use glomer_runtime::sim::Program;
 
 use super::nodes::{InProcess, NewPrograms, cores};
 use super::{Test, Tests};
+use crate::case::rules::Role;
 use crate::case::{Case, DeliveryOrder, Style, millis, numbered_nodes};
-use crate::judge::rules::Role;
 use crate::search::summary::Summary;
 use crate::search::{Search, Step, Threads};
 

@@ -10,7 +10,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind};
-use glomer_test::internal::judge::finding::Finding;
+use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::shrink::parts;

@@ -15,7 +15,7 @@
 //! operations alone do not.
 //!
 //! Invariant: a candidate replaces the best schedule only after it has run and failed in the same
-//! way, with the same ending and the same [`Identity`](crate::judge::finding::Identity). So
+//! way, with the same ending and the same [`Identity`](crate::checks::finding::Identity). So
 //! shrinking can stop at any time and still return a counterexample to the same check. The result
 //! is at best a local minimum: no single removal failed with the seeds that were tried.
 //!

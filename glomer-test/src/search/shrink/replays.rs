@@ -11,7 +11,7 @@ use glomer_engine::workloads::Asks;
 
 use super::suspects::{Reduction, Suspects};
 use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, shrink};
-use crate::judge::finding::Finding;
+use crate::checks::finding::Finding;
 use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::cache::SearchCache;

@@ -16,8 +16,8 @@ use std::sync::Arc;
 use std::{env, io};
 
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, Style};
-use glomer_test::internal::judge::rules::Role;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::schedule::StoredSchedule;
 

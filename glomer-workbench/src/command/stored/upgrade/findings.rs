@@ -5,7 +5,7 @@ use std::path::Path;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::checks::FailedCheck;
-use glomer_test::internal::judge::finding::Kind;
+use glomer_test::internal::checks::finding::Kind;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::RunSummary;

@@ -11,7 +11,7 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::Panic;
 use serde::{Deserialize, Serialize};
 
-use crate::checks::{FailedCheck, Symptom};
+use super::{FailedCheck, Symptom};
 
 pub(crate) const NO_FAILOVER: &str = "the cluster cannot do without one node";
 
