@@ -15,8 +15,15 @@ pub mod checks {
     pub use crate::checks::*;
 }
 
+pub mod diagram {
+    pub use crate::diagram::*;
+}
+
 pub mod explanation {
     pub use crate::explanation::*;
+
+    // Former path.
+    pub use super::diagram;
 }
 
 pub mod judge {

@@ -32,13 +32,14 @@
 // 1. A `case` gives the plan, which the engine runs and records.
 // 2. The `checks` turn the record into findings.
 // 3. The `judge`, a pure function, turns the findings into a verdict.
-// 4. The `explanation` puts the findings into words and a diagram.
-// 5. The `results` hold all of that, and `stored` saves them.
+// 4. The `explanation` puts the findings into words.
+// 5. The `results` hold all of that. A `diagram` draws them, and `stored` saves them.
 //
 // A `search` repeats these steps for many seeds, and shrinks the runs that fail.
 
 mod case;
 mod checks;
+mod diagram;
 mod environment;
 mod explanation;
 mod former;

@@ -42,7 +42,7 @@ pub mod run {
     #[doc(hidden)]
     pub use glomer_engine::internal::threads;
     #[doc(hidden)]
-    pub use glomer_test::internal::explanation::diagram;
+    pub use glomer_test::internal::diagram;
     #[doc(hidden)]
     #[cfg(feature = "command")]
     pub use glomer_test::internal::search::difference;

@@ -72,7 +72,7 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
 }
 
 /// Returns the crash that most likely undid what a reason is about.
-pub(super) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
+pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
     // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
     let is_suspect = |crash: &Crash| {
         if is_small(run) {

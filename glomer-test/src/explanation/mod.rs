@@ -5,7 +5,6 @@
 
 mod copied_requests;
 pub(crate) mod crashes;
-pub mod diagram;
 pub(crate) mod error_codes;
 pub mod fields;
 mod findings;
@@ -15,7 +14,7 @@ mod messages;
 mod neighbours;
 pub(crate) mod outages;
 mod replies;
-mod slice;
+pub(crate) mod slice;
 mod stale_reads;
 pub(crate) mod states;
 pub(crate) mod stderr;
@@ -57,7 +56,7 @@ const MAX_REASONS: usize = 50;
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
 const FEW_OPERATIONS: usize = 10;
 /// Of a journal with more events, only the messages around the subjects are read.
-const MAX_EVENTS: usize = 50_000;
+pub(crate) const MAX_EVENTS: usize = 50_000;
 
 /// The reasons why a run or a history is not valid, the most important first.
 ///
@@ -375,7 +374,7 @@ fn follow_values(reasons: &mut [Reason], run: &Run, workload: &AnyWorkload) {
     }
 }
 
-fn is_small(run: &Run) -> bool {
+pub(crate) fn is_small(run: &Run) -> bool {
     !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
 }
 
@@ -390,7 +389,7 @@ fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
     start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
 }
 
-fn seconds(ns: i64) -> String {
+pub(crate) fn seconds(ns: i64) -> String {
     format!("{:.3} s", ns as f64 / 1e9)
 }
 

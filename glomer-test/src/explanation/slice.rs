@@ -8,16 +8,16 @@ use super::traffic::{Message, Traffic};
 const MAX_MESSAGES: usize = 60;
 
 /// The messages between nodes that belong to an operation, as indices into the traffic.
-pub(super) struct Slice {
+pub(crate) struct Slice {
     /// The messages that decided the result, the nearest to it first.
-    pub(super) decisive: Vec<usize>,
+    pub(crate) decisive: Vec<usize>,
     /// The others that followed from the request, such as replies that came too late, the oldest first.
-    pub(super) others: Vec<usize>,
+    pub(crate) others: Vec<usize>,
 }
 
 impl Slice {
     /// Returns the slices of the first operations, in their order.
-    pub(super) fn all(traffic: &Traffic<'_>, operations: &[usize]) -> Vec<Slice> {
+    pub(crate) fn all(traffic: &Traffic<'_>, operations: &[usize]) -> Vec<Slice> {
         let first = operations.iter().take(super::FEW_OPERATIONS);
         first
             .map(|operation| Slice::new(traffic, *operation))
@@ -60,7 +60,7 @@ impl Slice {
 ///
 /// A node that counts a quorum in its state acts on the last vote. So each cause brings the earlier answers to the
 /// same multicast with it.
-pub(super) fn inputs(traffic: &Traffic<'_>, index: usize) -> Vec<usize> {
+pub(crate) fn inputs(traffic: &Traffic<'_>, index: usize) -> Vec<usize> {
     let messages = &traffic.messages;
     let question = |answer: &Message<'_>| {
         let asked = &messages[answer.request.or(answer.causes.first().copied())?];

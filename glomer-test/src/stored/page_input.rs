@@ -11,7 +11,7 @@ use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
-use crate::explanation::diagram::Diagram;
+use crate::diagram::Diagram;
 use crate::explanation::incident;
 use crate::results::tested::Tested;
 use crate::results::{Ending, Results};

@@ -14,7 +14,7 @@ use super::screen::Screen;
 use super::stored_run;
 use crate::case::rules::ErrorRule;
 use crate::checks::finding::Kind;
-use crate::explanation::diagram::Diagram;
+use crate::diagram::Diagram;
 use crate::explanation::incident::without_backtraces;
 use crate::explanation::wrap::rows;
 use crate::judge::Shortfall;

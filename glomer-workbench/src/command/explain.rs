@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use glomer_engine::internal::Workloads;
-use glomer_test::internal::explanation::diagram::Diagram;
+use glomer_test::internal::diagram::Diagram;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;

@@ -17,9 +17,9 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
-use super::slice::Slice;
-use super::traffic::Traffic;
-use super::{MAX_EVENTS, is_small, seconds};
+use crate::explanation::slice::Slice;
+use crate::explanation::traffic::Traffic;
+use crate::explanation::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
 
 /// Maximum number of faults, unless the whole run is shown.
