@@ -230,20 +230,3 @@ impl Case {
         all.filter(|(name, _)| names.contains(name)).collect()
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use glomer_checkers_core::verdict::Verdict;
-    use glomer_engine::workloads::Echo;
-
-    use super::*;
-    use crate::stored::stand_in;
-
-    #[test]
-    fn a_custom_workload_with_a_known_name_gets_no_line_of_code() {
-        let line = |workload| Case::default().as_test(&workload, Path::new("s.json"));
-        let known = line(AnyWorkload::new(Echo)).unwrap();
-        assert!(known.starts_with("Test::new(workloads::Echo)"), "{known}");
-        assert_eq!(line(stand_in::workload("echo", Verdict::new(true))), None);
-    }
-}

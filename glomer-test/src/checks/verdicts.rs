@@ -2,14 +2,11 @@
 //! history.
 
 use glomer_checkers_core::checker::{Availability, availability};
-use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::internal::{exceptions, stats};
 use glomer_checkers_core::verdict::{Validity, Verdict, merge_validity};
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::Setting;
-
-use crate::explanation::Explanation;
 
 /// All verdicts on a history.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,21 +49,6 @@ impl Verdicts {
     pub fn warnings(&self) -> impl Iterator<Item = &str> {
         let parts = self.parts().into_iter();
         parts.flat_map(|(_, verdict)| verdict.warnings().iter().map(String::as_str))
-    }
-
-    /// Returns the map for the results.
-    pub fn to_edn(&self, record: &History) -> Edn {
-        let parts = self.parts().into_iter();
-        let mut map = Edn::map(parts.map(|(name, verdict)| (name, verdict.to_edn(record))));
-        let warnings = Edn::vector(self.warnings());
-        if warnings != Edn::Vector(Vec::new()) {
-            map.insert(WARNINGS, warnings);
-        }
-        if let Some(why) = Explanation::of_history(self.by_importance()).to_edn() {
-            map.insert(WHY, why);
-        }
-        map.insert("valid?", self.validity().into());
-        map
     }
 }
 

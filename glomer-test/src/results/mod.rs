@@ -3,6 +3,7 @@
 pub mod failures;
 pub(crate) mod judged;
 pub mod remarks;
+pub mod saving_change;
 pub mod tested;
 
 use glomer_checkers_core::edn::Edn;
@@ -202,6 +203,23 @@ impl Results {
             },
             map,
         }
+    }
+}
+
+impl Verdicts {
+    /// Returns the map for the results.
+    pub fn to_edn(&self, record: &History) -> Edn {
+        let parts = self.parts().into_iter();
+        let mut map = Edn::map(parts.map(|(name, verdict)| (name, verdict.to_edn(record))));
+        let warnings = Edn::vector(self.warnings());
+        if warnings != Edn::Vector(Vec::new()) {
+            map.insert(WARNINGS, warnings);
+        }
+        if let Some(why) = Explanation::of_history(self.by_importance()).to_edn() {
+            map.insert(WHY, why);
+        }
+        map.insert("valid?", self.validity().into());
+        map
     }
 }
 

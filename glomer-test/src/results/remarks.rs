@@ -4,12 +4,12 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::{Validity, Verdict};
 
 use super::Results;
+use super::saving_change::SavingChange;
 use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
 use crate::explanation::suspects::Cause;
-use crate::search::what_if::SavingChange;
 
 /// Figures of the original run that do not follow from its files. Logs may lack node errors.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];

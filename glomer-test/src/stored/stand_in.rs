@@ -67,3 +67,21 @@ impl Workload for StandIn {
         self.0.clone()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use glomer_engine::workloads::Echo;
+
+    use super::*;
+    use crate::case::Case;
+
+    #[test]
+    fn a_custom_workload_with_a_known_name_gets_no_line_of_code() {
+        let line = |named| Case::default().as_test(&named, Path::new("s.json"));
+        let known = line(AnyWorkload::new(Echo)).unwrap();
+        assert!(known.starts_with("Test::new(workloads::Echo)"), "{known}");
+        assert_eq!(line(workload("echo", Verdict::new(true))), None);
+    }
+}
