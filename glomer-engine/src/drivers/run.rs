@@ -14,7 +14,7 @@ use super::node_errors::NodeErrors;
 use super::unhandled::ErrorEvent;
 use crate::engine::epilogue::Epilogue;
 use crate::engine::impact::Impact;
-use crate::engine::journal::Journal;
+use crate::engine::journal::{Journal, NetEvent};
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
@@ -283,6 +283,14 @@ impl Run {
             last_states: Vec::new(),
             doubts: Vec::new(),
         }
+    }
+
+    /// Credits the faults that affected messages on a network other than the engine's. No client is
+    /// among the ends of these events.
+    pub fn count_observed(&mut self, events: &[NetEvent]) {
+        let end = self.epilogue.cut.unwrap_or(i64::MAX);
+        self.impact
+            .count_observed(events, &self.schedule.nodes, end, &mut self.hits);
     }
 }
 

@@ -30,7 +30,6 @@ use serde::{Deserialize, Serialize};
 
 use super::journal::{EventKind, NetEvent};
 use super::{Engine, Hits, nanos};
-use crate::drivers::Run;
 use crate::faults::grudge::Grudge;
 use crate::faults::plan::Plan;
 use crate::faults::{Duplicate, Effect, Fault, Loss};
@@ -404,18 +403,23 @@ impl Engine {
     }
 }
 
-impl Run {
-    /// Credits the faults that affected messages on a network other than the engine's. No client is
-    /// among the ends of these events.
-    pub fn count_observed(&mut self, events: &[NetEvent]) {
-        let node = |name: &str| self.schedule.nodes.iter().position(|node| node == name);
+impl Impact {
+    /// Credits the faults that affected messages on a network other than the engine's, up to the time `end`,
+    /// and adds those messages to `hits`.
+    pub(crate) fn count_observed(
+        &mut self,
+        events: &[NetEvent],
+        nodes: &[String],
+        end: i64,
+        hits: &mut Hits,
+    ) {
+        let node = |name: &str| nodes.iter().position(|node| node == name);
         let mut arrived: HashSet<u64> = HashSet::new();
-        let end = self.epilogue.cut.unwrap_or(i64::MAX);
         for event in events.iter().filter(|event| event.time <= end) {
             let link = node(&event.src).zip(node(&event.dest));
-            self.impact.nodes_talked |= link.is_some_and(|(src, dest)| src != dest);
+            self.nodes_talked |= link.is_some_and(|(src, dest)| src != dest);
             let is_copy = event.kind == EventKind::Recv && !arrived.insert(event.id);
-            let is_credited = self.impact.credit_later(|trap| {
+            let is_credited = self.credit_later(|trap| {
                 // A message that the network loses or copies may be due after the fault.
                 let has_begun = trap.since <= event.time;
                 let lasts = event.time <= trap.until;
@@ -431,9 +435,9 @@ impl Run {
                 has_begun && is_affected
             });
             match event.kind {
-                EventKind::Send => self.hits.delayed += u64::from(is_credited),
-                EventKind::Recv => self.hits.duplicated += u64::from(is_credited),
-                EventKind::Drop(_) => self.hits.dropped += 1,
+                EventKind::Send => hits.delayed += u64::from(is_credited),
+                EventKind::Recv => hits.duplicated += u64::from(is_credited),
+                EventKind::Drop(_) => hits.dropped += 1,
             }
         }
     }
@@ -441,10 +445,7 @@ impl Run {
 
 #[cfg(test)]
 mod tests {
-    use glomer_checkers_core::history::History;
-
     use super::*;
-    use crate::engine::journal::Journal;
     use crate::faults::{Partition, Slow};
     use crate::workloads::Echo;
 
@@ -452,13 +453,12 @@ mod tests {
     fn messages_of_another_network_count_for_the_fault_that_affected_them() {
         let mut plan = Plan::new(Echo, 2);
         plan.faults = (Partition, Slow, Duplicate).into();
-        let mut run = Run::recorded(History::default(), Journal::default());
-        (run.impact, run.schedule.nodes) = (Impact::new(&plan), plan.setting.nodes);
-        run.impact
-            .set(0, TrapKind::Partition([(1, [0].into())].into()), 10);
-        run.impact.set(1, TrapKind::Slow, 10);
-        run.impact.set(2, TrapKind::Duplicate, 10);
-        run.impact.end(20, |_| true);
+        let mut impact = Impact::new(&plan);
+        let mut hits = Hits::default();
+        impact.set(0, TrapKind::Partition([(1, [0].into())].into()), 10);
+        impact.set(1, TrapKind::Slow, 10);
+        impact.set(2, TrapKind::Duplicate, 10);
+        impact.end(20, |_| true);
         let mut observe = |time: i64, kind: EventKind, id: u64, count: usize| {
             let src = "n0".into();
             let dest = "n1".into();
@@ -471,8 +471,13 @@ mod tests {
                 dest,
                 body,
             };
-            run.count_observed(&vec![event; count]);
-            Vec::from_iter(run.impact.faults.iter().map(|fault| fault.struck))
+            impact.count_observed(
+                &vec![event; count],
+                &plan.setting.nodes,
+                i64::MAX,
+                &mut hits,
+            );
+            Vec::from_iter(impact.faults.iter().map(|fault| fault.struck))
         };
         let partition = EventKind::Drop(Dropped::Partition);
         assert_eq!(observe(25, EventKind::Send, 1, 1), [false; 3]);
@@ -480,7 +485,6 @@ mod tests {
         assert_eq!(observe(15, partition, 3, 1), [true, false, false]);
         assert_eq!(observe(15, EventKind::Send, 4, 1), [true, true, false]);
         assert_eq!(observe(25, EventKind::Recv, 4, 2), [true; 3]);
-        let hits = run.hits;
         assert_eq!([hits.dropped, hits.delayed, hits.duplicated], [1; 3]);
     }
 }
