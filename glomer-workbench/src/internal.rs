@@ -4,7 +4,6 @@
 // For tests and benches that depend only on this crate. Source files import from the defining crate.
 pub use glomer_checkers_core::internal::*;
 pub use glomer_engine::internal::*;
-pub use glomer_runtime::internal::*;
 pub use glomer_test::internal::*;
 
 #[cfg(feature = "command")]
