@@ -1,9 +1,12 @@
 //! Reads and writes the memory of a traced process.
 
+use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::{self, IoSlice, IoSliceMut};
 use std::ops::Range;
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
+use std::path::PathBuf;
 
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
@@ -98,23 +101,30 @@ pub(super) struct Mapping {
     pub(super) range: Range<u64>,
     is_writable: bool,
     pub(super) is_code_of_file: bool,
+    /// The mapped file, a name such as `[heap]`, or empty.
+    pub(super) path: PathBuf,
 }
 
 pub(super) fn mappings(pid: Pid) -> io::Result<Vec<Mapping>> {
-    let mapping = |line: &str| {
-        let mut fields = line.split_ascii_whitespace();
-        let (start, end) = fields.next()?.split_once('-')?;
+    let mapping = |line: &[u8]| {
+        // A line has the range, the permissions, the offset, the device, the inode and the path. Only the path
+        // may have spaces, or bytes that are not UTF-8.
+        let mut fields = line.splitn(6, |byte| *byte == b' ');
+        let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
         let permissions = fields.next()?;
+        let inode = fields.nth(2)?;
+        let path = fields.next().unwrap_or_default().trim_ascii_start();
         let address = |hex| u64::from_str_radix(hex, 16).ok();
         Some(Mapping {
             range: address(start)?..address(end)?,
-            is_writable: permissions.starts_with("rw"),
-            is_code_of_file: permissions == "r-xp" && fields.nth(2)? != "0",
+            is_writable: permissions.starts_with(b"rw"),
+            is_code_of_file: permissions == b"r-xp" && inode != b"0",
+            path: OsStr::from_bytes(path).into(),
         })
     };
     let maps = fs::read(format!("/proc/{pid}/maps"))?;
-    let maps = String::from_utf8_lossy(&maps);
-    Ok(maps.lines().filter_map(mapping).collect())
+    let lines = maps.split(|byte| *byte == b'\n');
+    Ok(lines.filter_map(mapping).collect())
 }
 
 /// Copies the pages that a process uses and may write. Returns `None` if they are too many, or unknown.

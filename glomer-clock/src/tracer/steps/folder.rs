@@ -65,17 +65,11 @@ impl Folder {
 
     /// Returns the file that a thread has mapped at an address.
     pub(super) fn mapped(&self, tid: Pid, address: u64) -> Option<PathBuf> {
-        let maps = fs::read(format!("/proc/{tid}/maps")).ok()?;
-        let path = maps.split(|byte| *byte == b'\n').find_map(|line| {
-            // A line has the range, four other fields, and the path.
-            let mut fields = line.splitn(6, |byte| *byte == b' ');
-            let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
-            let number = |text: &str| u64::from_str_radix(text, 16).ok();
-            (number(start)?..number(end)?)
-                .contains(&address)
-                .then(|| fields.nth(4))?
-        })?;
-        self.relative(Path::new(OsStr::from_bytes(path.trim_ascii_start())))
+        let mappings = memory::mappings(tid).ok()?;
+        let mapping = mappings
+            .iter()
+            .find(|mapping| mapping.range.contains(&address))?;
+        self.relative(&mapping.path)
     }
 }
 
