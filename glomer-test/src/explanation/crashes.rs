@@ -4,7 +4,7 @@ use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::CrashEvent;
-use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_runtime::sim::{Crash, CrashCause};
 
 use super::{cited_times, is_small, seconds};
@@ -32,12 +32,16 @@ fn sentence(event: &CrashEvent) -> String {
     )
 }
 
+/// Returns the problem that ended the run, if it is that a node ended by itself.
+pub(crate) fn ended_by_itself(run: &Run) -> Option<&Problem> {
+    run.problem
+        .as_ref()
+        .filter(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }))
+}
+
 /// Describes the crash that a node may have stumbled over, if the node has ended by itself.
 pub(crate) fn before_end(run: &Run) -> Option<String> {
-    let problem = run.problem.as_ref()?;
-    if !matches!(problem.kind, ProblemKind::Crashed { .. }) {
-        return None;
-    }
+    let problem = ended_by_itself(run)?;
     concerning(&Reason::new(problem.headline()), run).map(sentence)
 }
 

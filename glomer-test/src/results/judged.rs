@@ -6,7 +6,6 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::CALM_LATENCY;
-use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_runtime::internal::is_self_waking;
 
 use super::remarks::Remarks;
@@ -17,7 +16,7 @@ use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::{Explanation, error_codes, outages};
+use crate::explanation::{Explanation, crashes, error_codes, outages};
 use crate::judge::{Inconclusive, Judgement, judge};
 
 /// A judgement, with the input of the judge.
@@ -137,10 +136,7 @@ impl Judged {
         why.decisive = tolerated
             .take_while(|index| !self.judgement.failures.contains(index))
             .count();
-        let has_ended = run
-            .problem
-            .as_ref()
-            .is_some_and(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }));
+        let has_ended = crashes::ended_by_itself(run).is_some();
         if self.judgement.validity == Validity::False || has_ended {
             why.name_crash(run);
         }
