@@ -54,7 +54,11 @@ struct Delay {
 /// The sender of a message. A thread stays the same sender when it gets a new client.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Sender {
-    Thread(usize),
+    /// A thread, and the node that it belongs to.
+    Thread {
+        thread: usize,
+        home: usize,
+    },
     SetUp,
     Other(Address),
 }
@@ -118,6 +122,14 @@ impl Engine {
 
     /// Draws when the delay of a message ends. The messages of a link keep their order.
     fn end_of_delay(&mut self, now: Duration, src: Address, node: usize) -> Duration {
+        let sender = match self.clients.owner(src) {
+            Some(Owner::Thread(thread)) => Sender::Thread {
+                thread,
+                home: self.node_of_thread(thread),
+            },
+            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
+            None => Sender::Other(src),
+        };
         let Some(delay) = self
             .inboxes
             .delay
@@ -126,22 +138,13 @@ impl Engine {
         else {
             return now;
         };
-        let sender = match self.clients.owner(src) {
-            Some(Owner::Thread(thread)) => Sender::Thread(thread),
-            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
-            None => Sender::Other(src),
-        };
         let link = delay.links.entry((sender, node)).or_insert_with(|| {
             // These names stay the same when shrinking removes other parts of the run.
             let names = &self.names;
             let count = self.client_nodes.len();
             let name = match sender {
-                Sender::Thread(thread) => {
-                    format!(
-                        "client {} of {}",
-                        thread / count,
-                        names[self.client_nodes[thread % count]]
-                    )
+                Sender::Thread { thread, home } => {
+                    format!("client {} of {}", thread / count, names[home])
                 }
                 Sender::SetUp => "init".to_owned(),
                 Sender::Other(src) => names[src.index()].to_string(),
