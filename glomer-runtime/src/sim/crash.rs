@@ -29,7 +29,7 @@ pub enum CrashCause {
 
 /// Something that a node did, and that outlasts its process. As text, it is a noun: ``write to `log` ``.
 /// Files are named by their paths in the node's disk folder.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum NodeStep {

@@ -9,8 +9,8 @@ mod attributes;
 mod contents;
 mod names;
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, HashSet};
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{MetadataExt, symlink};
@@ -294,8 +294,9 @@ impl DurableDisk {
             }
             dropped.extend(contents.unsynced(&real, name(path))?);
         }
+        let mut seen: HashSet<NodeStep> = dropped.iter().cloned().collect();
         for step in self.names.drop_unsynced() {
-            if !dropped.contains(&step) {
+            if seen.insert(step.clone()) {
                 dropped.push(step);
             }
         }
