@@ -4,7 +4,7 @@ mod drawing;
 mod listing;
 mod node_lines;
 mod selection;
-mod words;
+pub mod words;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

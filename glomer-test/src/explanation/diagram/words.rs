@@ -8,6 +8,7 @@ use glomer_engine::internal::engine::readable;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::sim::Dropped;
 
+use crate::explanation::seconds;
 use crate::explanation::traffic::{Message, Traffic};
 
 /// The fields that only connect a reply with its request.
@@ -61,7 +62,7 @@ pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
 }
 
 /// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `factor 10`.
-pub(super) fn effect(fault: &FaultPeriod) -> Option<String> {
+pub fn effect(fault: &FaultPeriod) -> Option<String> {
     changes(&fault.changes).or_else(|| fault.detail.as_ref().map(amount))
 }
 
@@ -80,20 +81,49 @@ pub(super) fn changes(changes: &[Change]) -> Option<String> {
 /// Describes the value of a fault in a history.
 fn amount(value: &Edn) -> String {
     match value {
-        Edn::Map(entries) => {
-            let parts = entries
-                .iter()
-                .map(|(name, value)| format!("{} {}", plain(name), plain(value)));
+        Edn::Float(0.0..=1.0) => format!("each message with probability {value}"),
+        _ => nemesis_value(value),
+    }
+}
+
+/// Describes a value of the nemesis: `n0 started; n1 already-running`, `deaf, one`.
+pub fn nemesis_value(value: &Edn) -> String {
+    match (value, value.as_seq()) {
+        (Edn::Map(entries), _) => {
+            let parts = entries.iter().map(|(name, value)| {
+                let name = plain(name);
+                speed(&name, value).unwrap_or_else(|| format!("{name} {}", plain(value)))
+            });
             parts.collect::<Vec<String>>().join("; ")
         }
-        Edn::Float(_) => format!("each message with probability {value}"),
+        (_, Some(items)) if items.iter().all(|item| item.name().is_some()) => {
+            items.iter().map(plain).collect::<Vec<String>>().join(", ")
+        }
         _ => plain(value),
     }
 }
 
+/// Describes a [`Change::Speed`] of a node. A run stores its amount only in the value of the fault.
+fn speed(node: &str, value: &Edn) -> Option<String> {
+    let [(name, amount)] = value.as_map()? else {
+        return None;
+    };
+    let time = |ms: &i64| seconds(ms.saturating_abs().saturating_mul(1_000_000));
+    let change = match (name.name()?, amount) {
+        ("rate", Edn::Float(rate)) => format!("clock runs at {rate:.2} times the real speed"),
+        ("leap-ms", Edn::Int(ms)) => format!("clock leaps {} ahead", time(ms)),
+        ("offset-ms", Edn::Int(ms @ ..0)) => format!("wall clock is {} behind", time(ms)),
+        ("offset-ms", Edn::Int(ms)) => format!("wall clock is {} ahead", time(ms)),
+        ("disk-latency-ms", Edn::Int(ms)) => format!("disk takes {ms} ms for a sync"),
+        _ => return None,
+    };
+    Some(format!("{node}'s {change}"))
+}
+
 /// Returns a name without its colon or quotes, and any other value as EDN.
 fn plain(value: &Edn) -> String {
-    value.name().map_or(value.to_string(), str::to_owned)
+    let name = value.name().filter(|name| !name.is_empty());
+    name.map_or(value.to_string(), str::to_owned)
 }
 
 #[cfg(test)]
