@@ -222,7 +222,10 @@ fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
     assert_eq!(others[0]["last"][0], "started with", "{others}");
     let page = read(&sandbox.path("store/latest/index.html"));
     assert!(page.contains("Errors of nodes"));
-    assert!(page.contains("×: `echo` at node.sh:9</p>"), "{page}");
+    assert!(
+        page.contains("×: <code>echo</code> at node.sh:9</p>"),
+        "{page}"
+    );
 }
 
 #[test]

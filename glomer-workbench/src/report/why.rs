@@ -15,7 +15,7 @@ use maud::{Markup, html};
 use super::clients::ClientNames;
 use super::operations::Ended;
 use super::page::PageParts;
-use super::text::{count, printable};
+use super::text::{count, printable, prose};
 use super::{edn_view, lamport};
 
 /// Maximum number of parts of the results that are shown as not valid.
@@ -68,7 +68,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if !results.warnings.is_empty() {
             div.problem.warning {
                 h2 { "Warnings" }
-                @for warning in &results.warnings { p { (printable(warning)) } }
+                @for warning in &results.warnings { p { (prose(warning)) } }
             }
         }
         @if !run.node_errors.causes.is_empty() {
@@ -127,7 +127,7 @@ fn reason_view(reason: &Reason, shown: &PageParts<'_>, remedy: Option<&MessageCh
     };
     html! {
         div.reason {
-            p.headline { b { (printable(reason.headline())) "." } }
+            p.headline { b { (prose(reason.headline())) "." } }
             @for (line, subjects) in reason.lines_with_subjects() {
                 p.because { (linked(&line, subjects.iter().find_map(address).as_deref())) }
             }
@@ -165,8 +165,8 @@ fn linked(text: &str, moment: Option<&str>) -> Markup {
     html! {
         @for (position, (text, operation)) in parts.into_iter().enumerate() {
             @match moment.filter(|_| position == 0 && !text.is_empty()) {
-                Some(moment) => a.moment href=(moment) title="Show this moment" { (printable(text)) },
-                None => { (printable(text)) }
+                Some(moment) => a.moment href=(moment) title="Show this moment" { (prose(text)) },
+                None => { (prose(text)) }
             }
             @if let Some(operation) = operation { a href={ "#op-" (operation[1 + OPERATION.len()..]) } { (operation) } }
         }
@@ -181,7 +181,7 @@ fn node_errors(causes: &[Cause]) -> Markup {
                 p {
                     b { (cause.node) } ", "
                     (count(usize::try_from(cause.count).unwrap_or(usize::MAX))) "×: "
-                    (printable(&cause.cause))
+                    (prose(&cause.cause))
                 }
                 pre title="The first error" { (printable(&cause.sample)) }
             }
@@ -234,7 +234,7 @@ fn find_failed_parts(
             }
         }
         @if !meanings.is_empty() {
-            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (meaning) "." } } }
+            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (prose(meaning)) "." } } }
         }
     });
 }

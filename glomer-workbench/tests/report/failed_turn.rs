@@ -79,7 +79,7 @@ fn assert_shows_the_timer(report: &Report) {
             unseen('.headline', '.because.current', '.timeline .cursor', '.timeline .marks .cited', '.lamport .timer.cited',
                 '.lamport .failure.here', '.event pre', '.state-now mark', '.log-now mark'),
             texts('.headline')[0].startsWith('the lamp is lit (an invariant at '),
-            [texts('.because.current')[0], texts('.event pre')[0]].map((it) => it.includes('the timer {"type":"light"} (handler `light` at ')),
+            [texts('.because.current')[0], texts('.event pre')[0]].map((it) => /the timer {"type":"light"} \(handler `?light`? at /.test(it)),
             texts('.lamport .timer.cited text'), texts('.state-now mark'), texts('.log-now mark')[0].includes('lighting'),
             texts('.event h3')[0] === `${texts('.node h2')} breaks an invariant`, all('.lamport .lost').length,
         ];

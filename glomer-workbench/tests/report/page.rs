@@ -318,6 +318,17 @@ fn faults_are_listed_with_their_time_and_effect() {
 }
 
 #[test]
+fn words_between_backticks_are_code_but_not_in_values() {
+    let warning = r#"Its `<i>` got "a\"`b`" and ``, then `"` and `c`, then `<u>."#;
+    let page = page(&Report::with(|parts| parts.warnings = vec![warning.into()]));
+    assert_eq!(texts(&page, ".warning code"), ["<i>", "\"", "c"]);
+    assert_eq!(
+        texts(&page, ".warning p"),
+        [r#"Its <i> got "a\"`b`" and ``, then " and c, then `<u>."#]
+    );
+}
+
+#[test]
 fn a_restarted_fault_ends_where_the_new_one_begins() {
     let page = page(&Report::with(|parts| {
         let op = |ms, f, value| {
@@ -396,7 +407,7 @@ fn errors_of_nodes_are_shown_for_valid_runs_too() {
     assert_eq!(
         texts(&page, ".problem .cause > *"),
         [
-            "n1, 1,200×: `put` at <main>.rs:9",
+            "n1, 1,200×: put at <main>.rs:9",
             "`put` at <main>.rs:9: no"
         ]
     );
