@@ -35,6 +35,8 @@ pub struct ReportInput<'a> {
     pub history: &'a History,
     /// The entries after the main phase.
     pub probes: &'a History,
+    /// The time at which the main phase ended, in ns, if the run continued after it.
+    pub main_phase_end: Option<i64>,
     /// Messages and faults.
     pub journal: &'a Journal,
     /// Results of the run, with the explanation of the verdict.
@@ -105,6 +107,7 @@ impl<'a> ReportInput<'a> {
             problem: None,
             history: &run.history,
             probes: &run.epilogue.history,
+            main_phase_end: run.epilogue.cut,
             journal: &run.journal,
             results,
             node_errors: &run.node_errors,

@@ -83,8 +83,10 @@ pub fn write_within(max_message_bytes: u64, dir: &Path, run: &ReportInput<'_>) -
     )?;
     // Without an error, the explanation has read all messages, too.
     run.journal.readable()?;
-    let latency = latency::svg(&operations[..main_phase_len], faults, until);
-    let rate = rate::svg(&operations[..main_phase_len], faults, until);
+    let main_phase_end = run.main_phase_end.unwrap_or(i64::MAX);
+    let plotted = &faults[..faults.partition_point(|fault| fault.start <= main_phase_end)];
+    let latency = latency::svg(&operations[..main_phase_len], plotted, until);
+    let rate = rate::svg(&operations[..main_phase_len], plotted, until);
     folder::write(&dir.join("latency.svg"), &latency)?;
     folder::write(&dir.join("rate.svg"), &rate)?;
     let opening = playback::Opening::new(run, &diagram);

@@ -9,7 +9,9 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, Process};
 use glomer_checkers_core::internal::set_full;
 use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::period::FaultPeriod;
+use glomer_test::internal::explanation::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
 
@@ -18,14 +20,15 @@ use super::edn_view;
 use super::lamport::{self, Diagram};
 use super::operations::{Ended, Pair, functions, quantile};
 use super::playback::Opening;
-use super::text::{address, count, duration, excerpt, moment, printable};
+use super::text::{address, count, duration, excerpt, moment, printable, prose, shorten};
 
 /// An option with a longer value gets a line of its own.
 const NARROW: usize = 24;
 /// Maximum number of rows in the table of the history. The operations that the results name are
-/// added, up to the same number.
+/// added, and then those after the main phase, up to the same number.
 const MAX_ROWS: usize = 2_000;
 const LONGEST_CELL: usize = 160;
+const LONGEST_EFFECT: usize = 1_000;
 /// Number of lines that are shown of a log, and number of logs whose lines are shown.
 const TAIL_LINES: usize = 40;
 const TAIL_BYTES: u64 = 8 << 10;
@@ -126,7 +129,7 @@ pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             None => { h2 { "Reproduce this run" } }
             Some(why) => {
                 h2 { "This run cannot be reproduced" }
-                p { (printable(why)) }
+                p { (prose(why)) }
                 p { "This command gives its clients and faults the same seed:" }
             }
         }
@@ -147,8 +150,17 @@ pub(super) fn overview(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
 
 /// Returns the time of the last operation or event.
 pub(super) fn end(run: &ReportInput<'_>, diagram: &Diagram) -> i64 {
-    let last = run.history.0.last().map_or(0, |op| op.time);
+    let last = run.probes.0.last().or(run.history.0.last());
+    let last = last.map_or(0, |op| op.time);
     last.max(run.journal.last()).max(diagram.end)
+}
+
+/// Returns the number of messages after the main phase, which the figures of the journal leave out.
+pub(super) fn later_messages(run: &ReportInput<'_>) -> usize {
+    run.main_phase_end.map_or(0, |end| {
+        let events = run.journal.since(end.saturating_add(1));
+        events.filter(|event| event.kind == EventKind::Send).count()
+    })
 }
 
 fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
@@ -180,12 +192,14 @@ fn tiles(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         tiles.extend(stable(q).map(|ms| (name, duration((ms * 1e6) as i64))));
     }
     let messages = run.journal.clients().sent + run.journal.servers().sent;
+    let messages = usize::try_from(messages).unwrap_or(usize::MAX);
+    let later = later_messages(run);
     // A history without messages does not show how many the run had.
     if messages > 0 || operations.is_empty() {
-        tiles.push((
-            "messages",
-            count(usize::try_from(messages).unwrap_or(usize::MAX)),
-        ));
+        tiles.push(("messages", count(messages.saturating_add(later))));
+    }
+    if later > 0 {
+        tiles.push(("main-phase messages", count(messages)));
     }
     if let Some(per_operation) = run.results.messages_per_operation {
         tiles.push(("server messages per op", format!("{per_operation:.2}")));
@@ -236,8 +250,8 @@ fn by_function(operations: &[Pair<'_>]) -> Markup {
     }
 }
 
-/// Returns the table of faults. Each links to the first event during the fault.
-pub(super) fn faults(shown: &PageParts<'_>) -> Markup {
+/// Returns the table of faults. Each links to the first event during the fault, or else after it.
+pub(super) fn faults(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     html! {
         div.scroll {
             table {
@@ -246,16 +260,28 @@ pub(super) fn faults(shown: &PageParts<'_>) -> Markup {
                     @for (fault, step) in shown.faults.iter().zip(&shown.diagram.faults) {
                         tr {
                             th { (fault.kind) }
-                            td.figure {
-                                @if let Some(step) = step {
-                                    a href={ "#" (lamport::anchor(*step)) } { (moment(fault.start)) }
-                                } @else { (moment(fault.start)) }
-                            }
+                            @let anchor = step.map_or_else(|| format!("time-{}", fault.start), lamport::anchor);
+                            td.figure { a href={ "#" (anchor) } { (moment(fault.start)) } }
                             td.figure { (fault.stop.map_or("the end".to_string(), moment)) }
-                            td.value { (cell(fault.detail.as_ref())) }
+                            td.effect { (effect(run, fault)) }
                         }
                     }
                 }
+            }
+        }
+    }
+}
+
+/// Returns what a fault did, and what its victims lost.
+fn effect(run: &ReportInput<'_>, fault: &FaultPeriod) -> Markup {
+    let crashes = run.journal.crashes();
+    let crashes = crashes[crashes.partition_point(|event| event.time < fault.start)..].iter();
+    let crashes = crashes.take_while(|event| event.time == fault.start);
+    html! {
+        @if let Some(text) = words::effect(fault) { (printable(&shorten(&text, LONGEST_EFFECT))) }
+        @for event in crashes.filter(|event| fault.killed(&event.node)) {
+            @if event.crash.after.is_some() || event.crash.undid_something() {
+                div { (prose(&format!("{} {}", event.node, event.crash))) }
             }
         }
     }
@@ -289,11 +315,10 @@ impl Row<'_> {
 pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
     let operations = shown.operations;
     let has_keys = operations.iter().any(|pair| pair.key.is_some());
-    let nemesis = run
-        .history
-        .0
-        .iter()
-        .filter(|op| op.process == Process::Nemesis);
+    let entries = run.history.0.iter().chain(&run.probes.0);
+    let nemesis = entries.filter(|op| op.process == Process::Nemesis);
+    let first_probe = run.probes.0.first().map(|op| op.index);
+    let is_late = |row: &Row<'_>| first_probe.is_some_and(|first| first <= row.op().index);
     let mut rows: Vec<Row<'_>> = operations.iter().map(Row::Client).collect();
     rows.extend(nemesis.map(Row::Nemesis));
     rows.sort_by_key(|row| row.op().index);
@@ -309,7 +334,10 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         );
         let rest = rows.split_off(MAX_ROWS);
         let is_named = |row: &Row<'_>| row.indices().any(|index| named.contains(&index));
-        rows.extend(rest.into_iter().filter(is_named).take(MAX_ROWS));
+        let (cited, others): (Vec<_>, Vec<_>) = rest.into_iter().partition(is_named);
+        let late = others.into_iter().filter(is_late);
+        rows.extend(cited.into_iter().chain(late).take(MAX_ROWS));
+        rows.sort_by_key(|row| row.op().index);
     }
     let mut names: Vec<&str> = rows.iter().map(|row| row.op().f.as_str()).collect();
     names.sort_unstable();
@@ -320,9 +348,12 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 "The first " (count(MAX_ROWS)) " of " (count(total)) " operations"
                 @if rows.len() > MAX_ROWS {
                     ", and " (count(rows.len() - MAX_ROWS)) " that the results name"
+                    @if first_probe.is_some() { " or that follow the main phase" }
                 }
                 ". All are in "
-                a href="history.edn" { "history.edn" } "."
+                a href="history.edn" { "history.edn" }
+                @if first_probe.is_some() { " and " a href="probes.edn" { "probes.edn" } }
+                "."
             }
         }
         form.filter.toolbar {
@@ -337,7 +368,8 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                 option value="nemesis" { "nemesis" }
             }
             output { (count(rows.len())) " of " (count(rows.len())) " operations" }
-            a href="history.edn" { "history.edn" }
+            @let file = if run.history.0.is_empty() { "probes.edn" } else { "history.edn" };
+            a href=(file) { (file) }
         }
         div.scroll.table-view tabindex="0" {
             table {
@@ -346,17 +378,17 @@ pub(super) fn history(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
                     @if has_keys { th { "key" } }
                     th { "value" } th { "outcome" } th.figure { "latency" }
                 } }
-                tbody { @for row in &rows { (history_row(row, shown.clients, has_keys)) } }
+                tbody { @for row in &rows { (history_row(row, shown, has_keys, is_late(row))) } }
             }
         }
     }
 }
 
-fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
+fn history_row(row: &Row<'_>, shown: &PageParts<'_>, has_keys: bool, is_late: bool) -> Markup {
     let op = row.op();
     let (client, outcome, completion, latency) = match row {
         Row::Client(operation) => (
-            clients.get(op.process),
+            shown.clients.get(op.process),
             operation.outcome().name(),
             operation.completion,
             operation.latency(),
@@ -371,15 +403,19 @@ fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
         ),
         Row::Nemesis(_) => (None, &op.value, None),
     };
+    let is_nemesis = matches!(row, Row::Nemesis(_));
+    let file = if is_late { "probes.edn" } else { "history.edn" };
     html! {
         tr id={ "op-" (op.index) } data-f=(op.f) data-outcome=(outcome) {
             td.figure { (op.index) }
             td.figure { (moment(op.time)) }
-            td title={ ":process " (op.process) " in history.edn" } { (printable(&client)) }
-            td { (op.f) }
+            td title={ ":process " (op.process) " in " (file) } { (printable(&client)) }
+            td { (op.f) @if is_late && !is_nemesis { span.size { " (probe)" } } }
             @if has_keys { td.key { (cell(key)) } }
             td.value {
-                (cell((!value.is_nil()).then_some(value)))
+                @if !value.is_nil() {
+                    @if is_nemesis { (nemesis_cell(op, shown.faults)) } @else { (cell(Some(value))) }
+                }
                 @if result.is_some_and(|result| result != value) { span.arrow { " → " } (cell(result)) }
                 @if let Some(error) = completion.and_then(|op| op.error.as_ref()) { " " span.fail { (cell(Some(error))) } }
             }
@@ -387,6 +423,15 @@ fn history_row(row: &Row<'_>, clients: &ClientNames, has_keys: bool) -> Markup {
             td.figure { (latency.map_or(String::new(), duration)) }
         }
     }
+}
+
+/// Returns the value of the nemesis in words. The entry that began a fault reads like that fault.
+fn nemesis_cell(op: &Op, faults: &[FaultPeriod]) -> Markup {
+    let mut active = faults.iter().filter(|fault| fault.covers(op.time));
+    let begun = active.find(|fault| fault.detail.as_ref() == Some(&op.value));
+    let text = begun.and_then(words::effect);
+    let text = text.unwrap_or_else(|| words::nemesis_value(&op.value));
+    html! { (printable(&shorten(&text, LONGEST_CELL))) }
 }
 
 fn cell(value: Option<&Edn>) -> Markup {

@@ -147,21 +147,18 @@ fn sections(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Vec<(&'static str, 
         let film = html! { (playback::stage()) div.status { (playback::stage_legend(CITED)) } };
         sections.push(("film", film));
     }
-    if !run.history.0.is_empty() {
+    if !run.history.0.is_empty() || !run.probes.0.is_empty() {
         sections.push(("history", page::history(run, shown)));
     }
     sections.push(("overview", page::overview(run, shown)));
-    if shown
-        .operations
-        .iter()
-        .any(|pair| pair.completion.is_some())
-    {
+    let plotted = &shown.operations[..shown.main_phase_len];
+    if plotted.iter().any(|pair| pair.completion.is_some()) {
         let latency = page::plot("Latency", "latency.svg", shown.latency);
         let rate = page::plot("Rate", "rate.svg", shown.rate);
         sections.extend([("latency", latency), ("rate", rate)]);
     }
     if !shown.faults.is_empty() {
-        sections.push(("faults", page::faults(shown)));
+        sections.push(("faults", page::faults(run, shown)));
     }
     sections.push(("results", page::results(run, shown.clients)));
     sections.push(("logs", page::logs(shown.logs, run.exited)));

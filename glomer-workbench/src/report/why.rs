@@ -14,7 +14,7 @@ use maud::{Markup, html};
 
 use super::clients::ClientNames;
 use super::operations::Ended;
-use super::page::PageParts;
+use super::page::{self, PageParts};
 use super::text::{count, printable, prose};
 use super::{edn_view, lamport};
 
@@ -102,7 +102,9 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             @for (kind, times) in faults.iter().take(MAX_KINDS) { li { (printable(kind)) ": " (counted(*times, "fault")) } }
             @if faults.is_empty() { li { "no faults" } }
             @if sent > 0 { li { (counted(sent as usize, "message")) ", " (count(run.journal.dropped() as usize)) " dropped" } }
-            @if !probes.is_empty() { li { (counted(probes.len(), "probe")) " after the main phase" } }
+            @if !probes.is_empty() {
+                li { (counted(probes.len(), "probe")) " and " (counted(page::later_messages(run), "message")) " after the main phase" }
+            }
         }
     }
 }

@@ -3,6 +3,7 @@
 mod bars;
 mod browser;
 mod compare;
+mod epilogue;
 mod failed_turn;
 mod large;
 mod messages;

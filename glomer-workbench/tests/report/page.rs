@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 use glomer_workbench::faults::plan::Plan;
 use glomer_workbench::faults::{Fault, Kill, Strike};
 use glomer_workbench::internal::drivers::{Run, Timing};
@@ -14,8 +15,10 @@ use glomer_workbench::internal::{AnyWorkload, Workloads};
 use glomer_workbench::verdict::{Validity, Verdict};
 use glomer_workbench::workloads::{Setting, TxnListAppend};
 use scraper::{ElementRef, Html, Selector};
+use serde_json::json;
 
 use super::sample::{Parts, Report};
+use super::screen::look;
 
 fn all<'a>(page: &'a Html, selector: &str) -> Vec<ElementRef<'a>> {
     page.select(&Selector::parse(selector).unwrap()).collect()
@@ -31,11 +34,11 @@ fn text(element: &ElementRef<'_>) -> String {
         .join(" ")
 }
 
-fn texts(page: &Html, selector: &str) -> Vec<String> {
+pub(super) fn texts(page: &Html, selector: &str) -> Vec<String> {
     all(page, selector).iter().map(text).collect()
 }
 
-fn page(report: &Report) -> Html {
+pub(super) fn page(report: &Report) -> Html {
     Html::parse_document(&report.file("index.html"))
 }
 
@@ -310,11 +313,59 @@ fn faults_are_listed_with_their_time_and_effect() {
             "partition",
             "2.000 s",
             "6.001 s",
-            r#"[:isolated {"n1" #{"n0"}}]"#
+            "n1 drops messages from n0"
         ]
     );
     let first = all(&page, "#faults a")[0].attr("href");
     assert_eq!(first, Some("#event-8"), "the first event during the fault");
+}
+
+#[test]
+fn faults_of_clocks_links_and_processes_have_words_and_appear_in_the_film() {
+    let report = Report::with(|parts| {
+        let faults = [
+            ("hold", r#"[:held {"n0" #{"n1"}, "n1" #{"n0"}}]"#),
+            ("power-loss", r#"{"n1" :killed}"#),
+            ("time-jump", r#"{"n1" {:offset-ms -1500}}"#),
+            ("skew", r#"{"n0" {:rate 0.3861}, "n1" {:leap-ms 250}}"#),
+            ("late-copy", "0.5"),
+        ];
+        let entry = |(kind, value)| {
+            format!(
+                "{{:time 2000000000, :type :info, :process :nemesis, :f :start-{kind}, :value {value}}}"
+            )
+        };
+        parts.history = faults.map(entry).concat();
+        let mut crash = Crash::new(CrashCause::PowerLoss);
+        crash.after = Some(NodeStep::Write("db".into()));
+        parts.journal.add_crash(2_000_000_000, "n1".into(), crash);
+    });
+    let page = page(&report);
+    let effects = [
+        "n0 waits for messages from n1; n1 waits for messages from n0",
+        "n1 killed",
+        "n1's wall clock is 1.500 s behind",
+        "n0's clock runs at 0.39 times the real speed; n1's clock leaps 0.250 s ahead",
+        "each message with probability 0.5",
+    ];
+    assert_eq!(texts(&page, "#history td.value"), effects);
+    let listed = texts(&page, "#faults .effect");
+    assert_eq!(listed.len(), effects.len());
+    for (listed, effect) in listed.iter().zip(effects) {
+        assert!(listed.starts_with(effect), "{listed}");
+    }
+    assert_eq!(
+        texts(&page, "#faults .effect div"),
+        ["n1 lost power right after its write to db"]
+    );
+
+    let script =
+        "return [texts('.cuts title'), all('.cuts path').length, texts('.stage .down .condition')]";
+    let Some([film]) = look(&report, [("#time-3000000000?tab=film", script)]) else {
+        return;
+    };
+    let links = ["Messages between n0 and n1 are held"];
+    assert_eq!(film, json!([links, 0, ["killed, time-jump, skew"]]));
 }
 
 #[test]
@@ -353,6 +404,8 @@ fn a_restarted_fault_ends_where_the_new_one_begins() {
             "[:isolated 2]"
         ]
     );
+    let link = all(&page, "#faults a")[0].attr("href");
+    assert_eq!(link, Some("#time-10000000"), "a fault without events");
 }
 
 #[test]
@@ -406,10 +459,7 @@ fn errors_of_nodes_are_shown_for_valid_runs_too() {
     assert!(texts(&page, ".problem h2").contains(&"Errors of nodes".to_string()));
     assert_eq!(
         texts(&page, ".problem .cause > *"),
-        [
-            "n1, 1,200×: put at <main>.rs:9",
-            "`put` at <main>.rs:9: no"
-        ]
+        ["n1, 1,200×: put at <main>.rs:9", "`put` at <main>.rs:9: no"]
     );
 }
 

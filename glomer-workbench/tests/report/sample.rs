@@ -117,6 +117,7 @@ impl Report {
             workload: AnyWorkload::new(Broadcast::default()),
             replay: "glomer test -w broadcast --seed 4711 -- 'a && b'",
             history: HISTORY.to_string(),
+            probes: History::default(),
             results: RESULTS.to_string(),
             journal: journal(),
             nemesis: Faults::built_in(),
@@ -166,6 +167,7 @@ impl Report {
         let recorded = recorded(&parts.history, parts.journal, &parts.nemesis);
         let run = ReportInput {
             options: &parts.options,
+            probes: &parts.probes,
             seed: 4711,
             replay: parts.replay,
             problem: parts.problem.clone(),
@@ -203,6 +205,7 @@ pub(crate) struct Parts {
     pub(crate) workload: AnyWorkload,
     pub(crate) replay: &'static str,
     pub(crate) history: String,
+    pub(crate) probes: History,
     pub(crate) results: String,
     pub(crate) journal: Journal,
     pub(crate) nemesis: Faults,

@@ -46,11 +46,18 @@ pub(super) fn look<const N: usize>(
     Some(run_scripts(&visits)?.try_into().unwrap())
 }
 
-/// Runs a failing test of `glomer` in virtual time, and returns its folder.
+/// Runs a failing test of `one_try.py`, and returns its folder.
 pub(super) fn failing(options: &str) -> Report {
+    failing_run(&format!(
+        "--bin tests/nodes/one_try.py --no-shrink {options}"
+    ))
+}
+
+/// Runs a failing test of `glomer` in virtual time, and returns its folder.
+pub(super) fn failing_run(options: &str) -> Report {
     let (store, run) = (TempDir::new().unwrap(), TempDir::new().unwrap());
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
-        .args("test --clock virtual --bin tests/nodes/one_try.py --no-shrink --store".split(' '))
+        .args("test --clock virtual --store".split(' '))
         .arg(store.path())
         .args(options.split_whitespace())
         .output()

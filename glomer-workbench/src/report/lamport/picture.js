@@ -74,12 +74,12 @@ function saying(arrow) {
   return [kind, [kind, ...others.map(({ name, value }) => `${name}=${value}`)].join(" ")];
 }
 
-// Returns the kind of a fault with the nodes that it targets, or with the two sides of a partition.
-function faultName({ kind, cuts, struck }) {
-  const sides = Map.groupBy(cuts, ([, sources]) => [...sources].sort().join());
-  const named = sides.size === 2 ? [...sides.values()] : [struck];
+// Returns the kind of a fault with its effect or, which is shorter, with the two sides of a partition.
+function faultName({ kind, effect, cuts, holds = [] }) {
+  const sides = Map.groupBy([...cuts, ...holds], ([, sources]) => [...sources].sort().join());
+  if (sides.size !== 2) return effect ? `${kind}: ${effect}` : kind;
   const sorted = (side) => side.map(([node]) => node).sort(new Intl.Collator("en", { numeric: true }).compare);
-  return `${kind} ${named.map((side) => sorted(side).join(" ")).join(" | ")}`.trim();
+  return `${kind} ${[...sides.values()].map((side) => sorted(side).join(" ")).join(" | ")}`;
 }
 
 // Returns the faults during these rows, each with its first row and the one after its last. A fault

@@ -78,6 +78,8 @@ pub(super) fn stage_legend(marked: &str) -> Markup {
         (Swatch::Cross, "fail", "dropped"),
         (Swatch::Dot, "cited", marked),
         (Swatch::Dashes, "fail", "partitioned link"),
+        (Swatch::Dashes, "nemesis", "held link"),
+        (Swatch::Arrow, "fail", "blocked only this way"),
         (Swatch::Box, "ok", "has the followed value"),
     ])
 }

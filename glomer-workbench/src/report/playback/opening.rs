@@ -1,6 +1,9 @@
 //! Finds the moment that decided a run, and the time around it. The page opens there.
 
+use std::collections::BTreeSet;
+
 use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::verdict::Reason;
 use glomer_test::internal::stored::page_input::ReportInput;
 
 use crate::report::lamport::Diagram;
@@ -65,20 +68,23 @@ impl<'a> Opening<'a> {
 
     /// Returns the times between which the timeline opens, if they are only a small part of a run that
     /// lasts until `end`. In a smallest run, all but the final operations often take a few milliseconds.
+    /// The part always has this moment, and the probes that the reasons cite.
     pub(super) fn zoom(
         &self,
+        run: &ReportInput<'_>,
         diagram: &Diagram,
         operations: &[Pair<'_>],
         end: i64,
     ) -> Option<(i64, i64)> {
-        if self.event.is_none() && self.conflict.is_empty() {
-            return None;
-        }
+        let opening = self.time(operations)?;
         let main = || operations.iter().filter(|pair| !pair.invocation.is_final);
         // Without operations, the cause may lie anywhere before the event.
         main().next()?;
         let needed = main().map(|pair| pair.invocation.time);
-        let needed = needed.chain(self.event.map(|(_, time)| time));
+        let reasons = run.results.why.reasons().iter();
+        let cited: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
+        let probes = run.probes.0.iter().filter(|op| cited.contains(&op.index));
+        let needed = needed.chain(probes.map(|op| op.time)).chain([opening]);
         let (from, to) = (needed.clone().min()?, needed.max()?);
         let latest = from + end / SMALL_PART;
         // Timeouts and the messages of final operations are too late to be in the picture.

@@ -8,6 +8,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_test::internal::explanation::diagram::words;
 use glomer_test::internal::explanation::fields::ValueFields;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
@@ -23,7 +24,7 @@ use crate::report::operations::Pair;
 use crate::report::text::excerpt;
 use crate::report::{edn_view, page};
 
-/// Maximum number of operations in the page, without those that the verdict refers to.
+/// Maximum number of operations in the page, without those that the verdict refers to. As many probes may follow.
 const MAX_OPERATIONS: usize = 10_000;
 /// Number of operations before and after each operation of the conflict that the page has, too, and
 /// the maximum number of such windows.
@@ -32,6 +33,8 @@ const MAX_CONFLICTING: usize = 20;
 /// Maximum length of a value on the page, and of one in an operation that the explanation cites.
 const LONGEST_VALUE: usize = 60;
 const LONGEST_CITED: usize = 1_000;
+/// Maximum length of the effect of a fault, which gets one line of the diagram.
+const LONGEST_EFFECT: usize = 160;
 /// With more operations, the timeline has columns with their numbers instead of bars.
 const MAX_BARS: usize = 1_000;
 const COLUMNS: usize = 300;
@@ -43,6 +46,8 @@ struct Scene<'a> {
     verdict: String,
     /// The time of the last event or operation.
     end: i64,
+    /// The time at which the main phase ended, if the run continued after it.
+    main_phase_end: Option<i64>,
     faults: Vec<Fault<'a>>,
     operations: Vec<Operation<'a>>,
     /// Numbers of ok, unknown and failed operations over time, if there are many.
@@ -74,8 +79,12 @@ struct Fault<'a> {
     kind: &'a str,
     start: i64,
     stop: Option<i64>,
+    /// What the fault did, in the words of the terminal.
+    effect: Option<String>,
     /// The nodes whose messages each node drops.
     cuts: Vec<(&'a str, &'a [String])>,
+    /// The nodes whose messages each node waits for.
+    holds: Vec<(&'a str, &'a [String])>,
     /// The effect of the fault on nodes: `killed`, `paused`, …
     struck: Vec<(&'a str, &'a str)>,
 }
@@ -120,6 +129,7 @@ pub(in crate::report) fn scene(
         workload: run.workload.name(),
         verdict: run.results.validity.to_string(),
         end,
+        main_phase_end: run.main_phase_end,
         faults: faults.iter().map(fault).collect(),
         operations: chosen(run, operations, clients, opening.conflict),
         activity: activity(operations, end),
@@ -128,7 +138,7 @@ pub(in crate::report) fn scene(
         reason: first.map(Reason::headline),
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
-        zoom: opening.zoom(diagram, operations, end),
+        zoom: opening.zoom(run, diagram, operations, end),
         follow: missing.and_then(|missing| followed(&missing.value)),
         lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
@@ -169,12 +179,15 @@ fn fault(period: &FaultPeriod) -> Fault<'_> {
         kind: &period.kind,
         start: period.start,
         stop: period.stop,
+        effect: words::effect(period).map(|effect| excerpt(&effect, LONGEST_EFFECT)),
         cuts: Vec::new(),
+        holds: Vec::new(),
         struck: Vec::new(),
     };
     for change in &period.changes {
         match change {
-            Change::Cut(node, from) | Change::Hold(node, from) => fault.cuts.push((node, from)),
+            Change::Cut(node, from) => fault.cuts.push((node, from)),
+            Change::Hold(node, from) => fault.holds.push((node, from)),
             Change::Node(node, condition) => fault.struck.push((node, condition.name())),
             Change::Speed(node) => fault.struck.push((node, fault.kind)),
             Change::Loss | Change::Network => {}
@@ -183,8 +196,8 @@ fn fault(period: &FaultPeriod) -> Fault<'_> {
     fault
 }
 
-/// Returns the operations for the page: the first ones, all that the verdict refers to, and those around
-/// the conflict.
+/// Returns the operations for the page: the first ones, the first probes, all that the verdict refers to, and
+/// those around the conflict.
 fn chosen<'a>(
     run: &ReportInput<'_>,
     operations: &[Pair<'a>],
@@ -211,8 +224,10 @@ fn chosen<'a>(
         .iter()
         .filter_map(|position| operations.get(*position))
         .collect();
+    let first_probe = (run.probes.0.first()).map_or(operations.len(), |op| position_of(&op.index));
     let shown = operations.iter().enumerate().filter(|(position, pair)| {
         *position < MAX_OPERATIONS
+            || (first_probe..first_probe + MAX_OPERATIONS).contains(position)
             || is_among(&cited, pair)
             || is_among(&in_results, pair)
             || conflict

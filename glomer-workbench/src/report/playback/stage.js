@@ -83,7 +83,7 @@ class Stage {
     flying.sort((a, b) => cited.has(b.id) - cited.has(a.id));
     // Labels keep clear of the nodes, the names of their faults, and one another.
     const size = this.#size + 2;
-    const conditions = new Map(faults.flatMap(({ struck }) => struck));
+    const conditions = Map.groupBy(faults.flatMap(({ struck }) => struck), ([name]) => name);
     const taken = [...this.#positions].map(([name, [x, y]]) =>
       ({ left: x - size, right: x + size, top: y - size, bottom: y + size + (conditions.has(name) ? 18 : 0) }));
     const drawn = flying.map((arrow) => this.#message(arrow, at, time, cited, flying.length <= LABELLED, taken));
@@ -146,27 +146,34 @@ class Stage {
     return flight;
   }
 
-  // Partitions are drawn between nodes that drop one another's messages; a node that a fault affects says
-  // by which.
-  #showFaults(faults, conditions) {
-    const pairs = new Map();
-    for (const { cuts } of faults) {
-      for (const [dest, sources] of cuts) {
-        for (const src of sources) pairs.set([src, dest].sort().join(" "), [src, dest]);
-      }
-    }
-    const lines = [...pairs.values()].flatMap(([src, dest]) => {
-      if (!this.#positions.has(src) || !this.#positions.has(dest)) return [];
+  // Returns a line for each link that these entries of faults block. A link that is blocked in one direction has an
+  // arrowhead at its receiver.
+  #links(entries, kind) {
+    const blocked = new Map(entries.flatMap(([dest, sources]) => sources.map((src) => [`${src} ${dest}`, [src, dest]])));
+    return [...blocked.values()].flatMap(([src, dest]) => {
+      const isMutual = blocked.has(`${dest} ${src}`);
+      if ((isMutual && src > dest) || !this.#positions.has(src) || !this.#positions.has(dest)) return [];
       const [[x1, y1], [x2, y2]] = this.#between(src, dest);
-      return [svg("line", { x1, y1, x2, y2 })];
+      const angle = (Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI;
+      const head = isMutual ? [] : [svg("path", { d: "M0 0l-14 6v-12z", transform: `translate(${x2} ${y2}) rotate(${angle})` })];
+      const title = `Messages ${isMutual ? `between ${src} and` : `from ${src} to`} ${dest} are ${kind}`;
+      return [svg("g", { class: kind }, svg("title", {}, title), svg("line", { x1, y1, x2, y2 }), ...head)];
     });
+  }
+
+  // Draws the blocked links, and names the conditions of each node that faults affect.
+  #showFaults(faults, conditions) {
+    const lines = [
+      ...this.#links(faults.flatMap(({ cuts }) => cuts), "dropped"),
+      ...this.#links(faults.flatMap(({ holds = [] }) => holds), "held"),
+    ];
     this.#cuts.classList.toggle("haze", lines.length > CLEAR_CUTS);
     this.#cuts.replaceChildren(...lines);
     for (const [name, group] of this.#nodes) {
-      const condition = conditions.get(name);
-      group.classList.toggle("down", ["killed", "wiped"].includes(condition));
-      group.classList.toggle("paused", condition === "paused");
-      group.querySelector(".condition").textContent = condition ?? "";
+      const own = new Set(conditions.get(name)?.map(([, condition]) => condition));
+      group.classList.toggle("down", own.has("killed") || own.has("wiped"));
+      group.classList.toggle("paused", own.has("paused"));
+      group.querySelector(".condition").textContent = [...own].join(", ");
     }
   }
 }

@@ -160,6 +160,7 @@ class Timeline {
       ...parts.gaps.filter(([from, past]) => this.#shows(timeOf(from), timeOf(past))).map(([from, past]) =>
         this.#band({ class: "gap", y: AXIS, height: height - AXIS }, timeOf(from), timeOf(past),
           svg("title", {}, `${count(past - from)} events are not on this page`))),
+      ...this.#phase(scene.main_phase_end ?? null, height),
       ...faults.flatMap(([kind, periods], row) => {
         const y = AXIS + MARKS + FAULT * row;
         const band = (fault) => this.#band({ class: "fault", y: y + 1, height: FAULT - 3, rx: 2 }, fault.start, fault.stop ?? this.#end,
@@ -190,6 +191,15 @@ class Timeline {
     const cited = this.#operations.all.filter(({ isCited }) => isCited).slice(0, 200);
     return svg("g", { class: "strip" }, svg("title", {}, `${moment(this.#from)} to ${moment(this.#to)} of ${moment(this.#end)}. Drag to move.`),
       box("all", 0, this.#end), ...cited.map(({ start }) => box("cited", start, start)), box("part", this.#from, this.#to));
+  }
+
+  // Shades the time after the end of the main phase, if the run continued.
+  #phase(end, height) {
+    if (end === null || end > this.#to) return [];
+    const [left, right] = [this.#x(end), this.#x(this.#to)];
+    const name = right - left > 80 ? [svg("text", { x: (left + right) / 2, y: Timeline.AXIS + 9 }, "liveness check")] : [];
+    return [svg("g", { class: "phase" }, svg("title", {}, `The main phase ends at ${moment(end)}`),
+      this.#band({ y: Timeline.AXIS, height: height - Timeline.AXIS }, end, this.#to), ...name)];
   }
 
   // Returns lines at round times, with their labels.
@@ -244,7 +254,7 @@ class Timeline {
         svg("path", { class: kind, d: `M${x} ${Timeline.AXIS + 1}l4 5l-4 5l-4 -5z`, "data-step": step }))));
   }
 
-  // Moves the cursor, and the part in sight after it. Only the opening moment may lie outside of that part.
+  // Moves the cursor, and the part in sight after it. The first moment leaves that part where it is.
   show(time) {
     const hasLeft = this.#hasTime && time !== this.#time && !this.#shows(time);
     [this.#time, this.#hasTime] = [time, true];
