@@ -14,8 +14,8 @@ use maud::{Markup, html};
 
 use super::clients::ClientNames;
 use super::operations::Ended;
-use super::page::PageParts;
-use super::text::{count, printable};
+use super::page::{self, PageParts};
+use super::text::{count, printable, prose};
 use super::{edn_view, lamport};
 
 /// Maximum number of parts of the results that are shown as not valid.
@@ -72,7 +72,7 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         @if !results.warnings.is_empty() {
             div.problem.warning {
                 h2 { "Warnings" }
-                @for warning in &results.warnings { p { (printable(warning)) } }
+                @for warning in &results.warnings { p { (prose(warning)) } }
             }
         }
         @if !run.node_errors.causes.is_empty() {
@@ -106,7 +106,9 @@ fn evidence(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
             @for (kind, times) in faults.iter().take(MAX_KINDS) { li { (printable(kind)) ": " (counted(*times, "fault")) } }
             @if faults.is_empty() { li { "no faults" } }
             @if sent > 0 { li { (counted(sent as usize, "message")) ", " (count(run.journal.dropped() as usize)) " dropped" } }
-            @if !probes.is_empty() { li { (counted(probes.len(), "probe")) " after the main phase" } }
+            @if !probes.is_empty() {
+                li { (counted(probes.len(), "probe")) " and " (counted(page::later_messages(run), "message")) " after the main phase" }
+            }
         }
     }
 }
@@ -131,7 +133,7 @@ fn reason_view(reason: &Reason, shown: &PageParts<'_>, remedy: Option<&MessageCh
     };
     html! {
         div.reason {
-            p.headline { b { (printable(reason.headline())) "." } }
+            p.headline { b { (prose(reason.headline())) "." } }
             @for (line, subjects) in reason.lines_with_subjects() {
                 p.because { (linked(&line, subjects.iter().find_map(address).as_deref())) }
             }
@@ -169,8 +171,8 @@ fn linked(text: &str, moment: Option<&str>) -> Markup {
     html! {
         @for (position, (text, operation)) in parts.into_iter().enumerate() {
             @match moment {
-                Some(moment) if position == 0 && !text.is_empty() => a.moment href=(moment) title="Show this moment" { (printable(text)) },
-                _ => { (printable(text)) }
+                Some(moment) if position == 0 && !text.is_empty() => a.moment href=(moment) title="Show this moment" { (prose(text)) },
+                _ => { (prose(text)) }
             }
             @if let Some(operation) = operation { a href={ "#op-" (operation[1 + OPERATION.len()..]) } { (operation) } }
         }
@@ -185,7 +187,7 @@ fn node_errors(causes: &[Cause]) -> Markup {
                 p {
                     b { (cause.node) } ", "
                     (count(usize::try_from(cause.count).unwrap_or(usize::MAX))) "×: "
-                    (printable(&cause.cause))
+                    (prose(&cause.cause))
                 }
                 pre title="The first error" { (printable(&cause.sample)) }
             }
@@ -238,7 +240,7 @@ fn find_failed_parts(
             }
         }
         @if !meanings.is_empty() {
-            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (meaning) "." } } }
+            ul.meanings { @for (name, meaning) in meanings { li { b { (name) } ": " (prose(meaning)) "." } } }
         }
     });
 }
