@@ -136,11 +136,29 @@ fn a_node_stops_on_a_full_disk_and_keeps_acknowledged_values() {
             "{stderr}"
         );
 
+        assert_eq!(stderr.contains("bytes of free space"), file == "disk.new");
+        assert!(!folder.path().join("disk.new").exists());
+
         let mut node = journal(folder.path());
         assert!(values(&mut node).into_iter().eq((0..kept).map(Value::from)));
         node.write(adds(kept..kept + 1).as_bytes());
         assert_eq!(node.receive_type("add_ok")["number"], kept);
     }
+}
+
+#[test]
+fn a_node_whose_folder_is_removed_stops_without_an_acknowledgement() {
+    let home = tempfile::tempdir().unwrap();
+    let folder = home.path().join("n1");
+    let mut node = journal(&folder);
+    node.write(adds(0..1).as_bytes());
+    node.receive_type("add_ok");
+    std::fs::remove_dir_all(&folder).unwrap();
+    node.write(adds(1..2).as_bytes());
+    let (status, messages, stderr) = node.finish();
+    assert_eq!((status.code(), messages.len()), (Some(1), 0), "{stderr}");
+    let expected = format!("{}: another program has", folder.join("disk").display());
+    assert!(stderr.contains(&expected), "{stderr}");
 }
 
 #[test]

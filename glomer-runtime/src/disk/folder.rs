@@ -1,9 +1,10 @@
 //! The file system as a store uses it.
 
 use std::fmt::Display;
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, Metadata, OpenOptions, TryLockError};
 use std::io::{self, ErrorKind, Write as _};
-use std::path::{Path, PathBuf};
+use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, fchown};
+use std::path::{self, Path, PathBuf};
 
 /// The file system operations of a [`Store`](super::store::Store): a folder with files, and control over their
 /// durability.
@@ -19,6 +20,26 @@ pub trait Folder {
     /// # Errors
     /// If the system did not write all bytes.
     fn append(&mut self, file: &str, bytes: &[u8]) -> io::Result<()>;
+
+    /// Replaces everything from `offset` on with `bytes`. Returns `false`, and changes nothing, if
+    /// the folder cannot do that. The default cannot.
+    ///
+    /// # Errors
+    /// If the system did not write all bytes.
+    fn replace_end(&mut self, file: &str, offset: u64, bytes: &[u8]) -> io::Result<bool> {
+        let _ = (file, offset, bytes);
+        Ok(false)
+    }
+
+    /// Creates an empty file with the permissions of the file `model`, if `model` exists. The
+    /// default leaves the creation to [`append`](Self::append).
+    ///
+    /// # Errors
+    /// If the system fails to create it.
+    fn create_like(&mut self, file: &str, model: &str) -> io::Result<()> {
+        let _ = (file, model);
+        Ok(())
+    }
 
     /// Waits until the contents and the length of a file are durable.
     ///
@@ -48,14 +69,70 @@ pub trait Folder {
     fn describe(&self, file: &str) -> String;
 }
 
-/// A folder of the file system, locked against other processes.
+/// A folder of the file system, locked against other processes of this machine.
+///
+/// The lock does not stop other programs from removing or replacing a file. Writes to the open file
+/// would then be lost, so they fail.
 #[derive(Debug)]
 pub struct Directory {
+    /// The path as the user gave it, for errors.
+    given_path: PathBuf,
+    /// The absolute path, which stays right if the process changes its working directory.
     path: PathBuf,
     /// The open folder. The lock lasts until the process ends.
     folder: File,
-    /// The file to which the store appended last.
-    open: Option<(String, File)>,
+    open: Vec<OpenFile>,
+}
+
+#[derive(Debug)]
+struct OpenFile {
+    name: String,
+    path: PathBuf,
+    file: File,
+    inode: Inode,
+    len: u64,
+}
+
+/// What identifies a file, whatever its name.
+#[derive(Debug, PartialEq, Eq)]
+struct Inode {
+    device: u64,
+    number: u64,
+}
+
+impl Inode {
+    fn new(metadata: &Metadata) -> Inode {
+        Inode {
+            device: metadata.dev(),
+            number: metadata.ino(),
+        }
+    }
+}
+
+impl OpenFile {
+    /// Checks that the next start would find this file, as this process left it.
+    fn check_unchanged(&self) -> io::Result<()> {
+        let found = metadata(&self.path)?;
+        if found.is_some_and(|found| Inode::new(&found) == self.inode && found.len() == self.len) {
+            return Ok(());
+        }
+        Err(changed(&format!("the file `{}`", self.name)))
+    }
+}
+
+fn changed(what: &str) -> io::Error {
+    io::Error::other(format!(
+        "another program has removed, replaced or changed {what}. Stop a node before you move or \
+         restore its disk"
+    ))
+}
+
+fn metadata(path: &Path) -> io::Result<Option<Metadata>> {
+    match fs::metadata(path) {
+        Ok(metadata) => Ok(Some(metadata)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error),
+    }
 }
 
 impl Directory {
@@ -77,23 +154,38 @@ impl Directory {
             Err(TryLockError::Error(error)) => return Err(fail(error)),
         }
         Ok(Directory {
-            path,
+            path: path::absolute(&path).map_err(fail)?,
+            given_path: path,
             folder,
-            open: None,
+            open: Vec::new(),
         })
     }
 
-    fn file(&mut self, file: &str) -> io::Result<&File> {
-        if self.open.as_ref().is_none_or(|(name, _)| name != file) {
-            let mut options = OpenOptions::new();
-            let opened = options
-                .append(true)
-                .create(true)
-                .open(self.path.join(file))?;
-            self.open = Some((file.to_owned(), opened));
+    /// Returns an open file. Creates the file if it does not exist.
+    fn file(&mut self, name: &str) -> io::Result<&mut OpenFile> {
+        if let Some(index) = self.open.iter().position(|open| open.name == name) {
+            return Ok(&mut self.open[index]);
         }
-        let (_, file) = self.open.as_ref().expect("the file was just opened");
-        Ok(file)
+        let path = self.path.join(name);
+        let file = OpenOptions::new().append(true).create(true).open(&path)?;
+        let metadata = file.metadata()?;
+        self.open.push(OpenFile {
+            name: name.to_owned(),
+            path,
+            file,
+            inode: Inode::new(&metadata),
+            len: metadata.len(),
+        });
+        Ok(self.open.last_mut().expect("the file was just opened"))
+    }
+
+    /// Checks that the path still leads to the locked folder, and that its open files are unchanged.
+    fn check_unchanged(&self) -> io::Result<()> {
+        let found = metadata(&self.path)?.map(|found| Inode::new(&found));
+        if found != Some(Inode::new(&self.folder.metadata()?)) {
+            return Err(changed("the folder"));
+        }
+        self.open.iter().try_for_each(OpenFile::check_unchanged)
     }
 }
 
@@ -123,21 +215,64 @@ impl Folder for Directory {
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> io::Result<()> {
-        let mut file = self.file(file)?;
-        file.write_all(bytes)
+        let open = self.file(file)?;
+        open.check_unchanged()?;
+        open.file.write_all(bytes)?;
+        open.len += bytes.len() as u64;
+        Ok(())
+    }
+
+    fn replace_end(&mut self, file: &str, offset: u64, bytes: &[u8]) -> io::Result<bool> {
+        self.open.retain(|open| open.name != file);
+        let file = OpenOptions::new().write(true).open(self.path.join(file))?;
+        let len = offset + bytes.len() as u64;
+        if file.metadata()?.len() > len {
+            file.set_len(len)?;
+        }
+        file.write_all_at(bytes, offset)?;
+        Ok(true)
+    }
+
+    fn create_like(&mut self, file: &str, model: &str) -> io::Result<()> {
+        self.check_unchanged()?;
+        let Some(model) = metadata(&self.path.join(model))? else {
+            return Ok(());
+        };
+        // Whoever opens a file keeps access, so it begins private.
+        let mut options = OpenOptions::new();
+        options.write(true).create_new(true).mode(0o600);
+        let file = options.open(self.path.join(file))?;
+        let created = file.metadata()?;
+        // Only root may give a file away, and only a member may choose its group.
+        if created.gid() != model.gid() {
+            let _ = fchown(&file, None, Some(model.gid()));
+        }
+        if created.uid() != model.uid() {
+            let _ = fchown(&file, Some(model.uid()), None);
+        }
+        if created.permissions() != model.permissions() {
+            file.set_permissions(model.permissions())?;
+        }
+        Ok(())
     }
 
     fn sync(&mut self, file: &str) -> io::Result<()> {
-        self.file(file)?.sync_data()
+        self.file(file)?.file.sync_data()
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        self.open = None;
-        fs::rename(self.path.join(from), self.path.join(to))
+        self.check_unchanged()?;
+        fs::rename(self.path.join(from), self.path.join(to))?;
+        self.open.retain(|open| open.name != to);
+        if let Some(open) = self.open.iter_mut().find(|open| open.name == from) {
+            open.name = to.to_owned();
+            open.path = self.path.join(to);
+        }
+        Ok(())
     }
 
     fn remove(&mut self, file: &str) -> io::Result<()> {
-        self.open = None;
+        self.open.retain(|open| open.name != file);
         match fs::remove_file(self.path.join(file)) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
             _ => Ok(()),
@@ -149,7 +284,7 @@ impl Folder for Directory {
     }
 
     fn describe(&self, file: &str) -> String {
-        self.path.join(file).display().to_string()
+        self.given_path.join(file).display().to_string()
     }
 }
 

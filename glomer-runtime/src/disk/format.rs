@@ -16,6 +16,9 @@
 //!
 //! The header has a separate checksum, so that a corrupt length cannot pass for an early end.
 //!
+//! Records have no numbers, so a missing record shows only where the rest contradicts the writer: a
+//! file always has a seal, and a node writes a cut only if it changes the log.
+//!
 //! Version 1 has no seal, so only its first record counts as compacted.
 
 use std::io::{self, ErrorKind};
@@ -158,13 +161,19 @@ fn version(bytes: &[u8]) -> Option<(u64, usize)> {
 }
 
 /// How a readable file ends.
-pub(super) enum End {
-    /// The store may append to the file.
-    Clean,
-    /// Nothing is lost, but the file has an older version, or its last record lacks the `=` or the line feed.
-    NeedsRewrite,
-    /// The bytes from this offset on look like a torn write.
-    Torn(usize),
+pub(super) struct End {
+    pub(super) is_current_version: bool,
+    /// The position of the last whole record. Bytes after it look like a torn write. The range exceeds
+    /// the file if the record lacks its line feed.
+    pub(super) last: Range<usize>,
+}
+
+impl End {
+    /// Returns the last whole record of a file in the current version as it was written. A crash may
+    /// have lost its `=` or its line feed.
+    pub(super) fn last_record(&self, bytes: &[u8]) -> Vec<u8> {
+        [b"=", &bytes[self.last.start + 1..self.last.end - 1], b"\n"].concat()
+    }
 }
 
 /// Reads a file, without a torn last record.
@@ -185,18 +194,18 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
         }
     };
     let mut is_sealed = false;
-    let mut has_marks = true;
+    let mut last = offset..offset;
     while offset < bytes.len() {
         let (start, rest) = (offset, &bytes[offset..]);
         let damage = |what| Damage { start, what };
         let json = match record(rest) {
             Ok(json) => json,
-            Err(_) if is_sealed && is_torn(rest, offset) => return Ok(End::Torn(offset)),
+            Err(_) if is_sealed && is_torn(rest, offset) => break,
             Err(what) => return Err(damage(what.to_owned()).into()),
         };
         parse(&rest[json.clone()], contents).map_err(damage)?;
-        has_marks = rest[0] == b'=' && rest.get(json.end) == Some(&b'\n');
         offset += json.end + 1;
+        last = start..offset;
         is_sealed |= version == 1 || rest[json] == *SEAL;
     }
     if version > 1 && !is_sealed {
@@ -207,10 +216,9 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
         }
         .into());
     }
-    Ok(if version == VERSION && has_marks {
-        End::Clean
-    } else {
-        End::NeedsRewrite
+    Ok(End {
+        is_current_version: version == VERSION,
+        last,
     })
 }
 
@@ -281,6 +289,15 @@ fn parse(json: &[u8], contents: &mut Contents) -> Result<(), String> {
     let changes: Vec<Change<'_>> = serde_json::from_slice(json)
         .map_err(|error| format!("this record has an unknown format: {error}"))?;
     for change in &changes {
+        if let Change::Cut(log, start, end) = change {
+            let entries = contents.range(log);
+            if *start <= entries.start && *end >= entries.end {
+                return Err(format!(
+                    "this record drops entries that the log {log:?} does not have, so an earlier \
+                     record is missing"
+                ));
+            }
+        }
         contents.apply(&match change {
             Change::Put(key, value) => Write::Put {
                 key,

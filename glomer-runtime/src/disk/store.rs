@@ -25,11 +25,11 @@
 //! [fjall]: https://docs.rs/fjall
 //! [redb]: https://docs.rs/redb
 
-use std::io;
+use std::io::{self, ErrorKind};
 
 use super::folder::at;
 pub use super::folder::{Directory, Folder};
-use super::format::{AROUND, End, PIECE, compacted, read, write_record};
+use super::format::{AROUND, PIECE, compacted, read, write_record};
 use crate::core::{Action, Contents, Output};
 
 /// The name of the file, and its name while the store compacts it.
@@ -94,8 +94,8 @@ pub enum Durability {
 #[derive(Debug)]
 pub struct Store<F> {
     folder: F,
-    /// The length of the file; 0 if it does not exist, has an older version or has a damaged end, so that
-    /// the next write must replace the file.
+    /// The length of the file; 0 if it does not exist, has an older version or has a damaged end that
+    /// the folder cannot replace, so that the next write must replace the file.
     len: u64,
     /// The length of the file after the last compaction; 0 if there was none since `open`.
     made: u64,
@@ -111,7 +111,7 @@ impl<F: Folder> Store<F> {
     ///
     /// # Errors
     /// If the system fails, the file is damaged, or a newer version of Glomer wrote it. The error
-    /// names the file, the position and the solution. The folder stays as it was.
+    /// names the file, the position and the solution. A refused file stays as it was.
     pub fn open(mut folder: F) -> io::Result<(Store<F>, Contents)> {
         let mut contents = Contents::default();
         let mut warning = None;
@@ -120,10 +120,21 @@ impl<F: Folder> Store<F> {
                 return Ok(0);
             };
             let end = read(&bytes, &mut contents)?;
+            let mut is_clean = false;
+            if end.is_current_version {
+                // A compaction that did not finish may take the room that the writes need.
+                folder.remove(NEW)?;
+                // After a failed sync, Linux keeps the record in its cache, but no later sync writes
+                // it. So write the last record again, which also drops a torn tail.
+                let record = end.last_record(&bytes);
+                is_clean = folder.replace_end(FILE, end.last.start as u64, &record)?
+                    || bytes[end.last.start..] == record;
+            }
             // The process that wrote the file may have died before the file was durable.
             folder.sync(FILE)?;
             folder.sync_names()?;
-            if let End::Torn(start) = end {
+            let start = end.last.end;
+            if start < bytes.len() {
                 warning = Some(format!(
                     "{}: dropped the last {} bytes, from byte {start}, which look like a write that a \
                      crash left unfinished. If the node neither crashed nor failed to write, the disk \
@@ -133,11 +144,7 @@ impl<F: Folder> Store<F> {
                     bytes.len() - start
                 ));
             }
-            Ok(if matches!(end, End::Clean) {
-                bytes.len() as u64
-            } else {
-                0
-            })
+            Ok(if is_clean { end.last.end as u64 } else { 0 })
         };
         let len = load().map_err(|error| at(folder.describe(FILE), error))?;
         let store = Store {
@@ -207,8 +214,24 @@ impl<F: Folder> Store<F> {
     }
 
     fn compact(&mut self, contents: &Contents, durability: Durability) -> io::Result<()> {
+        let len = self.replace_file(contents, durability).map_err(|error| {
+            // The copy would keep a full disk full. The first error says more than this one could.
+            let _ = self.folder.remove(NEW);
+            with_needed_room(error, contents)
+        })?;
+        if durability == Durability::Machine {
+            self.folder.sync_names()?;
+        }
+        self.len = len;
+        self.made = len;
+        Ok(())
+    }
+
+    /// Replaces the file with a compacted one, and returns its length.
+    fn replace_file(&mut self, contents: &Contents, durability: Durability) -> io::Result<u64> {
         let mut len = 0;
         self.folder.remove(NEW)?;
+        self.folder.create_like(NEW, FILE)?;
         for piece in compacted(contents) {
             self.folder.append(NEW, &piece)?;
             len += piece.len() as u64;
@@ -217,10 +240,21 @@ impl<F: Folder> Store<F> {
             self.folder.sync(NEW)?;
         }
         self.folder.rename(NEW, FILE)?;
-        if durability == Durability::Machine {
-            self.folder.sync_names()?;
-        }
-        (self.len, self.made) = (len, len);
-        Ok(())
+        Ok(len)
     }
+}
+
+/// Adds the size of the compacted file to the error of a full disk.
+fn with_needed_room(error: io::Error, contents: &Contents) -> io::Error {
+    let kind = error.kind();
+    if !matches!(
+        kind,
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded | ErrorKind::FileTooLarge
+    ) {
+        return error;
+    }
+    let len: usize = compacted(contents).map(|piece| piece.len()).sum();
+    let text =
+        format!("{error}. The node rewrites its file, which needs {len} bytes of free space");
+    io::Error::new(kind, text)
 }

@@ -10,6 +10,7 @@ use glomer_runtime::store::{Directory, Durability, Folder, Store};
 use glomer_runtime::{Contents, Node, Output, prelude::*};
 
 mod damage;
+mod operator;
 
 // A node that writes.
 
