@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 
 use flate2::read::MultiGzDecoder;
 
+use crate::line_limit::LineLimit;
+
 /// The files of a folder that may hold its history, the preferred first.
 const HISTORIES: [&str; 8] = [
     "history.edn",
@@ -46,22 +48,20 @@ const BINARY: [(&[u8], &str); 7] = [
 /// returns the operations of all its clients.
 ///
 /// # Errors
-/// Returns an error if the file cannot be read or is not text. The message says what to do.
+/// Returns an error if the file cannot be read, is not text, or has a line of more than 256 MiB. The
+/// message says what to do.
 pub fn read(path: &Path) -> io::Result<String> {
-    let bytes = if path.as_os_str() == "-" {
-        let mut bytes = Vec::new();
-        io::stdin().read_to_end(&mut bytes)?;
-        bytes
+    let mut bytes = Vec::new();
+    if path.as_os_str() == "-" {
+        LineLimit::new(io::stdin()).read_to_end(&mut bytes)?;
     } else if path.is_dir() {
-        let mut all = Vec::new();
         for file in operations(path) {
-            all.extend(fs::read(file)?);
-            all.push(b'\n');
+            LineLimit::new(fs::File::open(file)?).read_to_end(&mut bytes)?;
+            bytes.push(b'\n');
         }
-        all
     } else {
-        fs::read(path)?
-    };
+        LineLimit::new(fs::File::open(path)?).read_to_end(&mut bytes)?;
+    }
     decode(bytes).map_err(|error| io::Error::new(ErrorKind::InvalidData, error))
 }
 
@@ -116,7 +116,8 @@ fn read_bytes(input: impl Read, max_bytes: u64) -> io::Result<Vec<u8>> {
 /// ```
 ///
 /// # Errors
-/// Returns an error for any other format. The message says what to do.
+/// Returns an error for any other format, and for a compressed line of more than 256 MiB. The
+/// message says what to do.
 pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
     let text = decode_bytes(bytes)?;
     // Some spreadsheets still save files with the line ends of old Macs.
@@ -130,9 +131,12 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, String> {
 fn decode_bytes(mut bytes: Vec<u8>) -> Result<String, String> {
     while bytes.starts_with(&GZIP) {
         let mut text = Vec::new();
-        MultiGzDecoder::new(bytes.as_slice())
+        LineLimit::new(MultiGzDecoder::new(bytes.as_slice()))
             .read_to_end(&mut text)
-            .map_err(|error| format!("damaged gzip file: {error}"))?;
+            .map_err(|error| match error.kind() {
+                ErrorKind::FileTooLarge => error.to_string(),
+                _ => format!("damaged gzip file: {error}"),
+            })?;
         bytes = text;
     }
     if let Some((_, what)) = BINARY.iter().find(|(start, _)| bytes.starts_with(start)) {

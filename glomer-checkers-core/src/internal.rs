@@ -8,6 +8,7 @@ pub use crate::checker::stats::stats;
 pub use crate::edn::read::Items;
 pub use crate::history::excerpt::Excerpt;
 pub use crate::history::typed::cast::{Cast, SENT_TO, TypedHistoryExt};
+pub use crate::line_limit::LineLimit;
 pub use crate::verdict::internal::{ReasonExt, Sentence, Subject, VerdictExt};
 pub use crate::verdict::phrase::{Form, Part, Phrase};
 pub use crate::words::*;

@@ -10,6 +10,7 @@ pub mod history;
 pub mod input;
 #[doc(hidden)]
 pub mod internal;
+mod line_limit;
 pub mod objects;
 pub mod verdict;
 mod words;

@@ -7,7 +7,7 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::LineLimit;
 use glomer_engine::internal::engine::journal::{Cause, EventKind, Journal, NetEvent};
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_engine::internal::version;
@@ -33,7 +34,7 @@ pub const FILE: &str = "events.jsonl.gz";
 /// Version of its format, which the first line states.
 const VERSION: u64 = 2;
 
-/// Maximum size of a line, and of all lines that a reader holds in memory, in bytes.
+/// Maximum size of all lines that a reader holds in memory, in bytes.
 const MAX_BYTES: usize = 512 << 20;
 
 /// The cause of a loss on a broken connection.
@@ -259,7 +260,8 @@ pub fn read(dir: &Path, logs: Option<&Path>) -> io::Result<Events> {
         held: 0,
         logs,
     };
-    let read = File::open(&path).and_then(|file| reader.read(BufReader::new(GzDecoder::new(file))));
+    let read = File::open(&path)
+        .and_then(|file| reader.read(BufReader::new(LineLimit::new(GzDecoder::new(file)))));
     read.map_err(folder::with_path(&path))
 }
 
@@ -279,9 +281,11 @@ impl Reader<'_> {
         for number in 1_u64.. {
             text.clear();
             // gzip detects a truncated file.
-            let read = input.by_ref().take(MAX_BYTES as u64).read_line(&mut text);
-            let damaged =
-                |error| io::Error::other(format!("the file is truncated or damaged: {error}"));
+            let read = input.read_line(&mut text);
+            let damaged = |error: io::Error| match error.kind() {
+                io::ErrorKind::FileTooLarge => error,
+                _ => io::Error::other(format!("the file is truncated or damaged: {error}")),
+            };
             let in_line =
                 |error: io::Error| io::Error::new(error.kind(), format!("line {number}: {error}"));
             match (number, read.map_err(damaged)?) {

@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::Path;
 
+use glomer_checkers_core::internal::LineLimit;
+
 /// Name of the directory with the logs of the nodes, in that of a run.
 pub const NODE_LOGS: &str = "node-logs";
 /// Folder of the smallest run, in that of the original run.
@@ -125,8 +127,11 @@ pub fn has_file(dir: &Path, name: impl AsRef<Path>) -> io::Result<bool> {
 /// If it cannot be read, and as [`has_file`]. The error names the file.
 pub fn read(dir: &Path, name: impl AsRef<Path>) -> io::Result<Option<String>> {
     let path = dir.join(&name);
-    let read = || fs::read_to_string(&path).map_err(with_path(&path));
-    has_file(dir, name)?.then(read).transpose()
+    if !has_file(dir, name)? {
+        return Ok(None);
+    }
+    let text = File::open(&path).and_then(|file| io::read_to_string(LineLimit::new(file)));
+    text.map(Some).map_err(with_path(&path))
 }
 
 /// Returns the error for a file that the run in `dir` needs and lacks.

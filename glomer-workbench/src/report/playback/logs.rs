@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::{fs, io};
 
+use glomer_checkers_core::internal::LineLimit;
 use glomer_test::internal::stored::logs::TIMES;
 use serde::Serialize;
 
@@ -44,7 +45,8 @@ pub(super) fn timed<'a>(
         let mut lines = if is_large {
             Vec::new()
         } else {
-            lines(&fs::read(&path)?, &fs::read_to_string(&times)?)
+            let times = io::read_to_string(LineLimit::new(fs::File::open(&times)?))?;
+            lines(&fs::read(&path)?, &times)
         };
         let count = lines.len();
         let middle = decisive.map(|time| lines.partition_point(|(at, _)| *at <= time));
