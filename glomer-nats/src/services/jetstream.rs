@@ -6,11 +6,12 @@
 
 use super::log::{Appended, LoadError, Log, Record};
 use super::record;
-use async_nats::jetstream::context::{Context, CreateStreamErrorKind};
+use async_nats::jetstream::context::{Context, CreateStreamError, CreateStreamErrorKind};
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::response::Response;
 use async_nats::jetstream::stream::{
-    Config, DirectGetErrorKind, DiscardPolicy, RawMessageErrorKind, StorageType, Stream,
+    Config, DirectGetErrorKind, DiscardPolicy, Info, RawMessageErrorKind, State, StorageType,
+    Stream,
 };
 use async_nats::jetstream::{self, message::StreamMessage};
 use async_nats::jetstream::{Error as JetStreamError, ErrorCode};
@@ -49,6 +50,13 @@ pub(super) struct JetStreamLog {
     reads: String,
 }
 
+/// A stream at the start of a service.
+pub(super) struct Opened {
+    pub(super) state: State,
+    /// Whether the stream did not exist before.
+    pub(super) is_new: bool,
+}
+
 impl JetStreamLog {
     /// Opens the log whose keys are subjects below `subject`. Creates the stream if it does not
     /// exist.
@@ -58,7 +66,7 @@ impl JetStreamLog {
         subject: String,
         read: Read,
         options: &Options,
-    ) -> Result<JetStreamLog, String> {
+    ) -> Result<(JetStreamLog, Opened), String> {
         let mut context = jetstream::new(nats.client.clone());
         context.set_timeout(TIMEOUT);
         let config = Config {
@@ -73,20 +81,22 @@ impl JetStreamLog {
             allow_direct: read == Read::AnyReplica,
             ..Config::default()
         };
-        let found = open_stream(&nats, &context, config, options.replicas).await?;
-        check(&found, options)?;
+        let (found, is_new) = open_stream(&nats, &context, config, options.replicas).await?;
+        check(&found.config, options)?;
         let reads = match read {
             Read::Leader => format!("{API}.STREAM.MSG.GET.{name}"),
             Read::AnyReplica => format!("{API}.DIRECT.GET.{name}"),
         };
         let stream = context.get_stream_no_info(&name).await;
-        Ok(JetStreamLog {
+        let log = JetStreamLog {
             nats,
             stream: stream.map_err(|error| error.to_string())?,
             subject,
             read,
             reads,
-        })
+        };
+        let state = found.state;
+        Ok((log, Opened { state, is_new }))
     }
 
     async fn last(&self, subject: &str) -> Result<Option<StreamMessage>, String> {
@@ -105,24 +115,35 @@ impl JetStreamLog {
     }
 }
 
-/// Returns the configuration of a stream. Creates the stream if it does not exist.
+/// Returns a stream, and whether it is new. Creates the stream if it does not exist.
 async fn open_stream(
     nats: &Nats,
     context: &Context,
     mut config: Config,
     replicas: Option<u8>,
-) -> Result<Config, String> {
+) -> Result<(Info, bool), String> {
     let name = config.name.clone();
     config.num_replicas = replicas.map_or(MAX_REPLICAS, usize::from);
     // A new cluster has no leader yet.
     let mut retries = Retries::until(Instant::now() + START);
     let mut waits = false;
+    let mut is_new = false;
     loop {
-        let opened = context.get_or_create_stream(config.clone());
+        let opened = async {
+            match context.request(format!("STREAM.INFO.{name}"), &()).await? {
+                Response::Ok(info) => Ok(info),
+                Response::Err { error } if error.code() == 404 => {
+                    is_new = true;
+                    let stream = context.create_stream(&config).await?;
+                    Ok(stream.cached_info().clone())
+                }
+                Response::Err { error } => Err(CreateStreamError::from(error)),
+            }
+        };
         let opened = nats.unless_refused(API, opened).await;
         let opened = opened.map_err(|refusal| format!("cannot open the stream {name}: {refusal}"));
         let error = match opened? {
-            Ok(stream) => return Ok(stream.cached_info().config.clone()),
+            Ok(info) => return Ok((info, is_new)),
             Err(error) => error,
         };
         if let CreateStreamErrorKind::JetStream(error) = error.kind() {
@@ -272,7 +293,7 @@ impl Log for JetStreamLog {
             Ok(Err(error)) => {
                 return match error.kind() {
                     RequestErrorKind::NoResponders => {
-                        Appended::Refused("the stream has no leader".to_owned())
+                        Appended::Refused("the stream has no leader, or does not exist".to_owned())
                     }
                     RequestErrorKind::MaxPayloadExceeded | RequestErrorKind::InvalidSubject => {
                         Appended::Refused(error.to_string())

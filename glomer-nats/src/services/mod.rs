@@ -64,11 +64,16 @@
 //! Jepsen's [analysis of NATS 2.12.1](https://jepsen.io/analyses/nats-2.12.1) describes all three.
 //! The server's [documentation](https://docs.nats.io/nats-concepts/jetstream/streams) explains
 //! streams.
+//!
+//! The services look at their streams every 2 s. They log an error if a stream is gone or has gone
+//! back to an earlier record, with the number of keys or timestamps that they saw last. They create a
+//! stream only when they start, and warn then: the service begins empty, and `lin-tso` begins at 0.
 
 mod jetstream;
 mod key;
 mod linear;
 mod log;
+mod loss;
 mod lww;
 mod options;
 mod record;
@@ -95,9 +100,10 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-use self::jetstream::{API, JetStreamLog, Read};
+use self::jetstream::{API, JetStreamLog, Opened, Read};
 use self::key::escaped;
 use self::linear::Linear;
+use self::loss::ServiceStream;
 use self::lww::LastWrite;
 pub(crate) use self::options::Options;
 use self::reply::error;
@@ -133,6 +139,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let cluster = args.target.cluster();
     let nats = args.target.server.connect(CONNECTION).await?;
     let mut services = Services::start(&nats, &cluster, &args.options).await?;
+    services.warn_of_new_streams();
     let mut signal = pin!(crate::signals::wait());
     tracing::info!(
         "the services of the cluster {} run: {}",
@@ -171,7 +178,10 @@ async fn successor(nats: &Nats, args: &Args) -> Services {
             Services::start(&other, &args.target.cluster(), &args.options).await
         };
         match start.await {
-            Ok(services) => return services,
+            Ok(services) => {
+                services.warn_of_new_streams();
+                return services;
+            }
             Err(error) => tracing::warn!(
                 "the services cannot move to another server, so requests in flight may be lost \
                  when this one ends: {error}"
@@ -211,6 +221,9 @@ pub(crate) struct Services {
     refusals: Refusals,
     stop: watch::Sender<bool>,
     serving: JoinSet<Result<Stopped>>,
+    /// The services whose streams did not exist at the start.
+    new: Vec<&'static str>,
+    _watching: JoinSet<()>,
 }
 
 impl Services {
@@ -226,8 +239,19 @@ impl Services {
         let (stop, stopped) = watch::channel(false);
         let mut serving = JoinSet::new();
         let grace = Duration::from_millis(options.timeout).saturating_add(CLOSE_TIMEOUT);
+        let mut new = Vec::new();
+        let mut watching = JoinSet::new();
         for name in SERVICES {
-            let service = Service::open(name, nats, cluster, options).await?;
+            let (service, opened) = Service::open(name, nats, cluster, options).await?;
+            if opened.is_new {
+                new.push(name);
+            }
+            let stream = ServiceStream {
+                service: name,
+                name: stream(cluster, name),
+                state: opened.state,
+            };
+            watching.spawn(stream.watch(nats.clone()));
             let serve = Arc::new(RunningService {
                 client: client.clone(),
                 cluster: cluster.clone(),
@@ -249,7 +273,14 @@ impl Services {
             refusals,
             stop,
             serving,
+            new,
+            _watching: watching,
         })
+    }
+
+    /// Warns if a service began with a new stream.
+    pub(crate) fn warn_of_new_streams(&self) {
+        loss::warn_of_new_streams(&self.new);
     }
 
     /// Waits until a service fails, and returns the error.
@@ -321,21 +352,23 @@ impl Service {
         nats: &Nats,
         cluster: &Cluster,
         options: &Options,
-    ) -> Result<Service> {
+    ) -> Result<(Service, Opened)> {
         let read = match name {
             "lww-kv" => Read::AnyReplica,
             _ => Read::Leader,
         };
         let stream = stream(cluster, name);
         let subject = cluster.store(name);
-        let log = JetStreamLog::open(nats.clone(), stream, subject, read, options).await?;
+        let (log, opened) =
+            JetStreamLog::open(nats.clone(), stream, subject, read, options).await?;
         let timeout = Duration::from_millis(options.timeout);
-        Ok(match name {
+        let service = match name {
             "lww-kv" => Service::LastWrite(LastWrite::new(log, timeout)),
             "lin-tso" => Service::Timestamps(Timestamps::new(log, timeout)),
             // The name of an inbox is unique.
             _ => Service::Linear(Linear::new(log, nats.client.new_inbox(), timeout)),
-        })
+        };
+        Ok((service, opened))
     }
 
     /// Returns the body of the reply to a request, without `in_reply_to`.

@@ -99,6 +99,10 @@ async fn run_on(
     let cluster = target.cluster();
     let nats = target.server.connect("glomer-nats up").await?;
     let mut services = Services::start(&nats, &cluster, options).await?;
+    // A server that this command has started is always empty.
+    if own_server.is_none() {
+        services.warn_of_new_streams();
+    }
     let names = (1..=nodes).map(|number| format!("n{number}").parse());
     let names = names.collect::<Result<Vec<Name>, _>>()?;
     // With `allow_responses`, the server refuses the reply of a connection that received the request twice.

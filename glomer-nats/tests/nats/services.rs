@@ -104,6 +104,44 @@ async fn the_replies_match_those_of_maelstrom() {
 }
 
 #[tokio::test]
+async fn the_services_log_lost_streams_and_new_ones() {
+    let Some(mut server) = Server::start() else {
+        return;
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let first = Instances::start(1, &server.url());
+    for key in 0..2 {
+        let write = json!({"type": "write", "key": key, "value": 1});
+        ask(&client, "lin-kv", &write).await.unwrap();
+    }
+    for _ in 0..3 {
+        let timestamp = json!({"type": "ts"});
+        ask(&client, "lin-tso", &timestamp).await.unwrap();
+    }
+    drop(first);
+    let running = Instances::start(1, &server.url());
+    let log = &running.0[0];
+    assert!(!log.prints("").contains("created empty streams"));
+
+    server.kill();
+    server.lose_data();
+    server.serve();
+    log.prints(
+        "has lost the stream glomer-tested-lin-kv: lin-kv has lost acknowledged writes; its number \
+         of keys was 2.",
+    );
+    log.prints(
+        "has lost the stream glomer-tested-lin-tso: lin-tso may repeat its timestamps, of which it \
+         had used 3.",
+    );
+
+    let restarted = Instances::start(1, &server.url());
+    let printed = restarted.0[0].prints("lin-tso repeats its timestamps from 0");
+    assert!(printed.contains("WARN"), "{printed}");
+    log.prints("the stream glomer-tested-lin-tso has gone back from record 3 to record 0");
+}
+
+#[tokio::test]
 async fn replies_to_a_node_arrive_at_its_subject() {
     use futures_util::StreamExt;
     let Some(server) = Server::start() else {

@@ -146,6 +146,11 @@ impl Server {
         self.process = None;
     }
 
+    /// Deletes the data of a server that does not run.
+    pub fn lose_data(&mut self) {
+        self.store = tempfile::tempdir().unwrap();
+    }
+
     /// Starts the server again at the same address with the same data, and waits until it is ready.
     pub fn serve(&mut self) {
         let mut command = Command::new(program());
