@@ -81,6 +81,9 @@
 //! | `glomer_restarts_total` | times that the node ended by itself |
 //! | `glomer_handler_seconds` | histogram of the time that the node takes to reply to clients |
 //!
+//! A connection may last 10 s, and send 64 KiB of headers. The server reads no body. It keeps 64
+//! connections, and closes the oldest one for a new one.
+//!
 //! [NATS]: https://nats.io
 //! [Maelstrom]: https://github.com/jepsen-io/maelstrom
 

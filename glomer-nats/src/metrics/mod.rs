@@ -1,16 +1,13 @@
 //! The metrics of a carrier.
 
-use std::io;
-use std::net::SocketAddr;
-use std::sync::Arc;
-use std::thread;
+mod server;
 
-use prometheus_client::encoding::text::encode;
+use std::net::SocketAddr;
+
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
-use tiny_http::{Header, Response, Server};
 
 use crate::Result;
 use crate::control::Drop;
@@ -60,17 +57,10 @@ impl Metrics {
     /// # Errors
     /// Returns an error if the address is not available.
     pub(crate) fn serve(&self, address: SocketAddr, id: &str) -> Result<()> {
-        let registry = Arc::new(self.registry(id));
-        let server = Server::http(address).map_err(|error| {
+        let address = server::start(address, self.registry(id)).map_err(|error| {
             format!("--metrics {address}: {error}; another address may be free")
         })?;
-        tracing::info!("metrics at http://{}/metrics", server.server_addr());
-        thread::spawn(move || {
-            for request in server.incoming_requests() {
-                // The client may have closed the connection.
-                let _ = request.respond(page(&registry));
-            }
-        });
+        tracing::info!("metrics at http://{address}/metrics");
         Ok(())
     }
 
@@ -104,12 +94,4 @@ impl Metrics {
         );
         registry
     }
-}
-
-fn page(registry: &Registry) -> Response<io::Cursor<Vec<u8>>> {
-    let mut text = String::new();
-    encode(&mut text, registry).expect("a string takes all that is written");
-    let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-    let header = Header::from_bytes("Content-Type", kind).expect("it is ASCII");
-    Response::from_string(text).with_header(header)
 }

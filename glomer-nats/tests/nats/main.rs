@@ -14,6 +14,7 @@ mod limits;
 #[cfg(feature = "test")]
 mod live;
 mod machines;
+mod metrics;
 mod node;
 mod outages;
 mod pause;

@@ -208,6 +208,52 @@ fn a_slow_download_does_not_block_other_requests() {
     drop(slow);
 }
 
+#[test]
+fn a_request_beyond_the_limits_is_refused_and_the_server_continues() {
+    let store = three_runs();
+    let server = Server::start(store.path());
+    for request in ["GET /", "POST /what-if"] {
+        for length in ["65537", "99999999999999"] {
+            let answer = server.ask(request, &format!("Content-Length: {length}\r\n"));
+            assert!(answer.starts_with("HTTP/1.0 413 "), "{answer}");
+            assert!(answer.contains("at most 64 KiB"), "{answer}");
+        }
+    }
+    // The server may reset the connection before the client has sent everything, or read the refusal.
+    let mut stream = TcpStream::connect(&server.address).unwrap();
+    let cookie = |len: usize| format!("Cookie: {}\r\n", "x".repeat(len));
+    let _ = write!(stream, "GET / HTTP/1.0\r\n{}\r\n", cookie(70_000));
+    let mut answer = String::new();
+    let _ = stream.read_to_string(&mut answer);
+    assert!(answer.is_empty() || answer.contains(" 431 "), "{answer}");
+
+    assert_eq!(runs(&server.ask("GET /", &cookie(60_000))).len(), 3);
+    let answer = server.ask("GET /", "Host: évil.example\r\n");
+    assert!(answer.contains(" 403 "), "{answer}");
+}
+
+#[test]
+fn stalled_requests_block_no_others_and_are_ended() {
+    let store = three_runs();
+    let server = Server::start(store.path());
+    let stall = |request: &str| {
+        let mut stream = TcpStream::connect(&server.address).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+        stream.write_all(request.as_bytes()).unwrap();
+        stream
+    };
+    let without_body = "POST /what-if HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000\r\n\r\n";
+    let in_bodies: Vec<TcpStream> = (0..40).map(|_| stall(without_body)).collect();
+    let mut in_headers = stall("GET / HTTP/1.1\r\nHo");
+    assert_eq!(runs(&server.get("/")).len(), 3);
+    for mut stream in in_bodies {
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).unwrap();
+        assert!(answer.starts_with("HTTP/1.1 408 "), "{answer}");
+    }
+    assert_eq!(in_headers.read(&mut [0]).unwrap(), 0);
+}
+
 /// Names of nodes can have characters that URLs encode.
 #[test]
 fn files_with_encoded_names_are_served() {

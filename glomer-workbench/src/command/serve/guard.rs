@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::net::{IpAddr, Ipv6Addr};
 
-use tiny_http::Request;
+use super::http::Request;
 
 /// The secret and the names that a request must have.
 pub(super) struct Guard {
@@ -106,8 +106,10 @@ fn without_port(host: &str) -> &str {
     }
 }
 
+/// Returns the values of a header. A value that is not ASCII becomes one that matches no name.
 fn headers<'r>(request: &'r Request, name: &'static str) -> Vec<&'r str> {
-    let headers = request.headers().iter();
-    let found = headers.filter(|header| header.field.equiv(name));
-    found.map(|header| header.value.as_str()).collect()
+    let values = request.headers().get_all(name).iter();
+    values
+        .map(|value| value.to_str().unwrap_or("\u{fffd}"))
+        .collect()
 }

@@ -4,24 +4,27 @@
 //! sends a stored file only as text.
 
 mod guard;
+mod http;
 mod list;
 mod pages;
 mod rerun;
 mod responses;
 
 use std::fs::File;
+use std::io;
+use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{io, thread};
 
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::stored::summary::RunSummary;
+use hyper::{Method, StatusCode};
 use maud::html;
 use percent_encoding::percent_decode_str;
-use tiny_http::{Method, Request, Response, ResponseBox, Server};
 
 use self::guard::Guard;
+use self::http::{Body, Request, Response};
 use self::pages::Pages;
 use self::rerun::{Rerun, WHAT_IF, WhatIfForm};
 use self::responses::{failed, html_page, redirect, refused};
@@ -30,9 +33,6 @@ use crate::command::stored::{self, live};
 use crate::drivers::terminal::print;
 use crate::report::address;
 use crate::report::compare::{self, ComparedRun};
-
-/// Number of requests that the server answers at the same time.
-const THREADS: usize = 32;
 
 /// The options of `glomer serve`.
 #[derive(Clone, Debug, clap::Args)]
@@ -63,14 +63,13 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             format!("--store {store}: {error}; `glomer test` creates the directory"),
         )
     })?;
-    let server = Server::http(("127.0.0.1", args.port)).map_err(|error| {
+    let listener = TcpListener::bind(("127.0.0.1", args.port)).map_err(|error| {
         io::Error::other(format!(
             "--port {}: {error}; --port 0 selects a free port",
             args.port
         ))
     })?;
-    let address = server.server_addr().to_ip();
-    let address = address.ok_or_else(|| io::Error::other("the server has no port"))?;
+    let address = listener.local_addr()?;
     let site = Site {
         store,
         workloads,
@@ -78,23 +77,12 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         pages: Pages::new(workloads),
     };
     print(&format!("http://{address}/ shows the runs"))?;
-    // A slow download, or a run for a page, keeps one thread.
-    thread::scope(|scope| {
-        for _ in 0..THREADS {
-            scope.spawn(|| {
-                for mut request in server.incoming_requests() {
-                    // A panic on one run must not stop the server from serving the others.
-                    let response = catch_unwind(AssertUnwindSafe(|| site.respond(&mut request)));
-                    let response = response.unwrap_or_else(|_| {
-                        let error =
-                            io::Error::other("a bug in Glomer; see the output of the server");
-                        failed(request.url(), &error)
-                    });
-                    // The browser may have closed the connection.
-                    let _ = request.respond(response);
-                }
-            });
-        }
+    http::serve(&listener, &|request| {
+        // A panic on one run must not stop the server from serving the others.
+        catch_unwind(AssertUnwindSafe(|| site.respond(request))).unwrap_or_else(|_| {
+            let error = io::Error::other("a bug in Glomer; see the output of the server");
+            failed(request.uri().path(), &error)
+        })
     });
     Ok(ExitCode::SUCCESS)
 }
@@ -108,27 +96,26 @@ struct Site<'a> {
 }
 
 impl Site<'_> {
-    fn respond(&self, request: &mut Request) -> ResponseBox {
+    fn respond(&self, request: &Request) -> Response {
         if let Err(why) = self.guard.check_host(request) {
             return refused(&why);
         }
-        if *request.method() == Method::Post {
-            let response = self.rerun(request);
-            return response.unwrap_or_else(|error| failed(request.url(), &error));
-        }
-        let (path, query) = request.url().split_once('?').unwrap_or((request.url(), ""));
-        let path = percent_decode_str(path).decode_utf8_lossy();
-        let response = self.get(&path, query);
+        let path = percent_decode_str(request.uri().path()).decode_utf8_lossy();
+        let response = if request.method() == Method::POST {
+            self.rerun(request)
+        } else {
+            self.get(&path, request.uri().query().unwrap_or_default())
+        };
         response.unwrap_or_else(|error| failed(&path, &error))
     }
 
     /// Returns the response for a decoded path: a page of the server, or a file of the store.
-    fn get(&self, path: &str, query: &str) -> io::Result<ResponseBox> {
+    fn get(&self, path: &str, query: &str) -> io::Result<Response> {
         match path {
             "/" => return Ok(html_page(list::page(&self.store, query)?)),
             "/compare" => return self.compared(query),
             // Browsers request an icon on their own.
-            "/favicon.ico" => return Ok(Response::empty(204).boxed()),
+            "/favicon.ico" => return Ok(responses::empty(StatusCode::NO_CONTENT)),
             _ => {}
         }
         if let Some(response) = self.live(path)? {
@@ -141,17 +128,16 @@ impl Site<'_> {
         let file = self.in_store(path)?;
         if file.is_dir() {
             return Ok(redirect(
-                302,
+                StatusCode::FOUND,
                 &format!("{}/index.html", path.trim_end_matches('/')),
             ));
         }
         if !file.is_file() {
             return Err(io::Error::other("not a regular file"));
         }
-        Ok(responses::file(
-            extension,
-            Response::from_file(File::open(&file)?),
-        ))
+        let file = File::open(&file)?;
+        let len = file.metadata()?.len();
+        Ok(responses::file(extension, Body::new(file, len)))
     }
 
     /// Returns the path of a file in the store.
@@ -185,11 +171,11 @@ impl Site<'_> {
     }
 
     /// Returns the response with a page of a run, or with a file that the page loads.
-    fn built(&self, path: &str) -> io::Result<ResponseBox> {
+    fn built(&self, path: &str) -> io::Result<Response> {
         let (dir, file) = self.run_of(path)?;
         if let Some(rest) = file.strip_prefix(&format!("{EXPLAINED}/")) {
             let run = &path[..path.len() - file.len()];
-            return Ok(redirect(302, &format!("{run}{rest}")));
+            return Ok(redirect(StatusCode::FOUND, &format!("{run}{rest}")));
         }
         let content = self.pages.file(&dir, file)?;
         Ok(match file.rsplit('.').next() {
@@ -200,7 +186,7 @@ impl Site<'_> {
 
     /// Returns the response with a page that this server built. The page gets the secret, and a link to
     /// the list.
-    fn run_page(&self, html: &str) -> ResponseBox {
+    fn run_page(&self, html: &str) -> Response {
         let meta = html! { meta name="glomer-serve" content=(self.guard.token()); };
         let html = html.replacen("<head>", &format!("<head>{}", meta.into_string()), 1);
         let brand = "<p class=\"brand\">";
@@ -208,7 +194,7 @@ impl Site<'_> {
     }
 
     /// Returns the response for the page of a run that has not ended, or that has just ended.
-    fn live(&self, path: &str) -> io::Result<Option<ResponseBox>> {
+    fn live(&self, path: &str) -> io::Result<Option<Response>> {
         let Some(run) = path.strip_suffix("/index.html") else {
             return Ok(None);
         };
@@ -221,11 +207,14 @@ impl Site<'_> {
         };
         if !live::is_running(&dir) {
             // The final page is beside the folder of the live one.
-            return Ok(is_live.then(|| redirect(302, &format!("{run}/index.html"))));
+            return Ok(is_live.then(|| redirect(StatusCode::FOUND, &format!("{run}/index.html"))));
         }
         let live = format!("{run}/{}", live::LIVE);
         if live::watch(&dir)? && !is_live {
-            return Ok(Some(redirect(302, &format!("{live}/index.html"))));
+            return Ok(Some(redirect(
+                StatusCode::FOUND,
+                &format!("{live}/index.html"),
+            )));
         }
         // While new data replaces the last, there is none.
         let html = match self
@@ -243,7 +232,7 @@ impl Site<'_> {
     }
 
     /// Returns the page that compares the two runs whose paths are in the query.
-    fn compared(&self, query: &str) -> io::Result<ResponseBox> {
+    fn compared(&self, query: &str) -> io::Result<Response> {
         let chosen = form_urlencoded::parse(query.as_bytes());
         let chosen: Vec<String> = chosen
             .filter(|(name, _)| name == "run")
@@ -283,18 +272,21 @@ impl Site<'_> {
 
     /// Replays a run with a change to one message, if a page of this server asks for it. Redirects
     /// to the page that compares the two runs.
-    fn rerun(&self, request: &mut Request) -> io::Result<ResponseBox> {
-        if request.url() != WHAT_IF {
+    fn rerun(&self, request: &Request) -> io::Result<Response> {
+        if request.uri() != WHAT_IF {
             return Err(io::ErrorKind::NotFound.into());
         }
-        let form = WhatIfForm::read(request)?;
+        let form = WhatIfForm::parse(request.body());
         if let Err(why) = self.guard.check_origin(request, &form.token) {
             return Ok(refused(why));
         }
         let (dir, _) = self.run_of(&percent_decode_str(&form.run).decode_utf8_lossy())?;
         Ok(
             match rerun::run(&self.store, &dir, self.workloads, &form)? {
-                Rerun::Stored(dir) => redirect(303, &(self.path_of(&dir)? + compare::FILE)),
+                Rerun::Stored(dir) => redirect(
+                    StatusCode::SEE_OTHER,
+                    &(self.path_of(&dir)? + compare::FILE),
+                ),
                 Rerun::Question(page) => html_page(page),
             },
         )

@@ -1,6 +1,6 @@
 //! Replays a run with a change to one message.
 
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -10,7 +10,6 @@ use glomer_test::internal::case::Case;
 use glomer_test::internal::search::summary::Summary;
 use glomer_test::internal::stored::folder::SCHEDULE;
 use maud::html;
-use tiny_http::Request;
 
 use super::responses::document;
 use crate::command::options::Output;
@@ -22,8 +21,6 @@ use crate::command::test::saving::Saver;
 use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
 
-/// Maximum length of a form in bytes.
-const LONGEST: u64 = 64 << 10;
 /// Path to which a page sends a run and a change to one of its messages.
 pub(super) const WHAT_IF: &str = "/what-if";
 
@@ -40,14 +37,9 @@ pub(super) struct WhatIfForm {
 
 impl WhatIfForm {
     /// Reads the form from the body of a request.
-    ///
-    /// # Errors
-    /// If the body cannot be read.
-    pub(super) fn read(request: &mut Request) -> io::Result<WhatIfForm> {
-        let mut body = Vec::new();
-        request.as_reader().take(LONGEST).read_to_end(&mut body)?;
+    pub(super) fn parse(body: &[u8]) -> WhatIfForm {
         let mut form = WhatIfForm::default();
-        for (name, value) in form_urlencoded::parse(&body) {
+        for (name, value) in form_urlencoded::parse(body) {
             match &*name {
                 "token" => form.token = value.into_owned(),
                 "run" => form.run = value.into_owned(),
@@ -56,7 +48,7 @@ impl WhatIfForm {
                 _ => {}
             }
         }
-        Ok(form)
+        form
     }
 }
 

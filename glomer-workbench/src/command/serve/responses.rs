@@ -1,11 +1,15 @@
 //! The responses of the server, with the headers that keep a browser from running stored files.
 
-use std::io::{self, Cursor, Read};
+use std::io;
 use std::sync::Arc;
 
+use hyper::StatusCode;
+use hyper::header::{
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, X_CONTENT_TYPE_OPTIONS,
+};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use tiny_http::{Header, Response, ResponseBox};
 
+use super::http::{Body, Response};
 use crate::report::{self, address};
 
 const STYLE: &str = include_str!("serve.css");
@@ -35,73 +39,71 @@ pub(super) fn document(title: &str, main: &Markup) -> String {
 }
 
 /// Returns the response with a page that the server built. Other sites cannot embed the page.
-pub(super) fn html_page(text: String) -> ResponseBox {
-    typed(
-        Response::from_string(text),
-        "text/html",
-        "frame-ancestors 'self'",
-    )
+pub(super) fn html_page(text: String) -> Response {
+    typed(Body::bytes(text), "text/html", "frame-ancestors 'self'")
 }
 
 /// Returns the response with a script or a picture that the server built.
-pub(super) fn built(extension: Option<&str>, content: Arc<[u8]>) -> ResponseBox {
+pub(super) fn built(extension: Option<&str>, content: Arc<[u8]>) -> Response {
     let kind = match extension {
         Some("js") => "text/javascript",
         _ => "image/svg+xml",
     };
-    let length = Some(content.len());
-    let response = Response::new(200.into(), Vec::new(), Cursor::new(content), length, None);
-    typed(response, kind, "sandbox")
+    typed(Body::bytes(content), kind, "sandbox")
 }
 
 /// Returns the response with a stored file. A browser neither runs it nor shows it as a page.
-pub(super) fn file(
-    extension: Option<&str>,
-    response: Response<impl Read + Send + 'static>,
-) -> ResponseBox {
+pub(super) fn file(extension: Option<&str>, content: Body) -> Response {
     let kind = match extension {
         Some("json") => "application/json",
         Some("gz") => "application/gzip",
         _ => "text/plain",
     };
-    typed(response, kind, "sandbox")
+    typed(content, kind, "sandbox")
+}
+
+pub(super) fn empty(status: StatusCode) -> Response {
+    let mut response = Response::new(Body::bytes(""));
+    *response.status_mut() = status;
+    response
 }
 
 /// Returns the response that leads to a path of this server, which is not encoded.
-pub(super) fn redirect(status: u16, path: &str) -> ResponseBox {
+pub(super) fn redirect(status: StatusCode, path: &str) -> Response {
     // Two slashes would begin the name of another host.
     let location = address(&format!("/{}", path.trim_start_matches('/')));
-    Response::empty(status)
-        .with_header(header("Location", &location))
-        .boxed()
-}
-
-pub(super) fn failed(path: &str, error: &io::Error) -> ResponseBox {
-    let status = match error.kind() {
-        io::ErrorKind::NotFound => 404,
-        _ => 500,
-    };
-    file(
-        None,
-        Response::from_string(format!("{path}: {error}\n")).with_status_code(status),
-    )
-}
-
-pub(super) fn refused(why: &str) -> ResponseBox {
-    file(
-        None,
-        Response::from_string(format!("Refused: {why}.\n")).with_status_code(403),
-    )
-}
-
-fn typed(response: Response<impl Read + Send + 'static>, kind: &str, policy: &str) -> ResponseBox {
+    let mut response = empty(status);
+    response.headers_mut().insert(LOCATION, header(&location));
     response
-        .with_header(header("Content-Type", &format!("{kind}; charset=utf-8")))
-        .with_header(header("X-Content-Type-Options", "nosniff"))
-        .with_header(header("Content-Security-Policy", policy))
-        .boxed()
 }
 
-fn header(name: &str, value: &str) -> Header {
-    Header::from_bytes(name, value).expect("addresses are encoded, and the rest is ASCII")
+pub(super) fn failed(path: &str, error: &io::Error) -> Response {
+    let status = match error.kind() {
+        io::ErrorKind::NotFound => StatusCode::NOT_FOUND,
+        _ => StatusCode::INTERNAL_SERVER_ERROR,
+    };
+    text(status, format!("{path}: {error}\n"))
+}
+
+pub(super) fn refused(why: &str) -> Response {
+    text(StatusCode::FORBIDDEN, format!("Refused: {why}.\n"))
+}
+
+fn text(status: StatusCode, text: String) -> Response {
+    let mut response = file(None, Body::bytes(text));
+    *response.status_mut() = status;
+    response
+}
+
+fn typed(body: Body, kind: &str, policy: &str) -> Response {
+    let mut response = Response::new(body);
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, header(&format!("{kind}; charset=utf-8")));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, header("nosniff"));
+    headers.insert(CONTENT_SECURITY_POLICY, header(policy));
+    response
+}
+
+fn header(value: &str) -> HeaderValue {
+    HeaderValue::from_str(value).expect("addresses are encoded, and the rest is ASCII")
 }
