@@ -6,3 +6,4 @@ mod model;
 mod public_names;
 mod readme;
 mod reference;
+mod upgrading;
