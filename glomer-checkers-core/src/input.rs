@@ -1,4 +1,4 @@
-//! Reads the files of users.
+//! Decodes input files into text.
 //!
 //! Everything in Glomer that reads a user's file calls [`read`]. It accepts UTF-8 and UTF-16, with
 //! or without a byte-order mark, and files compressed with gzip.

@@ -1,5 +1,5 @@
-//! The checkers of [`glomer-checkers`](https://docs.rs/glomer-checkers), without its reader of files and
-//! logs.
+//! The checkers of [`glomer-checkers`](https://docs.rs/glomer-checkers), without its parsers for
+//! history files and logs.
 //!
 //! Tests of nodes read no logs, so they build only this crate. Use `glomer-checkers` or `glomer-test`,
 //! which offer these modules under their own names.

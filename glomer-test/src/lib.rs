@@ -5,10 +5,7 @@
 //! fails to a small counterexample. With deterministic nodes, a seed reproduces its run. For a CRDT
 //! or other replicated data, the module [`replica`] brings the nodes, too.
 //!
-//! ```toml
-//! [dev-dependencies]
-//! glomer-test = "0.1"
-//! ```
+//! Add this crate to `[dev-dependencies]`, as `docs/how-to/by-hand.md` in the repository shows.
 //!
 //! A failing test stores its run in the target folder, and prints the `glomer explain` command that builds
 //! its page. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.
