@@ -2,7 +2,7 @@
 //! history files and logs.
 //!
 //! Tests of nodes read no logs, so they build only this crate. Use `glomer-checkers` or `glomer-test`,
-//! which offer these modules under their own names.
+//! which re-export these modules.
 
 pub mod checker;
 pub mod edn;

@@ -1,7 +1,7 @@
 //! Checkers for histories of distributed systems: was a register linearizable, were transactions
 //! isolated, did a queue lose an element?
 //!
-//! They need no simulator and no JVM, and know the histories of Jepsen, Knossos, Elle, `elle-cli`,
+//! They need no simulator and no JVM, and read the histories of Jepsen, Knossos, Elle, `elle-cli`,
 //! Maelstrom and etcd's robustness tests.
 //!
 //! # A history in a file
@@ -34,12 +34,12 @@
 //!
 //! | module | content |
 //! | --- | --- |
-//! | [`objects`] | what histories are of, by name |
+//! | [`objects`] | the checkable objects, such as `lin-kv`, by name |
 //! | [`checker`] | the checkers, for typed histories |
 //! | [`history`] | histories as they are recorded, and as checkers read them |
-//! | [`verdict`] | what a checker says: validity, figures, reasons |
+//! | [`verdict`] | a checker's result: validity, figures, reasons |
 //! | [`edn`] | EDN, the notation of Clojure |
-//! | [`input`] | files as people have them |
+//! | [`input`] | decoding of UTF-16 and gzip files |
 
 pub mod history;
 

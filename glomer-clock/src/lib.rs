@@ -29,22 +29,22 @@
 //!
 //! | a program uses | and gets |
 //! | --- | --- |
-//! | clocks, also through the vDSO, `rdtsc` and `/proc/uptime` | the time of the current turn |
+//! | clocks, even through the vDSO, `rdtsc` and `/proc/uptime` | the time of the current turn |
 //! | sleeps, waits with a timeout, timers of all kinds | wake-ups in virtual time, at a multiple of [`GRID`] |
-//! | loops that poll without sleeping, and whose rounds change nothing | the next turn, as if they slept |
+//! | loops that poll without sleeping, and whose iterations change nothing | the next turn, as if they slept |
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
-//! | the number of its first process (`getpid`) | a number from the seed |
+//! | the id of its first process (`getpid`) | an id from the seed |
 //! | time stamps of the last 1,000 files that it opened for writing | the time of the last change |
-//! | the number of cores | two, also in a container with a smaller quota |
-//! | the number of the processor | always the first |
+//! | the number of cores | two, even in a container with a smaller quota |
+//! | the current processor | always the first |
 //! | `/tmp/hsperfdata_*`, where JVMs share counters | the error "permission denied", after which a JVM keeps its counters in memory |
 //! | `io_uring` | the error "not supported", after which common runtimes use `epoll` |
 //!
 //! Only one thread runs at a time. Threads switch at system calls, in an order that depends on the
-//! seed. So the same seed and the same turns give the same output, also for programs with several
+//! seed. So the same seed and the same turns give the same output, even for programs with several
 //! threads and processes. Another seed gives another order.
 //!
-//! [`Program::unrepeatable`] reports exceptions that the tracer notices. For example, a thread that
+//! [`Program::unrepeatable`] reports nondeterminism that the tracer notices. For example, a thread that
 //! computes for long while others could run is preempted after some processor time.
 //!
 //! # What is real
@@ -52,7 +52,7 @@
 //! - Input from outside, such as the network, and files that change.
 //! - Time stamps of folders, and of files that the program did not open for writing.
 //! - Random numbers from the processor itself (`RDRAND`), which `std::random_device` of C++ uses.
-//! - The numbers of child processes and threads.
+//! - The ids of child processes and threads.
 //! - The processors that `/proc/cpuinfo` and `/proc/stat` list.
 //!
 //! A blocking write to a full pipe or socket may write only a part, as after a signal. Writes to standard output

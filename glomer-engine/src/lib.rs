@@ -1,8 +1,8 @@
-//! The runs behind the `glomer` command and its `Test`: what clients ask, which faults are
-//! injected, and how nodes, services and clients meet on a simulated network.
+//! Executes the runs of the `glomer` command and of `Test`: it generates client requests, injects
+//! faults, and connects nodes, services and clients through a simulated network.
 //!
-//! Use [`glomer-test`](https://docs.rs/glomer-test), which offers the [`workloads`] and the
-//! [`faults`](mod@faults) under its own name. All other public items serve Glomer's own commands and
+//! Use [`glomer-test`](https://docs.rs/glomer-test), which re-exports the [`workloads`] and the
+//! [`faults`](mod@faults). All other public items serve Glomer's own commands and
 //! may change with any version.
 
 #![cfg_attr(docsrs, feature(doc_cfg))]

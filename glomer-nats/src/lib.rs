@@ -1,9 +1,8 @@
 //! Runs the same nodes on many machines, over [NATS].
 //!
-//! A node that was written and tested with Glomer, or any program that speaks [Maelstrom]'s
-//! protocol, becomes a service of an existing system here. A *carrier* connects it to NATS: it
-//! sends the node its `init`, gives it the messages that arrive, and publishes the messages that it
-//! writes.
+//! This crate deploys a Glomer node, or any program that speaks [Maelstrom]'s protocol, as a NATS
+//! service. A *carrier* (a sidecar) sends the node its `init`, passes incoming messages to it, and
+//! publishes its output.
 //!
 //! | what | subject |
 //! | --- | --- |
@@ -23,23 +22,23 @@
 //! ```
 //!
 //! - [`run`] connects a Rust node in its own process, without a pipe in between.
-//! - The [deployment] page leads to three machines, step by step.
+//! - The [deployment] page sets up three machines, step by step.
 //! - `glomer-nats services` runs Maelstrom's [services].
 //! - `glomer-nats test` runs the workloads of the workbench against the cluster, and
-//!   [breaks](mod@test) it.
+//!   [injects faults](mod@test).
 //!
 //! # Clients
 //!
 //! A client publishes a body with a reply subject, and gets the body of the reply there.
 //! `glomer-nats call` does this, and so does `nats request glomer.shop.node.n1 '{"type": "read"}'`,
 //! or a program in any language. The node knows the client as `c:` and its reply subject, so any
-//! node that has this name can reply. A body without a `msg_id` gets one.
+//! node that learns this name can reply. A body without a `msg_id` gets one.
 //!
 //! | reply | from | meaning |
 //! | --- | --- | --- |
 //! | no responders | NATS | No carrier has this node. |
 //! | error 11 | the carrier | Not done: the node does not run, has not replied to `init` yet, or does not read. |
-//! | error 12 | the carrier | Not done: the request is not a body. |
+//! | error 12 | the carrier | Not done: the request is not a message body. |
 //! | error 13 | the carrier | Unknown: the node ended before it replied, or its reply is longer than the server accepts. |
 //! | none in time | | Unknown. |
 //! | anything else | the node | |
@@ -56,13 +55,13 @@
 //! | --- | --- |
 //! | `disconnected` | The carrier has no connection to the server. It reconnects by itself. |
 //! | `down` | The destination does not run, or, outside of a test, has not replied to `init` yet. Or it serves only the clients of a test. |
-//! | `unread` | 32 MiB wait for the node already. |
+//! | `unread` | The node already has 32 MiB of unread input. |
 //! | `too_long` | The message is longer than the server's `max_payload` (default: 1 MiB), or than 16 MiB. |
 //! | `invalid` | It is not a message, no subject can name its destination, or the server does not permit the carrier to send it there. |
 //! | `cut`, `loss` | A [fault](control::Faults). |
 //!
 //! While more than 4 MiB wait to be published, the carrier leaves the node's output in its pipe. The server
-//! closes the connection of a carrier that falls behind by its `max_pending`. No carrier can count these messages.
+//! disconnects a carrier that falls behind by `max_pending`, and no carrier can count the messages lost that way.
 //!
 //! # Names
 //!

@@ -1,6 +1,6 @@
 //! A grow-only set that every node of a cluster eventually holds.
 //!
-//! A value that one node [inserts](Spread::insert) reaches all others. This also works if messages
+//! A value that one node [inserts](Spread::insert) reaches all others. This works even if messages
 //! are lost, duplicated or delayed, if the network is partitioned, and if nodes pause, crash and
 //! restart.
 //!
@@ -59,11 +59,11 @@
 //!
 //! # Limits
 //!
-//! - Without a disk, a node that crashes within the delay of a link after an insert loses the
-//!   value, even if a client has the answer.
-//! - All nodes must be correct, and `init` must name all of them. To change the node list, restart
+//! - Without a disk, a value is lost if its node crashes before passing it on, even if a client has
+//!   the acknowledgement.
+//! - No node may be Byzantine, and `init` must name all of them. To change the node list, restart
 //!   all nodes. They then agree on the values that their disks hold.
-//! - The set holds each value as it loads from its JSON; see [`insert`](Spread::insert).
+//! - The set holds each value after a round trip through JSON; see [`insert`](Spread::insert).
 //! - The memory grows with the set.
 //!
 //! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for

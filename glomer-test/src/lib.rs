@@ -3,12 +3,12 @@
 //! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
 //! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that
 //! fails to a small counterexample. With deterministic nodes, a seed reproduces its run. For a CRDT
-//! or other replicated data, the module [`replica`] brings the nodes, too.
+//! or other replicated data, the module [`replica`] also provides the nodes.
 //!
 //! Add this crate to `[dev-dependencies]`, as `docs/how-to/by-hand.md` in the repository shows.
 //!
 //! A failing test stores its run in the target folder, and prints the `glomer explain` command that builds
-//! its page. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.
+//! its report. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.
 //!
 //! # Features
 //!
