@@ -892,11 +892,16 @@ fn main() {
     panic!("{}", std::process::Command::new(node).exec());
 }
 "#;
-    let manifest = "[package]\nname = \"tiny\"\nedition = \"2024\"\n\n[workspace]\n";
+    let manifest =
+        "[package]\nname = \"tiny\"\nedition = \"2024\"\n\n[workspace]\nmembers = [\"other\"]\n";
+    let other = "[package]\nname = \"other\"\nedition = \"2024\"\n";
     for (file, contents) in [
         ("Cargo.toml", manifest),
         ("src/main.rs", start),
         ("examples/small.rs", start),
+        // This package is not a default member.
+        ("other/Cargo.toml", other),
+        ("other/examples/distant.rs", start),
     ] {
         let path = sandbox.path(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -914,6 +919,7 @@ fn main() {
     for options in [
         "--package tiny",
         "--example small",
+        "--example distant",
         "--package tiny --example small",
         "--package tiny --bin tiny",
     ] {

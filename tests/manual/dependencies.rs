@@ -9,18 +9,38 @@ use super::readme::{read, root};
 
 /// Returns the packages that Cargo builds for a node with a disk and this crate, with their features.
 fn built_with(package: &str) -> BTreeSet<String> {
+    tree(&format!(
+        "--edges=normal,build -p {package} -p glomer-runtime --features glomer-runtime/disk"
+    ))
+}
+
+/// Returns the packages of `cargo tree` with these options, with their features.
+fn tree(options: &str) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
-        .args(["tree", "--offline", "--edges=normal,build", "--no-dedupe"])
-        .args(["--prefix=none", "--format={p} {f}"])
-        .args(["-p", package, "-p", "glomer-runtime"])
-        .args(["--features", "glomer-runtime/disk"])
+        .args(["tree", "--offline", "--prefix=none", "--format={p} {f}"])
+        .args(options.split(' '))
         .current_dir(root())
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     let lines = String::from_utf8(output.stdout).unwrap();
     let lines = lines.lines().filter(|line| !line.is_empty());
-    lines.map(str::to_owned).collect()
+    lines.map(|line| line.replace(" (*)", "")).collect()
+}
+
+#[test]
+fn all_tests_reuse_the_build_of_the_default_tests() {
+    let config = read(".cargo/config.toml");
+    let (_, alias) = config.split_once("test-all = \"test ").unwrap();
+    let (selection, _) = alias.split_once('"').unwrap();
+    let default = tree("--edges=normal,build,dev");
+    let all = tree(&format!("--edges=normal,build,dev {selection}"));
+    assert!(default.len() > 100, "{default:?}");
+    let again: Vec<&String> = default.difference(&all).collect();
+    assert!(
+        again.is_empty(),
+        "`cargo test-all` gives {again:#?} more features; turn them on in tests/smoke/Cargo.toml"
+    );
 }
 
 #[test]

@@ -286,7 +286,8 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
                     | "package"
                     | "publish"
                     | "run"
-                    | "test",
+                    | "test"
+                    | "test-all",
                 ..
             ] | ["cargo", "install", "--locked", "--path", "glomer-workbench"]
                 | [

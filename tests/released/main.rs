@@ -62,6 +62,18 @@ const AT_A9FA16F6: Release = Release {
     ],
 };
 
+const AT_42C1969F: Release = Release {
+    commit: "42c1969f",
+    packages: &[
+        "broadcast",
+        "challenges",
+        "examples/latest",
+        "examples/locks",
+        "examples/register",
+        "examples/tutorial",
+    ],
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -164,6 +176,7 @@ fn for_each_release(args: &[&str]) {
         AT_DAA55856,
         AT_8BC24369,
         AT_A9FA16F6,
+        AT_42C1969F,
     ] {
         run_cargo(&release, args);
     }

@@ -142,6 +142,11 @@ impl ProgramOptions {
                      --bin is the name of a binary"
                 )))
             }
+            (None, None) => ProgramOptions {
+                package: self.example.as_deref().and_then(package_of_example),
+                ..self.clone()
+            }
+            .build(),
             _ => self.build(),
         }
     }
@@ -325,6 +330,21 @@ fn package_of_binary(bin: &Path) -> io::Result<Option<String>> {
         )));
     }
     Ok(names.first().map(|name| (*name).to_owned()))
+}
+
+/// Returns the package of an example that Cargo would not find by its name, because the package is not among
+/// the default members. In all other cases, Cargo finds the example or explains why it does not.
+fn package_of_example(example: &str) -> Option<String> {
+    let metadata = metadata().ok()?;
+    let is_example = |target: &Target| {
+        target.name == example && target.kind.iter().any(|kind| kind == "example")
+    };
+    let mut packages: Vec<&Package> = metadata.packages.iter().collect();
+    packages.retain(|package| package.targets.iter().any(is_example));
+    match packages[..] {
+        [package] if !metadata.is_default(package) => Some(package.name.clone()),
+        _ => None,
+    }
 }
 
 /// Returns the end of an error that says how to select one of these binaries.

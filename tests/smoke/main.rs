@@ -1,0 +1,104 @@
+//! The `glomer` command and the crates behind it, once from end to end. `cargo test-all` tests them in depth.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use tempfile::TempDir;
+
+const GLOMER: &str = env!("CARGO_BIN_EXE_smoke-glomer");
+const BROADCAST: &str = env!("CARGO_BIN_EXE_smoke-broadcast");
+const PYTHON_NODES: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../glomer-workbench/tests/nodes"
+);
+
+/// Runs the command in `dir`, asserts its exit code, and returns its output.
+#[track_caller]
+fn glomer(dir: &Path, arguments: &str, node: Option<&str>, code: i32) -> String {
+    let mut command = Command::new(GLOMER);
+    command.args(arguments.split(' ')).current_dir(dir);
+    if let Some(node) = node {
+        command.args(["--bin", node]);
+    }
+    let output = command.output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{arguments}: {text}");
+    text
+}
+
+/// Returns the response of `glomer serve` to a request.
+fn served(dir: &Path, path: &str) -> String {
+    let mut server = Command::new(GLOMER)
+        .args(["serve", "--port", "0"])
+        .current_dir(dir)
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut output = BufReader::new(server.stdout.take().unwrap());
+    let mut get = || {
+        let mut line = String::new();
+        output.read_line(&mut line)?;
+        let mut stream = TcpStream::connect(line.split('/').nth(2).unwrap_or_default())?;
+        write!(stream, "GET {path} HTTP/1.0\r\n\r\n")?;
+        let mut response = String::new();
+        stream.read_to_string(&mut response).map(|_| response)
+    };
+    let response = get();
+    server.kill().unwrap();
+    server.wait().unwrap();
+    response.unwrap()
+}
+
+#[test]
+fn the_broadcast_node_passes_in_real_time() {
+    let dir = TempDir::new().unwrap();
+    let test =
+        "test -w broadcast --node-count 1 --time-limit 2 --rate 50 --recovery-time 0.1 --seed 1";
+    let text = glomer(dir.path(), test, Some(BROADCAST), 0);
+    assert!(text.contains("Everything looks good!"), "{text}");
+}
+
+#[test]
+fn the_broadcast_node_survives_partitions_and_kills() {
+    let dir = TempDir::new().unwrap();
+    let test = "test -w broadcast --node-count 5 --time-limit 20 --rate 10 --clock virtual \
+                --nemesis partition,kill --seed 1";
+    let text = glomer(dir.path(), test, Some(BROADCAST), 0);
+    assert!(text.contains("Everything looks good!"), "{text}");
+}
+
+#[test]
+fn a_lost_value_is_found_shrunk_checked_again_and_shown() {
+    let dir = TempDir::new().unwrap();
+    let dir = dir.path();
+    let node = format!("{PYTHON_NODES}/one_try.py");
+    let test = "test -w broadcast --node-count 2 --time-limit 2 --rate 5 --clock virtual \
+                --what-if drop:n0:n1:1 --seed 1";
+    let text = glomer(dir, test, Some(&node), 1);
+    assert!(text.contains(" is lost."), "{text}");
+    assert!(dir.join("store/latest/smallest/index.html").exists());
+
+    let check = "check -w broadcast store/latest/history.jsonl";
+    let text = glomer(dir, check, None, 1);
+    assert!(text.contains(" is lost."), "{text}");
+
+    let page = served(dir, "/latest/index.html");
+    assert!(page.starts_with("HTTP/1.0 200"), "{page}");
+    assert!(page.contains(" is lost."), "{page}");
+}
+
+#[test]
+fn a_node_without_glomer_runs_in_virtual_time() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
+    let dir = TempDir::new().unwrap();
+    let node = format!("{PYTHON_NODES}/echo.py");
+    // In real time, the test would not end.
+    let test =
+        "test -w echo --node-count 1 --time-limit 36000 --rate 0.001 --clock virtual --seed 1";
+    let text = glomer(dir.path(), test, Some(&node), 0);
+    assert!(text.contains("Everything looks good!"), "{text}");
+}
