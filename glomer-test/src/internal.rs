@@ -21,17 +21,10 @@ pub mod diagram {
 
 pub mod explanation {
     pub use crate::explanation::*;
-
-    // Former path.
-    pub use super::diagram;
 }
 
 pub mod judge {
     pub use crate::judge::*;
-
-    // Former paths.
-    pub use crate::case::rules;
-    pub use crate::checks::finding;
 }
 
 pub mod results {

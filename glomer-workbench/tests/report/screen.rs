@@ -55,7 +55,8 @@ pub(super) fn failing(options: &str) -> Report {
 
 /// Runs a failing test of `glomer` in virtual time, and returns its folder.
 pub(super) fn failing_run(options: &str) -> Report {
-    let (store, run) = (TempDir::new().unwrap(), TempDir::new().unwrap());
+    let store = TempDir::new().unwrap();
+    let run = TempDir::new().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .args("test --clock virtual --store".split(' '))
         .arg(store.path())

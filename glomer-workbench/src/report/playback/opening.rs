@@ -85,7 +85,8 @@ impl<'a> Opening<'a> {
         let cited: BTreeSet<usize> = reasons.flat_map(Reason::operations).copied().collect();
         let probes = run.probes.0.iter().filter(|op| cited.contains(&op.index));
         let needed = needed.chain(probes.map(|op| op.time)).chain([opening]);
-        let (from, to) = (needed.clone().min()?, needed.max()?);
+        let from = needed.clone().min()?;
+        let to = needed.max()?;
         let latest = from + end / SMALL_PART;
         // Timeouts and the messages of final operations are too late to be in the picture.
         let ends = main().filter_map(|pair| Some(pair.completion?.time));
