@@ -671,7 +671,8 @@ fn no_form_of_a_log_changes_its_verdict() {
         let plain = judge(&reader(""), &log);
         let described = form.verdict(&log);
         let (refused, all) = &mut counts[usize::from(form.has_usual_names())];
-        (*refused, *all) = (*refused + u64::from(plain.0.is_none()), *all + 1);
+        *refused += u64::from(plain.0.is_none());
+        *all += 1;
         if plain.0 == Some(!is_correct) || described.0 != Some(is_correct) {
             failures.push(format!(
                 "seed {seed}, correct: {is_correct}, without options: {plain:?}, with: {described:?}\n{form:?}\n{log}"

@@ -121,7 +121,8 @@ fn history(object: &str, is_correct: bool, dice: &mut Dice) -> (String, History)
         };
         let times = [1000 + 100 * number - width(), 1000 + 100 * number + width()];
         let process = if is_lock { 0 } else { number };
-        (line["process"], line["outcome"]) = (json!(format!("c{process}")), json!(kind.name()));
+        line["process"] = json!(format!("c{process}"));
+        line["outcome"] = json!(kind.name());
         [line["start"], line["end"]] = times.map(|time| json!(time as f64 * unit));
         let is_refused = line["result"] == false;
         if is_refused {
@@ -139,7 +140,8 @@ fn history(object: &str, is_correct: bool, dice: &mut Dice) -> (String, History)
             op.error =
                 (is_refused && half == 1).then(|| Edn::vector([Edn::kw("precondition-failed")]));
             if object == "lin-kv" {
-                (op.value, line["key"]) = (Edn::vector(["k".into(), op.value]), json!("k"));
+                op.value = Edn::vector(["k".into(), op.value]);
+                line["key"] = json!("k");
             }
             ops.push(op);
         }

@@ -63,7 +63,8 @@ fn calls(code: &str) -> Vec<(&str, &str)> {
             ('(', _) => depth += 1,
             (')', 1) => {
                 calls.push((&code[start..open], &code[open + 1..at]));
-                (start, depth) = (at + 2, 0);
+                start = at + 2;
+                depth = 0;
             }
             (')', _) => depth -= 1,
             _ => {}

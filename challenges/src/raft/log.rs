@@ -269,7 +269,8 @@ impl Log {
                 ));
             }
         };
-        (self.applied_bytes, self.due_bytes) = (0, GROWTH * json.get().len());
+        self.applied_bytes = 0;
+        self.due_bytes = GROWTH * json.get().len();
         let position = self.position(applied).unwrap_or(self.base);
         cx.disk().put(MACHINE, &(json, position));
         while let Some(oldest) = self.position(self.base.index + 1)

@@ -917,7 +917,8 @@ impl<M: StateMachine> Raft<M> {
         }
         if mem::replace(&mut follower.run, run) != run {
             // A new run of the node has none of the previous entries.
-            (follower.matched, follower.confirmed) = (0, 0);
+            follower.matched = 0;
+            follower.confirmed = 0;
         }
         follower.is_in_cluster = true;
         follower.heard = cx.now();

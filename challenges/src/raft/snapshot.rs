@@ -121,7 +121,8 @@ impl Incoming {
     /// Adds a piece if it is the next one. Returns the snapshot after the last piece.
     pub(super) fn add(&mut self, piece: Piece) -> Result<Option<Box<RawValue>>, Error> {
         if piece.applied > self.applied {
-            (self.applied, self.json) = (piece.applied, String::new());
+            self.applied = piece.applied;
+            self.json = String::new();
         }
         if (piece.applied, piece.offset) != (self.applied, self.json.len()) {
             return Ok(None);

@@ -35,7 +35,8 @@ impl<T: Clone + Serialize + DeserializeOwned + 'static> Latest<T> {
     fn offer(&mut self, cx: &Context, version: Version, value: T) {
         if version > self.version {
             cx.disk().put("latest", &(&version, &value));
-            (self.version, self.value) = (version, value);
+            self.version = version;
+            self.value = value;
         }
     }
 

@@ -174,7 +174,8 @@ fn accept(server: &mut Server, cx: &Context, lock: u64, token: u64, value: u64) 
         // This node did not get the request for the promise.
         known.leased_until = cx.now() + LEASE;
     }
-    (known.token, known.value) = (token, value);
+    known.token = token;
+    known.value = value;
     cx.disk().put("locks", &server.locks);
     true
 }

@@ -128,7 +128,9 @@ impl Server {
         let accepts_any = self.bug == Some(Bug::StaleInstall) && slot.held.is_none();
         if epoch > slot.epoch || accepts_any {
             // If the shard comes back, its last handover has arrived.
-            (slot.epoch, slot.held, slot.leaving) = (epoch, Some(data), None);
+            slot.epoch = epoch;
+            slot.held = Some(data);
+            slot.leaving = None;
             if self.bug != Some(Bug::InstallNotSaved) {
                 self.save(cx, shard);
             }

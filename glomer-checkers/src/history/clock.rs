@@ -100,7 +100,8 @@ impl Clock {
     pub(super) fn read(&mut self, value: &Edn) -> Option<i64> {
         let time = Time::from_edn(value)?;
         if time.has_fraction() && self.unit == 1 {
-            (self.unit, self.late_factor) = (SECOND, SECOND);
+            self.unit = SECOND;
+            self.late_factor = SECOND;
         }
         time.nanoseconds(self.unit)
     }

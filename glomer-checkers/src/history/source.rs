@@ -298,7 +298,8 @@ fn without_frame(text: &str) -> (&str, u32) {
     while let Some((line, after)) = rest.split_once('\n')
         && is_frame(line)
     {
-        (rest, first_line) = (after, first_line + 1);
+        rest = after;
+        first_line += 1;
     }
     (
         rest.trim_end().strip_suffix("```").unwrap_or(rest),

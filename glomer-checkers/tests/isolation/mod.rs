@@ -98,11 +98,14 @@ fn of_real_clients(rng: &Rng) -> Vec<Txn> {
     let mut txns = store::small(rng);
     for txn in &mut txns {
         txn.process = txn.client;
-        (txn.start, txn.end) = (txn.start + 2, txn.end.map(|end| end + 2));
+        txn.start += 2;
+        txn.end = txn.end.map(|end| end + 2);
     }
     if rng.chance(0.5) {
         let mut attempt = txns[rng.below(txns.len() as u64) as usize].clone();
-        (attempt.process, attempt.start, attempt.end) = (9, 0, Some(1));
+        attempt.process = 9;
+        attempt.start = 0;
+        attempt.end = Some(1);
         attempt.outcome = Outcome::Fail;
         attempt.ops.retain(|_| rng.chance(0.8));
         txns.push(attempt);
@@ -172,7 +175,8 @@ fn long_histories_of_correct_stores_are_proved() {
 /// Makes all transactions concurrent, so that their times mislead the search.
 fn without_times(rng: &Rng, mut txns: Vec<Txn>) -> Vec<Txn> {
     for (process, txn) in (0..).zip(&mut txns) {
-        (txn.process, txn.start) = (process, rng.below(1_000));
+        txn.process = process;
+        txn.start = rng.below(1_000);
         txn.end = Some(1_000 + rng.below(1_000));
     }
     txns
@@ -217,7 +221,8 @@ fn with_skewed_clocks(rng: &Rng) -> Vec<Txn> {
     txns.retain(|txn| txn.outcome != Outcome::Fail);
     for txn in &mut txns {
         let offset = 1_000_000 * txn.client;
-        (txn.start, txn.end) = (txn.start + offset, txn.end.map(|end| end + offset));
+        txn.start += offset;
+        txn.end = txn.end.map(|end| end + offset);
         txn.process = txn.client;
     }
     txns

@@ -153,7 +153,9 @@ fn explains(log: &Log<'_>, calls: &[Call<Op>], key: usize) -> bool {
             if last.is_some_and(|last| !follows(last)) && !(*had_empty && *had_failure) {
                 return false;
             }
-            (*last, *had_empty, *had_failure) = (Some(index), false, false);
+            *last = Some(index);
+            *had_empty = false;
+            *had_failure = false;
         }
     }
     true

@@ -70,7 +70,8 @@ impl Tracer {
                     ignore_killed(begun.set(tid))?;
                     let task = &mut self.tasks[index];
                     task.state = State::Ready(Resume::default());
-                    (task.begun, task.limit) = (None, None);
+                    task.begun = None;
+                    task.limit = None;
                 }
                 (stop, _) => self.handle_stop(tid, stop)?,
             }

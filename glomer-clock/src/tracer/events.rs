@@ -283,7 +283,8 @@ impl Tracer {
         if (task.interrupted.is_some() || task.ended.is_some())
             && Signals::read(task.process, tid).is_some_and(|signals| signals.catches(signal))
         {
-            (task.interrupted, task.ended) = (None, None);
+            task.interrupted = None;
+            task.ended = None;
         }
         Ok(())
     }

@@ -111,7 +111,8 @@ impl Tracer {
         let registers = task.wait().map(|wait| wait.registers);
         task.state = State::Runs;
         task.loops = task.loops.saturating_sub(1);
-        (task.computed, task.look_after) = (None, LOOK_AFTER);
+        task.computed = None;
+        task.look_after = LOOK_AFTER;
         let tid = task.tid;
         let process = task.process;
         self.write_clock_page(process);

@@ -257,7 +257,8 @@ impl Tracer {
             if *count == 0 && registers.computes_with_floats(tid) {
                 return self.run_on(tid);
             }
-            (*count, stack.0) = (*count + 1, stack.0.max(registers.stack()));
+            *count += 1;
+            stack.0 = stack.0.max(registers.stack());
             registers = match step(tid, &registers, &self.beat)? {
                 Ok(registers) => registers,
                 Err(stop) => return self.handle_stop(tid, stop),

@@ -63,7 +63,8 @@ impl Tracer {
         for event in events {
             match event {
                 TraceEvent::Line(number) => {
-                    (line, timer) = (Some(self.lines[number as usize - 1]), None);
+                    line = Some(self.lines[number as usize - 1]);
+                    timer = None;
                     is_in_step = false;
                 }
                 TraceEvent::Timer(index) => (line, timer) = (None, timers.clone().nth(index)),
@@ -77,10 +78,12 @@ impl Tracer {
                     if let Some(number) = self.polled.take() {
                         self.tasks[number] = last;
                     }
-                    (is_in_step, before_step) = (true, self.unsent.len());
+                    is_in_step = true;
+                    before_step = self.unsent.len();
                 }
                 TraceEvent::Poll(number) => {
-                    (self.current, self.polled) = (self.tasks[number].clone(), Some(number));
+                    self.current = self.tasks[number].clone();
+                    self.polled = Some(number);
                 }
                 TraceEvent::Undone => self.unsent.truncate(before_step),
                 TraceEvent::Completed(msg_id) => {

@@ -122,7 +122,8 @@ pub fn run_with(
         time: run.time_of(now),
         ..incident
     };
-    (run.violation, run.first_error) = (nodes.violation.map(timed), nodes.first_error.map(timed));
+    run.violation = nodes.violation.map(timed);
+    run.first_error = nodes.first_error.map(timed);
     let disks = (0..nodes.host.names().len()).map(|node| nodes.host.disk_use(node));
     let disks: Vec<DiskUse> = disks.collect();
     run.impact.count_disks(&disks, usual_disk);

@@ -180,7 +180,8 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
 
     fn set_time(&mut self, now: Duration) {
         if now > self.now {
-            (self.now, self.rounds) = (now, 0);
+            self.now = now;
+            self.rounds = 0;
             self.busy.clear();
             self.are_sending = false;
         }

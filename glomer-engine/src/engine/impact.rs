@@ -244,7 +244,8 @@ impl Impact {
     fn credit(&mut self, is_hit: impl Fn(&TrapKind) -> bool) -> bool {
         let mut is_credited = false;
         for trap in self.set.iter().filter(|trap| is_hit(&trap.kind)) {
-            (self.faults[trap.fault].struck, is_credited) = (true, true);
+            self.faults[trap.fault].struck = true;
+            is_credited = true;
         }
         is_credited
     }
@@ -258,7 +259,8 @@ impl Impact {
             .chain(&self.set)
             .filter(|trap| is_hit(trap))
         {
-            (self.faults[trap.fault].struck, is_credited) = (true, true);
+            self.faults[trap.fault].struck = true;
+            is_credited = true;
         }
         is_credited
     }

@@ -440,7 +440,8 @@ impl Journal {
             let count = figures.counter_mut(event.kind, &event.src, &event.dest);
             *count = count.saturating_sub(1);
         }
-        (self.figures, self.epilogue_start) = (figures, Some(time));
+        self.figures = figures;
+        self.epilogue_start = Some(time);
     }
 
     /// Measures the time of all events so far from another start.

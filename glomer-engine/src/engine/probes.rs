@@ -243,7 +243,8 @@ impl Engine {
             if prober.is_last_try && now >= probing.deadline {
                 // One try of the next probe shows whether the node is stuck on other functions, too.
                 let tries_next = probing.step == Step::Probe && !self.plan.workload.is_custom();
-                (prober.due, prober.has_given_up) = (tries_next.then_some(now + TICK), true);
+                prober.due = tries_next.then_some(now + TICK);
+                prober.has_given_up = true;
                 prober.passed += 1;
                 let unseen = if answer.is_result() { unseen } else { None };
                 let is_allowed = unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);

@@ -48,7 +48,8 @@ impl PlannedFault {
         name: impl Fn(&str) -> Option<String>,
     ) -> Option<PlannedFault> {
         let mut change: MessageChange = self.value.name()?.parse().ok()?;
-        (change.from, change.to) = (name(&change.from)?, name(&change.to)?);
+        change.from = name(&change.from)?;
+        change.to = name(&change.to)?;
         Some(PlannedFault {
             begin: self.begin,
             ..planned(&change)

@@ -503,7 +503,8 @@ impl FinalPolls {
                 } else {
                     stagger(FINAL_POLL_INTERVAL, cx.rng)
                 };
-                (reader.next_poll, reader.has_polled) = (cx.elapsed + pause, true);
+                reader.next_poll = cx.elapsed + pause;
+                reader.has_polled = true;
                 FinalStep::Invoke(poll())
             }
         }

@@ -182,7 +182,8 @@ impl Items {
                 }
             }
         }
-        (method.attrs, method.sig) = (function.attrs, function.sig);
+        method.attrs = function.attrs;
+        method.sig = function.sig;
     }
 
     fn add_handler(&mut self, handler: &Handler) {

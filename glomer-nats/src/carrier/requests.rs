@@ -89,7 +89,8 @@ impl Carrier {
                 None
             }
             Request::StopJournal => {
-                (self.journal, self.run) = (None, None);
+                self.journal = None;
+                self.run = None;
                 None
             }
             Request::Faults(faults) => {

@@ -179,7 +179,9 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         .map(|node| node.parse())
         .collect::<Result<_, _>>()?;
     let given = &mut options.given.case;
-    (given.node_count, given.nodes_file, given.node) = (None, None, Vec::new());
+    given.node_count = None;
+    given.nodes_file = None;
+    given.node = Vec::new();
     match given.schedule {
         // The schedule may be that of a run in virtual time.
         Some(_) => given.clock = Some(ClockKind::Real),

@@ -335,7 +335,8 @@ fn failovers_and_the_power_loss_reach_a_live_cluster() {
         "/../tests/stored/version-5/schedule.json"
     );
     let mut schedule: Value = serde_json::from_slice(&fs::read(schedule).unwrap()).unwrap();
-    (schedule["nodes"], schedule["concurrency"]) = (json!(NODES), json!(3));
+    schedule["nodes"] = json!(NODES);
+    schedule["concurrency"] = json!(3);
     let file = store.path().join("power-loss.json");
     fs::write(&file, schedule.to_string()).unwrap();
     let (output, _store, results) = tested(

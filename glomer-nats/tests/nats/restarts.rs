@@ -46,7 +46,8 @@ async fn under_load<T: Send + 'static>(
     let mut lost = 0;
     while let Some(client) = clients.join_next().await {
         let (a, l) = client.unwrap();
-        (requests, lost) = (requests + a, lost + l);
+        requests += a;
+        lost += l;
     }
     assert!(requests > 2 * count, "{requests}");
     assert_eq!(lost, 0, "of {requests} requests");

@@ -80,12 +80,15 @@ impl Case {
     pub fn replaying(mut self, schedule: Arc<Schedule>, mut recorded: Case) -> Case {
         // The latency of a swarm is only the limit of what the recorded seed drew.
         if self.swarm && !schedule.command().is_empty() {
-            (self.latency, self.latency_dist) = (None, None);
+            self.latency = None;
+            self.latency_dist = None;
         }
         // Leave out what the given settings rule out.
         self.clock = self.clock.or(recorded.clock);
         if !self.is_virtual() {
-            (recorded.turn_latency, recorded.traced, recorded.links) = (None, None, None);
+            recorded.turn_latency = None;
+            recorded.traced = None;
+            recorded.links = None;
         }
         recorded
             .require_progress

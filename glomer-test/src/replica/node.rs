@@ -314,7 +314,8 @@ impl<R: Replica<E>, E: DeserializeOwned> ReplicaNode<R, E> {
                 Step::Started => self.ids += 1,
                 Step::Saved(bytes) => {
                     self.ids += 1;
-                    (saved, updates) = (Some(bytes), Vec::new());
+                    saved = Some(bytes);
+                    updates = Vec::new();
                 }
                 Step::Edit(edit) if edit.name.0 == self.number => {
                     updates.push(edit.variable);

@@ -170,7 +170,8 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
         ) {
             let place = failure.kind.location().to_owned();
             problem.kind = ProblemKind::Invariant { message, place };
-            (turn.explains_itself, turn.states) = (true, Vec::new());
+            turn.explains_itself = true;
+            turn.states = Vec::new();
             run.unsettled = None;
         } else {
             // Invariants do not see a failure in the last check, or during the probes.

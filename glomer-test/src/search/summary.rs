@@ -104,7 +104,8 @@ impl Repeated {
             self.others.pop_last();
         }
         if self.runs == 0 || seed < self.seed {
-            (self.seed, self.text) = (seed, text);
+            self.seed = seed;
+            self.text = text;
         }
         self.runs += 1;
     }
@@ -236,7 +237,8 @@ impl Summary {
         if let Some(reason) = tested.reasons().next()
             && seed <= all.seed
         {
-            (all.seed, all.reason) = (seed, reason.headline().to_owned());
+            all.seed = seed;
+            all.reason = reason.headline().to_owned();
         }
         all.setting = (all.setting.0.min(setting), all.setting.1.max(setting));
     }

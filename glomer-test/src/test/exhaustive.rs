@@ -156,7 +156,8 @@ impl Test {
         deviations: usize,
     ) -> Result<Tests, String> {
         let mut warnings = self.unused_settings();
-        (case.nemesis, case.swarm) = (None, false);
+        case.nemesis = None;
+        case.swarm = false;
         // The few operations need not include all functions, as in a replay.
         case.rules.role = Role::Replay;
         case.probes = case.probes.or(Some(case.requires_progress()));

@@ -184,7 +184,8 @@ impl InProcess<'_> {
         tested.records = records;
         tested.amended(|run, _| {
             if run.explains_itself() && again.explains_itself() {
-                (run.problem, run.unsettled) = (again.problem, again.unsettled);
+                run.problem = again.problem;
+                run.unsettled = again.unsettled;
             }
             run.journal = again.journal;
         })

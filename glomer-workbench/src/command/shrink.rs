@@ -237,7 +237,8 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     let mut small = dir.join(SMALLEST);
     let mut is_nested = false;
     while stored::has_related(&small, SMALLEST) {
-        (small, is_nested) = (small.join(SMALLEST), true);
+        small = small.join(SMALLEST);
+        is_nested = true;
     }
     // A damaged smallest run is not worth keeping.
     let earlier = match settings::schedule(&small) {

@@ -37,7 +37,8 @@ pub(super) fn of_each_kind(log: &str, time: impl Fn(u64) -> i64) -> Vec<LogLine>
             first_end: end,
             last_end: end,
         });
-        (seen.last, seen.last_end) = (line, end);
+        seen.last = line;
+        seen.last_end = end;
     }
     let mut kinds: Vec<Seen<'_>> = kinds.into_values().collect();
     kinds.sort_by_key(|seen| seen.last_end);

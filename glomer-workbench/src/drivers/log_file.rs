@@ -102,7 +102,8 @@ impl LogFile {
             let last = self.read(quarter - LINE, LINE)?;
             self.head =
                 memrchr(b'\n', &last).map_or(quarter, |end| quarter - LINE + end as u64 + 1);
-            (self.tail_position, self.tail_offset) = (self.head, self.head);
+            self.tail_position = self.head;
+            self.tail_offset = self.head;
         }
         let start = length.saturating_sub(quarter);
         if start <= self.tail_offset {

@@ -29,7 +29,8 @@ fn lost_value(nodes: usize, spread: impl FnOnce(&mut Net)) -> Report {
         let checked = check_history(&parts.workload, &setting, &run.history, None);
         let verdicts = checked.by_importance();
         parts.why = Explanation::of_run(verdicts, &run, &parts.workload, &setting, &parts.nemesis);
-        (parts.history, parts.journal) = (history, run.journal);
+        parts.history = history;
+        parts.journal = run.journal;
     })
 }
 

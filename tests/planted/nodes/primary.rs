@@ -159,7 +159,8 @@ fn replicate(replica: &mut Replica, cx: &Context, view: View, data: Data) {
         return;
     }
     if view.number != replica.view.number || data.version > replica.data.version {
-        (replica.view, replica.data) = (view, data);
+        replica.view = view;
+        replica.data = data;
         replica.leads_since = None;
         replica.save(cx);
     }

@@ -185,7 +185,8 @@ impl Raft {
             let next = self.log.len() + 1;
             let followers = cx.peers().map(|peer| (peer.to_owned(), (next, 0)));
             self.role = Role::Leader(followers.collect());
-            (self.round, self.confirmed) = (0, BTreeMap::new());
+            self.round = 0;
+            self.confirmed = BTreeMap::new();
             if self.mistake != Some(Mistake::CountsOlderTerms) {
                 self.push(cx, Command::Nothing);
             }

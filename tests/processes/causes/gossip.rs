@@ -60,7 +60,8 @@ fn flush(node: &mut Node, cx: &Context) {
         pending.retain(|_, (_, tries)| *tries < 3);
         let mut values = Vec::new();
         for (value, (due, tries)) in pending.iter_mut().filter(|(_, (due, _))| *due <= cx.now()) {
-            (*due, *tries) = (cx.now() + Duration::from_millis(500), *tries + 1);
+            *due = cx.now() + Duration::from_millis(500);
+            *tries += 1;
             values.push(*value);
         }
         if !values.is_empty() {

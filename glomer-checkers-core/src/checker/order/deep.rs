@@ -369,8 +369,10 @@ impl Deep<'_> {
         if self.space.effect(self.calls[index].action) == Effect::Writes {
             self.taken_writes -= 1;
         }
-        (self.state, self.last) = (made.state, made.last);
-        (self.last_write, self.returned) = (made.last_write, made.returned);
+        self.state = made.state;
+        self.last = made.last;
+        self.last_write = made.last_write;
+        self.returned = made.returned;
     }
 
     /// Returns the configuration, with the calls that were invoked before a position.

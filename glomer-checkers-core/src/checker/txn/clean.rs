@@ -225,7 +225,8 @@ impl Lists {
             if !fits || !appended.all(|(append, element)| append.element == *element) {
                 return None;
             }
-            (view.read, view.appended) = (Some((length, is_null)), 0);
+            view.read = Some((length, is_null));
+            view.appended = 0;
             list.reads.push((transaction, length));
             self.has_reads |= length > 0;
         }

@@ -85,7 +85,8 @@ impl Graph {
             while let Some((node, edge)) = path.last_mut() {
                 let at = *node as usize;
                 if index[at] == NEW {
-                    (index[at], low[at]) = (next, next);
+                    index[at] = next;
+                    low[at] = next;
                     next += 1;
                     stack.push(*node);
                     on_stack[at] = true;

@@ -133,7 +133,8 @@ impl Conditions {
                 if given.flatten().unwrap_or(is_clear) {
                     let new = new.take().unwrap_or_else(|| start.value.clone());
                     let new = if is_delete(&f) { Edn::Nil } else { new };
-                    (start.f, start.value) = ("cas".to_owned(), Edn::vector([old, new]));
+                    start.f = "cas".to_owned();
+                    start.value = Edn::vector([old, new]);
                     self.converted.insert(start.index);
                 } else if given == Some(None) && !has_cas {
                     let location = origins.location(start.index);

@@ -125,7 +125,8 @@ impl<'a> Operations<'a> {
         let mut op = self.request(entry, f);
         if mapping.form == Form::Whole {
             let (start, end) = self.span(entry).map_err(wrong)?;
-            (op.time, op.index) = (start.0, self.origins.push(location, Some(&start.1)));
+            op.time = start.0;
+            op.index = self.origins.push(location, Some(&start.1));
             self.conditions.watch(mapping, entry, op.index);
             let completion = end.map(|(time, as_written)| {
                 let index = self.origins.push(location, Some(&as_written));

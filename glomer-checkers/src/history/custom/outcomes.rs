@@ -340,7 +340,8 @@ impl<'a> Outcomes<'a> {
             Ending::Info => OpType::Info,
         };
         if ending == Ending::Nil {
-            (end.value, end.error) = (Edn::Nil, None);
+            end.value = Edn::Nil;
+            end.error = None;
         }
         // A key without a value differs from any expectation but an empty one.
         let expected = end.extra(EXPECTED_VERSION);

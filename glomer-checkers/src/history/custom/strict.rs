@@ -190,7 +190,8 @@ fn completion(start: &Op, outcome: OpType, result: Edn) -> Op {
     end.kind = outcome;
     match (start.f.as_str(), result) {
         ("cas", Edn::Bool(false)) => {
-            (end.kind, end.error) = (OpType::Fail, Some(Edn::vector([Edn::kw(REFUSED)])));
+            end.kind = OpType::Fail;
+            end.error = Some(Edn::vector([Edn::kw(REFUSED)]));
         }
         ("delete", Edn::Bool(true)) => end.value = Edn::kw(HAD_VALUE),
         ("delete", Edn::Bool(false)) => end.value = Edn::kw(HAD_NO_VALUE),

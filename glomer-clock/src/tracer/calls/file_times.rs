@@ -72,7 +72,8 @@ impl FileState {
 impl Written {
     fn update(&mut self, state: FileState, now: i64) {
         if self.state != state {
-            (self.state, self.changed) = (state, now);
+            self.state = state;
+            self.changed = now;
         }
     }
 }

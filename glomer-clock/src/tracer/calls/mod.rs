@@ -156,7 +156,8 @@ impl Tracer {
             }
             Answer::Block(limit) => {
                 if let Some(task) = self.task(tid) {
-                    (task.begun, task.limit) = (Some(registers), limit);
+                    task.begun = Some(registers);
+                    task.limit = limit;
                 }
                 let mut changed = registers;
                 changed.replace_call(call.number, without_timeout(&call));

@@ -243,7 +243,8 @@ where
             self.bisect_end();
             self.leave_out_all();
             if parts(&self.smallest) < fewest {
-                (fewest, last_run) = (parts(&self.smallest), self.runs + STRETCH_RUNS);
+                fewest = parts(&self.smallest);
+                last_run = self.runs + STRETCH_RUNS;
             }
             if fewest <= FEW_PARTS || !self.leave_out_stretch(last_run) {
                 break;

@@ -148,7 +148,8 @@ impl<'a> Replays<'a> {
             let Some((outcome, frequency)) = frequency::count(for_page)? else {
                 return Ok(Err(NotShrunk::new(&run.schedule, found.is_smallest)));
             };
-            (found.outcome, found.frequency) = (outcome, Some(frequency));
+            found.outcome = outcome;
+            found.frequency = Some(frequency);
         } else if let (_, Some(outcome)) = for_page()? {
             found.outcome = outcome;
         } else if self.failure.outranks_checker() {

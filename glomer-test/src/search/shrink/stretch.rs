@@ -39,7 +39,8 @@ pub(super) fn without_stretch(
         .faults
         .retain(|fault| fault.begin < start || fault.end.is_none_or(|time| time > end));
     for fault in &mut shorter.faults {
-        (fault.begin, fault.end) = (moved(fault.begin), fault.end.map(moved));
+        fault.begin = moved(fault.begin);
+        fault.end = fault.end.map(moved);
     }
     shorter.time_limit = moved(shorter.time_limit);
     shorter

@@ -297,7 +297,8 @@ fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
 fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     let mut whole = schedule();
     for (number, op) in whole.operations.iter_mut().enumerate() {
-        (op.f, op.value) = ("write".to_owned(), Edn::vector([number % 5, number]));
+        op.f = "write".to_owned();
+        op.value = Edn::vector([number % 5, number]);
     }
     // The reason cites a later operation of the same key and client.
     let [needed, cited] = [40, 100].map(|index| whole.operations[index].clone());

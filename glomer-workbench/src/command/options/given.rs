@@ -100,7 +100,8 @@ mod tests {
         let [shown, mut used] =
             [of_help, Case::default()].map(|case| case.plan(&workload, 1).unwrap());
         // An omitted --concurrency or --recovery-time differs from a given default, as their help explains.
-        (used.setting.concurrency, used.setting.limits_recovery) = (5, true);
+        used.setting.concurrency = 5;
+        used.setting.limits_recovery = true;
         assert_eq!(format!("{shown:?}"), format!("{used:?}"));
     }
 

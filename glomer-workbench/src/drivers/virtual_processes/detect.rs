@@ -168,7 +168,8 @@ pub fn run_traced(
             recovery_time: Duration::ZERO,
             ..plan.clone()
         };
-        (start.setting.asks, start.setting.requires_progress) = (Asks::Nothing, false);
+        start.setting.asks = Asks::Nothing;
+        start.setting.requires_progress = false;
         let run = run_any(
             clock,
             start,

@@ -65,7 +65,8 @@ impl Eventually {
             );
             return Err(ProblemKind::past_limit("large-states", headline));
         }
-        (*latest, self.bytes) = (state.to_owned(), bytes);
+        *latest = state.to_owned();
+        self.bytes = bytes;
         Ok(())
     }
 

@@ -91,10 +91,12 @@ impl Bodies {
         let mut texts = Vec::new();
         while let Some((text, skipped)) = next_alike(rest, others) {
             texts.push(&rest[..text]);
-            (rest, others) = (&rest[text..], &others[skipped..]);
+            rest = &rest[text..];
+            others = &others[skipped..];
             let length = same(rest, others);
             numbers.extend([other.len() - end - others.len(), length]);
-            (rest, others) = (&rest[length..], &others[length..]);
+            rest = &rest[length..];
+            others = &others[length..];
         }
         texts.push(rest);
         numbers.extend([other.len() - end, end]);

@@ -106,7 +106,8 @@ impl<'a> Survey<'a> {
                 });
             }
             bounds.pass(time, step);
-            (survey.steps, survey.last) = (step + 1, time);
+            survey.steps = step + 1;
+            survey.last = time;
             let event = match event {
                 Step::Network(event) => event,
                 Step::Node(event) => {

@@ -41,7 +41,8 @@ fn votes_stay(votes: &mut Votes, turn: &Turn<'_, Raft>) {
     if *old_term == term && old_vote.is_some() {
         assert_eq!(old_vote, vote, "{node} changed its vote in term {term}");
     }
-    (*old_term, *old_vote) = (term, vote.clone());
+    *old_term = term;
+    *old_vote = vote.clone();
 }
 
 /// For each term and candidate, the nodes that voted for it.
