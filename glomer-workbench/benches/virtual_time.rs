@@ -105,7 +105,7 @@ struct Costs {
 }
 
 /// Returns the paths of the nodes. A measurement builds them in release mode. A test uses those
-/// that `cargo test` has built, if any.
+/// that `cargo test-all` has built, if any.
 fn nodes(is_measuring: bool) -> io::Result<Option<[PathBuf; 2]>> {
     if is_measuring {
         let echo = ProgramOptions::or_example(None, "challenges", "echo").find()?;
@@ -124,7 +124,7 @@ fn main() -> io::Result<()> {
     // `cargo bench` passes `--bench`. Without it, the program is only tested.
     let is_measuring = std::env::args().any(|argument| argument == "--bench");
     let Some([echo_node, broadcast_node]) = nodes(is_measuring)? else {
-        println!("skipped: the nodes are missing; `cargo test` builds them");
+        println!("skipped: the nodes are missing; `cargo test-all` builds them");
         return Ok(());
     };
     stay_on_one_core(0);

@@ -136,7 +136,7 @@ fn is_expected(check: Check) -> bool {
 
 fn headline(check: Check, seed: u64) -> String {
     format!(
-        "Seed {seed} breaks law {} ({check:?}): {}\n  LAWS_SEEDS={seed} cargo test --test laws {SEARCH}",
+        "Seed {seed} breaks law {} ({check:?}): {}\n  LAWS_SEEDS={seed} cargo test-all --test laws {SEARCH}",
         check.law(),
         check.sentence_of_law(),
     )

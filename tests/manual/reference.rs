@@ -2,7 +2,7 @@
 //! is part of a compiled program, and links have targets.
 //!
 //! This command regenerates the page of options, and the failure in the README:
-//! `GLOMER_WRITE_DOCS=1 cargo test -p glomer-tests --test manual`.
+//! `GLOMER_WRITE_DOCS=1 cargo test-all --test manual`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;

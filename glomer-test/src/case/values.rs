@@ -84,7 +84,7 @@ pub enum NemesisTiming {
     Separate,
     /// The run begins fault-free, and the faults together are active half of the time.
     Shared,
-    /// A minority is always cut off, and the cut moves as soon as a write is acknowledged. Killed nodes
+    /// A minority is always cut off, and the partition moves as soon as a write is acknowledged. Killed nodes
     /// restart within milliseconds.
     Rounds,
 }
