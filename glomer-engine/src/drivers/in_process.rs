@@ -122,8 +122,10 @@ pub fn run_with(
         time: run.time_of(now),
         ..incident
     };
-    run.violation = nodes.violation.map(timed);
-    run.first_error = nodes.first_error.map(timed);
+    let violation = nodes.violation.map(timed);
+    let first_error = nodes.first_error.map(timed);
+    run.violation = violation;
+    run.first_error = first_error;
     let disks = (0..nodes.host.names().len()).map(|node| nodes.host.disk_use(node));
     let disks: Vec<DiskUse> = disks.collect();
     run.impact.count_disks(&disks, usual_disk);

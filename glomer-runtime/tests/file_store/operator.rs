@@ -20,7 +20,9 @@ fn start(folder: &Path) -> Writer<Directory> {
 
 #[test]
 fn no_write_succeeds_after_another_program_took_the_file() {
-    let changes: [(&str, fn(&Path, &Path)); 7] = [
+    /// Takes the folder and the file.
+    type Change = fn(&Path, &Path);
+    let changes: [(&str, Change); 7] = [
         ("file removed", |_, file| fs::remove_file(file).unwrap()),
         ("folder removed", |folder, _| {
             fs::remove_dir_all(folder).unwrap();
