@@ -16,13 +16,10 @@ const PYTHON_NODES: &str = concat!(
 
 /// Runs the command in `dir`, asserts its exit code, and returns its output.
 #[track_caller]
-fn glomer(dir: &Path, arguments: &str, node: Option<&str>, code: i32) -> String {
+fn glomer(dir: &Path, arguments: &str, more: &[&str], code: i32) -> String {
     let mut command = Command::new(GLOMER);
-    command.args(arguments.split(' ')).current_dir(dir);
-    if let Some(node) = node {
-        command.args(["--bin", node]);
-    }
-    let output = command.output().unwrap();
+    command.args(arguments.split(' ')).args(more);
+    let output = command.current_dir(dir).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(code), "{arguments}: {text}");
     text
@@ -56,7 +53,7 @@ fn the_broadcast_node_passes_in_real_time() {
     let dir = TempDir::new().unwrap();
     let test =
         "test -w broadcast --node-count 1 --time-limit 2 --rate 50 --recovery-time 0.1 --seed 1";
-    let text = glomer(dir.path(), test, Some(BROADCAST), 0);
+    let text = glomer(dir.path(), test, &["--bin", BROADCAST], 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }
 
@@ -65,7 +62,7 @@ fn the_broadcast_node_survives_partitions_and_kills() {
     let dir = TempDir::new().unwrap();
     let test = "test -w broadcast --node-count 5 --time-limit 20 --rate 10 --clock virtual \
                 --nemesis partition,kill --seed 1";
-    let text = glomer(dir.path(), test, Some(BROADCAST), 0);
+    let text = glomer(dir.path(), test, &["--bin", BROADCAST], 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }
 
@@ -76,12 +73,12 @@ fn a_lost_value_is_found_shrunk_checked_again_and_shown() {
     let node = format!("{PYTHON_NODES}/one_try.py");
     let test = "test -w broadcast --node-count 2 --time-limit 2 --rate 5 --clock virtual \
                 --what-if drop:n0:n1:1 --seed 1";
-    let text = glomer(dir, test, Some(&node), 1);
+    let text = glomer(dir, test, &["--bin", &node], 1);
     assert!(text.contains(" is lost."), "{text}");
     assert!(dir.join("store/latest/smallest/index.html").exists());
 
     let check = "check -w broadcast store/latest/history.jsonl";
-    let text = glomer(dir, check, None, 1);
+    let text = glomer(dir, check, &[], 1);
     assert!(text.contains(" is lost."), "{text}");
 
     let page = served(dir, "/latest/index.html");
@@ -99,6 +96,7 @@ fn a_node_without_glomer_runs_in_virtual_time() {
     // In real time, the test would not end.
     let test =
         "test -w echo --node-count 1 --time-limit 36000 --rate 0.001 --clock virtual --seed 1";
-    let text = glomer(dir.path(), test, Some(&node), 0);
+    let python = ["--bin", "/usr/bin/env", "--", "python3", &node];
+    let text = glomer(dir.path(), test, &python, 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }
