@@ -900,13 +900,14 @@ fn main() {
     let manifest =
         "[package]\nname = \"tiny\"\nedition = \"2024\"\n\n[workspace]\nmembers = [\"other\"]\n";
     let other = "[package]\nname = \"other\"\nedition = \"2024\"\n";
+    let distant = start.replace("/node.sh", "/../node.sh");
     for (file, contents) in [
         ("Cargo.toml", manifest),
         ("src/main.rs", start),
         ("examples/small.rs", start),
         // This package is not a default member.
         ("other/Cargo.toml", other),
-        ("other/examples/distant.rs", start),
+        ("other/examples/distant.rs", &distant),
     ] {
         let path = sandbox.path(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();

@@ -85,11 +85,17 @@ fn the_film_of_a_cluster_has_its_faults_and_unknown_outcomes() {
     let scene: Value = serde_json::from_str(scene.split_once("</script>").unwrap().0).unwrap();
     let second = 1_000_000_000;
     let cuts = json!([["n0", ["n1", "n2"]], ["n1", ["n0"]], ["n2", ["n0"]]]);
+    let partition = "n0 drops messages from n1 and n2; n1 drops messages from n0; \
+                     n2 drops messages from n0";
     let expected = json!([
-        {"kind": "partition", "start": 0, "stop": second, "cuts": cuts, "struck": []},
-        {"kind": "pause", "start": 0, "stop": second, "cuts": [], "struck": [["n1", "paused"]]},
-        {"kind": "kill", "start": second, "stop": 2 * second, "cuts": [], "struck": [["n1", "killed"]]},
-        {"kind": "one-way-partition", "start": 2 * second, "stop": null, "cuts": [["n0", ["n2"]]], "struck": []},
+        {"kind": "partition", "effect": partition, "start": 0, "stop": second,
+         "cuts": cuts, "holds": [], "struck": []},
+        {"kind": "pause", "effect": "n1 paused", "start": 0, "stop": second,
+         "cuts": [], "holds": [], "struck": [["n1", "paused"]]},
+        {"kind": "kill", "effect": "n1 killed", "start": second, "stop": 2 * second,
+         "cuts": [], "holds": [], "struck": [["n1", "killed"]]},
+        {"kind": "one-way-partition", "effect": "n0 drops messages from n2", "start": 2 * second, "stop": null,
+         "cuts": [["n0", ["n2"]]], "holds": [], "struck": []},
     ]);
     assert_eq!(scene["faults"], expected);
     assert_eq!(scene["operations"][0][6], "info");
