@@ -10,12 +10,13 @@ use async_nats::jetstream::context::{Context, CreateStreamError, CreateStreamErr
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::response::Response;
 use async_nats::jetstream::stream::{
-    Config, DirectGetErrorKind, DiscardPolicy, Info, RawMessageErrorKind, State, StorageType,
-    Stream,
+    Config, DirectGetErrorKind, DiscardPolicy, Info, RawMessageErrorKind, StorageType, Stream,
 };
 use async_nats::jetstream::{self, message::StreamMessage};
 use async_nats::jetstream::{Error as JetStreamError, ErrorCode};
 use async_nats::{Request, RequestErrorKind, header};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -48,11 +49,14 @@ pub(super) struct JetStreamLog {
     read: Read,
     /// The prefix of the subjects for reads.
     reads: String,
+    last_record: Arc<AtomicU64>,
 }
 
 /// A stream at the start of a service.
 pub(super) struct Opened {
-    pub(super) state: State,
+    /// The sequence number of the last record, which the log raises with each append.
+    pub(super) last_record: Arc<AtomicU64>,
+    pub(super) keys: u64,
     /// Whether the stream did not exist before.
     pub(super) is_new: bool,
 }
@@ -88,15 +92,20 @@ impl JetStreamLog {
             Read::AnyReplica => format!("{API}.DIRECT.GET.{name}"),
         };
         let stream = context.get_stream_no_info(&name).await;
+        let opened = Opened {
+            last_record: Arc::new(AtomicU64::new(found.state.last_sequence)),
+            keys: found.state.messages,
+            is_new,
+        };
         let log = JetStreamLog {
             nats,
             stream: stream.map_err(|error| error.to_string())?,
             subject,
             read,
             reads,
+            last_record: Arc::clone(&opened.last_record),
         };
-        let state = found.state;
-        Ok((log, Opened { state, is_new }))
+        Ok((log, opened))
     }
 
     async fn last(&self, subject: &str) -> Result<Option<StreamMessage>, String> {
@@ -306,7 +315,10 @@ impl Log for JetStreamLog {
             }
         };
         match serde_json::from_slice::<Response<PublishAck>>(&answer.payload) {
-            Ok(Response::Ok(ack)) => Appended::At(ack.sequence),
+            Ok(Response::Ok(ack)) => {
+                self.last_record.fetch_max(ack.sequence, Ordering::Relaxed);
+                Appended::At(ack.sequence)
+            }
             Ok(Response::Err { error }) => refusal(&error),
             Err(error) => Appended::Unknown(format!("the stream's answer cannot be read: {error}")),
         }

@@ -1,9 +1,10 @@
 //! Logs when JetStream loses the data of a service, as when a server starts on an empty volume.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_nats::jetstream::context::GetStreamErrorKind;
-use async_nats::jetstream::stream::State;
 use async_nats::jetstream::{self, ErrorCode};
 use tokio::time::sleep;
 
@@ -17,8 +18,10 @@ const INTERVAL: Duration = Duration::from_secs(2);
 pub(super) struct ServiceStream {
     pub(super) service: &'static str,
     pub(super) name: String,
-    /// The latest known state.
-    pub(super) state: State,
+    /// The highest sequence number that the stream has reported, or acknowledged to the service.
+    pub(super) last_record: Arc<AtomicU64>,
+    /// The number of keys at the last look.
+    pub(super) keys: u64,
 }
 
 impl ServiceStream {
@@ -31,12 +34,14 @@ impl ServiceStream {
             if !nats.is_connected() {
                 continue;
             }
+            // The answer may lack records that are acknowledged while it is on its way.
+            let known = self.last_record.load(Ordering::Relaxed);
             let stream = match context.get_stream(&self.name).await {
                 Ok(stream) => stream,
                 Err(error) => {
                     // Other errors pass, or show in the replies.
                     if !is_gone && is_not_found(&error.kind()) {
-                        self.log_gone();
+                        self.log_gone(known);
                         is_gone = true;
                     }
                     continue;
@@ -48,45 +53,56 @@ impl ServiceStream {
             if cluster.is_some_and(|cluster| cluster.leader.is_none()) {
                 continue;
             }
-            if info.state.last_sequence < self.state.last_sequence {
-                self.log_gone_back(&info.state);
-            } else if is_gone {
-                tracing::info!("the stream {} exists again", self.name);
+            let found = info.state.last_sequence;
+            if found < known {
+                self.log_gone_back(known, found);
+                self.last_record.store(found, Ordering::Relaxed);
+            } else {
+                if is_gone {
+                    tracing::info!("the stream {} exists again", self.name);
+                }
+                self.last_record.fetch_max(found, Ordering::Relaxed);
             }
             is_gone = false;
-            self.state = info.state.clone();
+            self.keys = info.state.messages;
         }
     }
 
-    fn log_gone(&self) {
+    fn log_gone(&self, known: u64) {
         tracing::error!(
             "JetStream has lost the stream {}: {}. {} answers with error 11 until you restore the \
              data of the servers. Or restart the services, which then begin empty",
             self.name,
-            self.loss(),
+            self.loss(known, 0),
             self.service
         );
     }
 
-    fn log_gone_back(&self, now: &State) {
+    fn log_gone_back(&self, known: u64, found: u64) {
         tracing::error!(
-            "the stream {} has gone back from record {} to record {}, so it is new or an older \
-             copy: {}",
+            "the stream {} has gone back from record {known} to record {found}, so it is new or an \
+             older copy: {}",
             self.name,
-            self.state.last_sequence,
-            now.last_sequence,
-            self.loss()
+            self.loss(known, found)
         );
     }
 
-    fn loss(&self) -> String {
+    /// Describes the loss of the records after `found`. Other instances may have written beyond `known`.
+    fn loss(&self, known: u64, found: u64) -> String {
         let service = self.service;
-        if service == "lin-tso" {
-            let count = self.state.last_sequence;
-            return format!("{service} may repeat its timestamps, of which it had used {count}");
+        if known == 0 {
+            return format!("as far as this instance knows, {service} had stored nothing");
         }
-        let count = self.state.messages;
-        format!("{service} has lost acknowledged writes; its number of keys was {count}")
+        if service == "lin-tso" {
+            let last = known - 1;
+            return format!("{service} may repeat its timestamps, at least up to {last}");
+        }
+        format!(
+            "{service} has lost acknowledged writes (records lost: at least {}; keys at the last \
+             look: {})",
+            known - found,
+            self.keys
+        )
     }
 }
 

@@ -66,7 +66,7 @@
 //! streams.
 //!
 //! The services look at their streams every 2 s. They log an error if a stream is gone or has gone
-//! back to an earlier record, with the number of keys or timestamps that they saw last. They create a
+//! back to an earlier record, with the number of records or timestamps that they know to be lost. They create a
 //! stream only when they start, and warn then: the service begins empty, and `lin-tso` begins at 0.
 
 mod jetstream;
@@ -249,7 +249,8 @@ impl Services {
             let stream = ServiceStream {
                 service: name,
                 name: stream(cluster, name),
-                state: opened.state,
+                last_record: opened.last_record,
+                keys: opened.keys,
             };
             watching.spawn(stream.watch(nats.clone()));
             let serve = Arc::new(RunningService {

@@ -114,8 +114,8 @@ async fn the_services_log_lost_streams_and_new_ones() {
         let write = json!({"type": "write", "key": key, "value": 1});
         ask(&client, "lin-kv", &write).await.unwrap();
     }
+    let timestamp = json!({"type": "ts"});
     for _ in 0..3 {
-        let timestamp = json!({"type": "ts"});
         ask(&client, "lin-tso", &timestamp).await.unwrap();
     }
     drop(first);
@@ -123,22 +123,24 @@ async fn the_services_log_lost_streams_and_new_ones() {
     let log = &running.0[0];
     assert!(!log.prints("").contains("created empty streams"));
 
+    // The report includes what the services stored after their last look at the stream.
+    ask(&client, "lin-tso", &timestamp).await.unwrap();
     server.kill();
     server.lose_data();
     server.serve();
-    log.prints(
-        "has lost the stream glomer-tested-lin-kv: lin-kv has lost acknowledged writes; its number \
-         of keys was 2.",
-    );
-    log.prints(
-        "has lost the stream glomer-tested-lin-tso: lin-tso may repeat its timestamps, of which it \
-         had used 3.",
-    );
+    for loss in [
+        "lin-kv: lin-kv has lost acknowledged writes (records lost: at least 2; keys at the last \
+         look: 2).",
+        "lin-tso: lin-tso may repeat its timestamps, at least up to 3.",
+        "seq-kv: as far as this instance knows, seq-kv had stored nothing.",
+    ] {
+        log.prints(&format!("has lost the stream glomer-tested-{loss}"));
+    }
 
     let restarted = Instances::start(1, &server.url());
     let printed = restarted.0[0].prints("lin-tso repeats its timestamps from 0");
     assert!(printed.contains("WARN"), "{printed}");
-    log.prints("the stream glomer-tested-lin-tso has gone back from record 3 to record 0");
+    log.prints("the stream glomer-tested-lin-tso has gone back from record 4 to record 0");
 }
 
 #[tokio::test]
