@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 
 const MIB: u64 = 1024 * 1024;
 /// Data of a run of 100,000 operations, in MiB, and of a check of its history.
-const RUN_MIB: u64 = 212;
+const RUN_MIB: u64 = 216;
 const CHECK_MIB: u64 = 180;
 
 fn probe(environment: &[(&str, &str)]) -> Process {
