@@ -52,7 +52,9 @@ fn a_stored_run_needs_at_most_twice_the_memory_of_its_test() {
 const BLANKS: &str = "import gzip, sys
 with open(sys.argv[1], 'wb') as file:
     if sys.argv[1].endswith('.gz'):
-        file.write(gzip.compress(b' ' * 2**20) * 1024)
+        with gzip.open(file, 'wb', compresslevel=1) as packed:
+            for _ in range(1024):
+                packed.write(b' ' * 2**20)
     else:
         file.truncate(2**30)";
 
