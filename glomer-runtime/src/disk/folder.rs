@@ -207,10 +207,16 @@ fn make(path: &Path) -> io::Result<()> {
 
 impl Folder for Directory {
     fn read(&self, file: &str) -> io::Result<Option<Vec<u8>>> {
-        match fs::read(self.path.join(file)) {
+        let path = self.path.join(file);
+        match fs::read(&path) {
             Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+            Err(_) if path.is_symlink() => Err(io::Error::new(
+                ErrorKind::NotFound,
+                "this link leads to no file. Mount its volume, or remove the link to begin with an \
+                 empty disk",
+            )),
+            Err(_) => Ok(None),
         }
     }
 

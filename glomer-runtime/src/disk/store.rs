@@ -97,6 +97,8 @@ pub struct Store<F> {
     /// The length of the file; 0 if it does not exist, has an older version or has a damaged end that
     /// the folder cannot replace, so that the next write must replace the file.
     len: u64,
+    /// Whether the store has found the file, or created it.
+    has_file: bool,
     /// The length of the file after the last compaction; 0 if there was none since `open`.
     made: u64,
     failed: bool,
@@ -115,10 +117,12 @@ impl<F: Folder> Store<F> {
     pub fn open(mut folder: F) -> io::Result<(Store<F>, Contents)> {
         let mut contents = Contents::default();
         let mut warning = None;
+        let mut has_file = false;
         let mut load = || {
             let Some(bytes) = folder.read(FILE)? else {
                 return Ok(0);
             };
+            has_file = true;
             let end = read(&bytes, &mut contents)?;
             let mut is_clean = false;
             if end.is_current_version {
@@ -150,6 +154,7 @@ impl<F: Folder> Store<F> {
         let store = Store {
             folder,
             len,
+            has_file,
             made: 0,
             failed: false,
             warning,
@@ -184,6 +189,10 @@ impl<F: Folder> Store<F> {
             return Err(io::Error::other("an earlier write to the disk has failed"));
         }
         self.failed = true;
+        if !self.has_file {
+            self.check_absent()
+                .map_err(|error| at(self.folder.describe(FILE), error))?;
+        }
         let needed = contents.size() + AROUND * contents.count();
         let needed = self.made.max(needed as u64);
         let is_long = self.len > SHORT && self.len > 2 * needed;
@@ -195,6 +204,17 @@ impl<F: Folder> Store<F> {
         kept.map_err(|error| at(self.folder.describe(file), error))?;
         self.failed = false;
         Ok(())
+    }
+
+    /// Checks that nobody has restored a file since the start. The first write would replace it.
+    fn check_absent(&self) -> io::Result<()> {
+        if self.folder.read(FILE)?.is_none() {
+            return Ok(());
+        }
+        Err(io::Error::other(
+            "another program has created this file since the node started with an empty disk. \
+             The node reads the file when you start it again",
+        ))
     }
 
     fn append(&mut self, output: &Output, durability: Durability) -> io::Result<()> {
@@ -222,6 +242,7 @@ impl<F: Folder> Store<F> {
         if durability == Durability::Machine {
             self.folder.sync_names()?;
         }
+        self.has_file = true;
         self.len = len;
         self.made = len;
         Ok(())

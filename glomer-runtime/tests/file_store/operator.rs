@@ -2,7 +2,7 @@
 
 use std::fs::{self, Permissions};
 use std::io;
-use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::path::Path;
 
 use glomer_runtime::store::{Directory, Folder};
@@ -67,6 +67,26 @@ fn no_write_succeeds_after_another_program_took_the_file() {
             assert!(fs::read(&file).ok() == left, "{what}: the file has changed");
         }
     }
+}
+
+#[test]
+fn the_first_write_does_not_replace_a_restored_file() {
+    let folder = TempDir::new().unwrap();
+    let file = folder.path().join("disk");
+    let mut writer = start(folder.path());
+    fs::write(&file, "a backup").unwrap();
+    let error = writer.write(&put("a")).unwrap_err().to_string();
+    assert!(error.contains("disk: another program has"), "{error}");
+    assert_eq!(fs::read(file).unwrap(), b"a backup");
+}
+
+#[test]
+fn a_dangling_link_is_not_an_empty_disk() {
+    let folder = TempDir::new().unwrap();
+    symlink("unmounted/disk", folder.path().join("disk")).unwrap();
+    let started = Writer::start(Directory::open(folder.path()).unwrap());
+    let error = started.map(drop).unwrap_err().to_string();
+    assert!(error.contains("disk: this link leads to no"), "{error}");
 }
 
 #[test]
