@@ -16,10 +16,10 @@ use async_nats::jetstream::{self, message::StreamMessage};
 use async_nats::jetstream::{Error as JetStreamError, ErrorCode};
 use async_nats::{Request, RequestErrorKind, header};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
+use super::loss::ServiceStream;
 use super::options::Options;
 use super::retries::Retries;
 use crate::nats::{Nats, Refusal};
@@ -49,14 +49,7 @@ pub(super) struct JetStreamLog {
     read: Read,
     /// The prefix of the subjects for reads.
     reads: String,
-    last_record: Arc<AtomicU64>,
-}
-
-/// A stream at the start of a service.
-pub(super) struct Opened {
-    /// The sequence number of the last record, which the log raises with each append.
-    pub(super) last_record: Arc<AtomicU64>,
-    pub(super) keys: u64,
+    watched: Arc<ServiceStream>,
     /// Whether the stream did not exist before.
     pub(super) is_new: bool,
 }
@@ -66,11 +59,12 @@ impl JetStreamLog {
     /// exist.
     pub(super) async fn open(
         nats: Nats,
-        name: String,
+        watched: Arc<ServiceStream>,
         subject: String,
         read: Read,
         options: &Options,
-    ) -> Result<(JetStreamLog, Opened), String> {
+    ) -> Result<JetStreamLog, String> {
+        let name = watched.name.clone();
         let mut context = jetstream::new(nats.client.clone());
         context.set_timeout(TIMEOUT);
         let config = Config {
@@ -92,20 +86,16 @@ impl JetStreamLog {
             Read::AnyReplica => format!("{API}.DIRECT.GET.{name}"),
         };
         let stream = context.get_stream_no_info(&name).await;
-        let opened = Opened {
-            last_record: Arc::new(AtomicU64::new(found.state.last_sequence)),
-            keys: found.state.messages,
-            is_new,
-        };
-        let log = JetStreamLog {
+        watched.reported(0, &found.state);
+        Ok(JetStreamLog {
             nats,
             stream: stream.map_err(|error| error.to_string())?,
             subject,
             read,
             reads,
-            last_record: Arc::clone(&opened.last_record),
-        };
-        Ok((log, opened))
+            watched,
+            is_new,
+        })
     }
 
     async fn last(&self, subject: &str) -> Result<Option<StreamMessage>, String> {
@@ -291,6 +281,7 @@ impl Log for JetStreamLog {
             .payload(payload)
             .timeout(Some(TIMEOUT));
         let subject = format!("{}.{key}", self.subject);
+        let known = self.watched.known();
         let answer = self.nats.client.send_request(subject.clone(), request);
         let answer = match self.nats.unless_refused(&subject, answer).await {
             Ok(Ok(answer)) => answer,
@@ -316,7 +307,7 @@ impl Log for JetStreamLog {
         };
         match serde_json::from_slice::<Response<PublishAck>>(&answer.payload) {
             Ok(Response::Ok(ack)) => {
-                self.last_record.fetch_max(ack.sequence, Ordering::Relaxed);
+                self.watched.appended(known, ack.sequence);
                 Appended::At(ack.sequence)
             }
             Ok(Response::Err { error }) => refusal(&error),

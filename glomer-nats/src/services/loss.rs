@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_nats::jetstream::context::GetStreamErrorKind;
+use async_nats::jetstream::stream::State;
 use async_nats::jetstream::{self, ErrorCode};
 use tokio::time::sleep;
 
@@ -13,20 +14,60 @@ use crate::nats::Nats;
 /// The time between two looks at a stream.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// The stream of a service.
+/// What a service knows about its stream.
 #[derive(Debug)]
 pub(super) struct ServiceStream {
-    pub(super) service: &'static str,
+    service: &'static str,
     pub(super) name: String,
-    /// The highest sequence number that the stream has reported, or acknowledged to the service.
-    pub(super) last_record: Arc<AtomicU64>,
+    /// The highest sequence number that the stream has reported or acknowledged.
+    last_record: AtomicU64,
     /// The number of keys at the last look.
-    pub(super) keys: u64,
+    keys: AtomicU64,
 }
 
 impl ServiceStream {
+    pub(super) fn new(service: &'static str, name: String) -> ServiceStream {
+        ServiceStream {
+            service,
+            name,
+            last_record: AtomicU64::new(0),
+            keys: AtomicU64::new(0),
+        }
+    }
+
+    /// Returns the last record that the stream is known to have. Call this before a request, because the
+    /// answer may lack the records that are acknowledged while it is on its way.
+    pub(super) fn known(&self) -> u64 {
+        self.last_record.load(Ordering::Relaxed)
+    }
+
+    /// Notes the state that the stream has reported to a request that began at `known`.
+    pub(super) fn reported(&self, known: u64, state: &State) {
+        self.found(known, state.last_sequence);
+        self.keys.store(state.messages, Ordering::Relaxed);
+    }
+
+    /// Notes an append that began at `known`. A busy stream may pass its old end between two looks.
+    pub(super) fn appended(&self, known: u64, sequence: u64) {
+        self.found(known, sequence.saturating_sub(1));
+        self.last_record.fetch_max(sequence, Ordering::Relaxed);
+    }
+
+    fn found(&self, known: u64, found: u64) {
+        if found >= known {
+            self.last_record.fetch_max(found, Ordering::Relaxed);
+            return;
+        }
+        // Of the concurrent requests that notice one loss, only the first logs it.
+        let go_back = |last: u64| (last >= known).then_some(found);
+        let order = Ordering::Relaxed;
+        if self.last_record.fetch_update(order, order, go_back).is_ok() {
+            self.log_gone_back(known, found);
+        }
+    }
+
     /// Logs an error when the stream disappears, or goes back to an earlier state. Never returns.
-    pub(super) async fn watch(mut self, nats: Nats) {
+    pub(super) async fn watch(self: Arc<Self>, nats: Nats) {
         let context = jetstream::new(nats.client.clone());
         let mut is_gone = false;
         loop {
@@ -34,8 +75,7 @@ impl ServiceStream {
             if !nats.is_connected() {
                 continue;
             }
-            // The answer may lack records that are acknowledged while it is on its way.
-            let known = self.last_record.load(Ordering::Relaxed);
+            let known = self.known();
             let stream = match context.get_stream(&self.name).await {
                 Ok(stream) => stream,
                 Err(error) => {
@@ -53,18 +93,11 @@ impl ServiceStream {
             if cluster.is_some_and(|cluster| cluster.leader.is_none()) {
                 continue;
             }
-            let found = info.state.last_sequence;
-            if found < known {
-                self.log_gone_back(known, found);
-                self.last_record.store(found, Ordering::Relaxed);
-            } else {
-                if is_gone {
-                    tracing::info!("the stream {} exists again", self.name);
-                }
-                self.last_record.fetch_max(found, Ordering::Relaxed);
+            if is_gone {
+                tracing::info!("the stream {} exists again", self.name);
+                is_gone = false;
             }
-            is_gone = false;
-            self.keys = info.state.messages;
+            self.reported(known, &info.state);
         }
     }
 
@@ -101,7 +134,7 @@ impl ServiceStream {
             "{service} has lost acknowledged writes (records lost: at least {}; keys at the last \
              look: {})",
             known - found,
-            self.keys
+            self.keys.load(Ordering::Relaxed)
         )
     }
 }

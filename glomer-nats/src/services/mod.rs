@@ -65,9 +65,12 @@
 //! The server's [documentation](https://docs.nats.io/nats-concepts/jetstream/streams) explains
 //! streams.
 //!
-//! The services look at their streams every 2 s. They log an error if a stream is gone or has gone
-//! back to an earlier record, with the number of records or timestamps that they know to be lost. They create a
-//! stream only when they start, and warn then: the service begins empty, and `lin-tso` begins at 0.
+//! The services look at their streams every 2 s, and check the position of each append. They log an
+//! error if a stream is gone or has gone back to an earlier record, with what they know to be lost. An
+//! instance notices only the loss of records that it has written or seen since it started.
+//!
+//! The services create a stream only when they start, and warn then: the service begins empty, and
+//! `lin-tso` begins at 0.
 
 mod jetstream;
 mod key;
@@ -100,7 +103,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
-use self::jetstream::{API, JetStreamLog, Opened, Read};
+use self::jetstream::{API, JetStreamLog, Read};
 use self::key::escaped;
 use self::linear::Linear;
 use self::loss::ServiceStream;
@@ -242,17 +245,19 @@ impl Services {
         let mut new = Vec::new();
         let mut watching = JoinSet::new();
         for name in SERVICES {
-            let (service, opened) = Service::open(name, nats, cluster, options).await?;
-            if opened.is_new {
+            let stream = Arc::new(ServiceStream::new(name, stream(cluster, name)));
+            let read = match name {
+                "lww-kv" => Read::AnyReplica,
+                _ => Read::Leader,
+            };
+            let subject = cluster.store(name);
+            let log =
+                JetStreamLog::open(nats.clone(), stream.clone(), subject, read, options).await?;
+            if log.is_new {
                 new.push(name);
             }
-            let stream = ServiceStream {
-                service: name,
-                name: stream(cluster, name),
-                last_record: opened.last_record,
-                keys: opened.keys,
-            };
             watching.spawn(stream.watch(nats.clone()));
+            let service = Service::new(name, log, client, options);
             let serve = Arc::new(RunningService {
                 client: client.clone(),
                 cluster: cluster.clone(),
@@ -350,28 +355,14 @@ enum Service {
 }
 
 impl Service {
-    async fn open(
-        name: &str,
-        nats: &Nats,
-        cluster: &Cluster,
-        options: &Options,
-    ) -> Result<(Service, Opened)> {
-        let read = match name {
-            "lww-kv" => Read::AnyReplica,
-            _ => Read::Leader,
-        };
-        let stream = stream(cluster, name);
-        let subject = cluster.store(name);
-        let (log, opened) =
-            JetStreamLog::open(nats.clone(), stream, subject, read, options).await?;
+    fn new(name: &str, log: JetStreamLog, client: &Client, options: &Options) -> Service {
         let timeout = Duration::from_millis(options.timeout);
-        let service = match name {
+        match name {
             "lww-kv" => Service::LastWrite(LastWrite::new(log, timeout)),
             "lin-tso" => Service::Timestamps(Timestamps::new(log, timeout)),
             // The name of an inbox is unique.
-            _ => Service::Linear(Linear::new(log, nats.client.new_inbox(), timeout)),
-        };
-        Ok((service, opened))
+            _ => Service::Linear(Linear::new(log, client.new_inbox(), timeout)),
+        }
     }
 
     /// Returns the body of the reply to a request, without `in_reply_to`.

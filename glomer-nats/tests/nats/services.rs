@@ -144,6 +144,26 @@ async fn the_services_log_lost_streams_and_new_ones() {
 }
 
 #[tokio::test]
+async fn a_stream_that_has_gone_back_is_logged_even_if_new_records_hide_it() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let running = Instances::start(1, &server.url());
+    let request = json!({"type": "ts"});
+    let timestamp = async || ask(&client, "lin-tso", &request).await.unwrap()["ts"].clone();
+    assert_eq!(timestamp().await, 0);
+    let context = jetstream::new(client.clone());
+    let name = "glomer-tested-lin-tso";
+    let stream = context.get_stream(name).await.unwrap();
+    context.delete_stream(name).await.unwrap();
+    let config = &stream.cached_info().config;
+    context.create_stream(config).await.unwrap();
+    assert_eq!(timestamp().await, 0);
+    running.0[0].prints("lin-tso has gone back from record 1 to record 0");
+}
+
+#[tokio::test]
 async fn replies_to_a_node_arrive_at_its_subject() {
     use futures_util::StreamExt;
     let Some(server) = Server::start() else {
