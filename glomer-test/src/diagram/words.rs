@@ -61,7 +61,7 @@ pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
     }
 }
 
-/// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `factor 10`.
+/// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `messages take 100 ms`.
 pub fn effect(fault: &FaultPeriod) -> Option<String> {
     changes(&fault.changes).or_else(|| fault.detail.as_ref().map(amount))
 }
@@ -92,7 +92,13 @@ pub fn nemesis_value(value: &Edn) -> String {
         (Edn::Map(entries), _) => {
             let parts = entries.iter().map(|(name, value)| {
                 let name = plain(name);
-                speed(&name, value).unwrap_or_else(|| format!("{name} {}", plain(value)))
+                match (&*name, value) {
+                    ("latency-ms", Edn::Int(ms)) => format!("messages take {ms} ms"),
+                    ("factor", Edn::Int(_) | Edn::Float(_)) => {
+                        format!("messages take {value} times as long")
+                    }
+                    _ => speed(&name, value).unwrap_or_else(|| format!("{name} {}", plain(value))),
+                }
             });
             parts.collect::<Vec<String>>().join("; ")
         }
@@ -132,7 +138,9 @@ mod tests {
 
     #[test]
     fn a_fault_is_described_with_its_number() {
-        assert_eq!(amount(&Edn::map([("factor", 10.into())])), "factor 10");
+        let slow = |name: &str| amount(&Edn::map([(name, 10.into())]));
+        assert_eq!(slow("factor"), "messages take 10 times as long");
+        assert_eq!(slow("latency-ms"), "messages take 10 ms");
         assert_eq!(amount(&0.5.into()), "each message with probability 0.5");
     }
 }
