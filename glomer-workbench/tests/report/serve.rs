@@ -228,6 +228,10 @@ fn a_request_beyond_the_limits_is_refused_and_the_server_continues() {
     assert!(answer.is_empty() || answer.contains(" 431 "), "{answer}");
 
     assert_eq!(runs(&server.ask("GET /", &cookie(60_000))).len(), 3);
+    for request in ["DELETE /", "POST /"] {
+        let answer = server.ask(request, "");
+        assert!(answer.starts_with("HTTP/1.0 405 "), "{answer}");
+    }
     let answer = server.ask("GET /", "Host: évil.example\r\n");
     assert!(answer.contains(" 403 "), "{answer}");
 }

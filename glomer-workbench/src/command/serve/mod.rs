@@ -101,10 +101,12 @@ impl Site<'_> {
             return refused(&why);
         }
         let path = percent_decode_str(request.uri().path()).decode_utf8_lossy();
-        let response = if request.method() == Method::POST {
-            self.rerun(request)
-        } else {
-            self.get(&path, request.uri().query().unwrap_or_default())
+        let response = match *request.method() {
+            Method::GET | Method::HEAD => {
+                self.get(&path, request.uri().query().unwrap_or_default())
+            }
+            Method::POST if request.uri() == WHAT_IF => self.rerun(request),
+            _ => return responses::wrong_method(),
         };
         response.unwrap_or_else(|error| failed(&path, &error))
     }
@@ -273,9 +275,6 @@ impl Site<'_> {
     /// Replays a run with a change to one message, if a page of this server asks for it. Redirects
     /// to the page that compares the two runs.
     fn rerun(&self, request: &Request) -> io::Result<Response> {
-        if request.uri() != WHAT_IF {
-            return Err(io::ErrorKind::NotFound.into());
-        }
         let form = WhatIfForm::parse(request.body());
         if let Err(why) = self.guard.check_origin(request, &form.token) {
             return Ok(refused(why));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use hyper::StatusCode;
 use hyper::header::{
-    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, X_CONTENT_TYPE_OPTIONS,
+    ALLOW, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, LOCATION, X_CONTENT_TYPE_OPTIONS,
 };
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
@@ -87,6 +87,13 @@ pub(super) fn failed(path: &str, error: &io::Error) -> Response {
 
 pub(super) fn refused(why: &str) -> Response {
     text(StatusCode::FORBIDDEN, format!("Refused: {why}.\n"))
+}
+
+pub(super) fn wrong_method() -> Response {
+    let refusal = "Refused: this address can only be read.\n".to_owned();
+    let mut response = text(StatusCode::METHOD_NOT_ALLOWED, refusal);
+    response.headers_mut().insert(ALLOW, header("GET, HEAD"));
+    response
 }
 
 fn text(status: StatusCode, text: String) -> Response {
