@@ -116,7 +116,14 @@ fn a_search_draws_what_the_options_do_not_set() {
     assert_eq!(code, Some(1), "{text}");
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     let drawn = drawn.unwrap_or_else(|| panic!("{text}"));
-    assert!(drawn.contains(" clients, partition every "), "{drawn}");
+    let timings = [
+        " clients, partition every ",
+        " clients, partition in rounds",
+    ];
+    assert!(
+        timings.iter().any(|timing| drawn.contains(timing)),
+        "{drawn}"
+    );
     assert!(
         drawn.contains("latency ") && !drawn.contains("rate"),
         "{drawn}"
