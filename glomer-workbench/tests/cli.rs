@@ -960,6 +960,10 @@ fn main() {
     let text = stderr(&test("--bin third"));
     assert!(text.contains("one of second, tiny"), "{text}");
 
+    let output = test("--example distent");
+    assert_eq!(output.status.code(), Some(255));
+    assert!(stderr(&output).contains("distant"), "{}", stderr(&output));
+
     let output = test("--package huge");
     assert_eq!(output.status.code(), Some(255));
     assert!(stderr(&output).contains("huge"), "{}", stderr(&output));

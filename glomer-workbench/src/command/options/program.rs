@@ -132,7 +132,7 @@ impl ProgramOptions {
                     package: Some(package),
                     ..self.clone()
                 }
-                .build(),
+                .build(&[]),
                 None => executable(path),
             },
             (Some(path), Some(package)) if !is_name(path) => {
@@ -142,12 +142,8 @@ impl ProgramOptions {
                      --bin is the name of a binary"
                 )))
             }
-            (None, None) => ProgramOptions {
-                package: self.example.as_deref().and_then(package_of_example),
-                ..self.clone()
-            }
-            .build(),
-            _ => self.build(),
+            (None, None) => self.build(&packages_for_example(self.example.as_deref())),
+            _ => self.build(&[]),
         }
     }
 
@@ -165,7 +161,8 @@ impl ProgramOptions {
         .collect()
     }
 
-    fn build(&self) -> io::Result<PathBuf> {
+    /// Builds the program. `packages` are further arguments that tell Cargo where to look for it.
+    fn build(&self, packages: &[String]) -> io::Result<PathBuf> {
         let mut command = cargo();
         command.args(["build", "--quiet"]);
         match std::env::var_os("GLOMER_PROFILE") {
@@ -176,7 +173,7 @@ impl ProgramOptions {
         if io::stderr().is_terminal() {
             command.args(SHOW_PROGRESS);
         }
-        command.args(self.to_args());
+        command.args(self.to_args()).args(packages);
         match (&self.example, &self.binary) {
             (None, Some(binary)) => command.args(["--bin", binary]),
             (None, None) if self.bin.is_none() => command.arg("--bins"),
@@ -332,18 +329,24 @@ fn package_of_binary(bin: &Path) -> io::Result<Option<String>> {
     Ok(names.first().map(|name| (*name).to_owned()))
 }
 
-/// Returns the package of an example that Cargo would not find by its name, because the package is not among
-/// the default members. In all other cases, Cargo finds the example or explains why it does not.
-fn package_of_example(example: &str) -> Option<String> {
-    let metadata = metadata().ok()?;
+/// Returns the arguments that select the package of an example. Without them, Cargo searches only the default members.
+fn packages_for_example(example: Option<&str>) -> Vec<String> {
+    let Ok(metadata) = metadata() else {
+        // The build then says what is wrong with the workspace.
+        return Vec::new();
+    };
     let is_example = |target: &Target| {
-        target.name == example && target.kind.iter().any(|kind| kind == "example")
+        Some(&*target.name) == example && target.kind.iter().any(|kind| kind == "example")
     };
     let mut packages: Vec<&Package> = metadata.packages.iter().collect();
     packages.retain(|package| package.targets.iter().any(is_example));
     match packages[..] {
-        [package] if !metadata.is_default(package) => Some(package.name.clone()),
-        _ => None,
+        // The build will fail, and Cargo then suggests a similar name from any package.
+        [] => vec!["--workspace".to_owned()],
+        [package] if !metadata.is_default(package) => {
+            vec!["--package".to_owned(), package.name.clone()]
+        }
+        _ => Vec::new(),
     }
 }
 
