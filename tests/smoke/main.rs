@@ -5,6 +5,7 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 const GLOMER: &str = env!("CARGO_BIN_EXE_smoke-glomer");
@@ -46,6 +47,43 @@ fn served(dir: &Path, path: &str) -> String {
     server.kill().unwrap();
     server.wait().unwrap();
     response.unwrap()
+}
+
+/// Unlike `glomer test`, Maelstrom gives a node no disk and no environment variables.
+#[test]
+fn the_broadcast_node_runs_as_maelstrom_starts_it() {
+    let requests = [
+        json!({"type": "init", "msg_id": 1, "node_id": "n0", "node_ids": ["n0"]}),
+        json!({"type": "topology", "msg_id": 2, "topology": {"n0": []}}),
+        json!({"type": "broadcast", "msg_id": 3, "message": 7}),
+        json!({"type": "read", "msg_id": 4}),
+    ];
+    let mut node = Command::new(BROADCAST)
+        .env_clear()
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut input = node.stdin.take().unwrap();
+    for body in requests {
+        writeln!(
+            input,
+            "{}",
+            json!({"src": "c1", "dest": "n0", "body": body})
+        )
+        .unwrap();
+    }
+    drop(input);
+
+    let output = node.wait_with_output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let replies: Vec<Value> = serde_json::Deserializer::from_slice(&output.stdout)
+        .into_iter()
+        .map(Result::unwrap)
+        .collect();
+    let types: Vec<&Value> = replies.iter().map(|reply| &reply["body"]["type"]).collect();
+    assert_eq!(types, ["init_ok", "topology_ok", "broadcast_ok", "read_ok"]);
+    assert_eq!(replies[3]["body"]["messages"], json!([7]));
 }
 
 #[test]
