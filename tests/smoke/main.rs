@@ -49,7 +49,7 @@ fn served(dir: &Path, path: &str) -> String {
     response.unwrap()
 }
 
-/// Unlike `glomer test`, Maelstrom gives a node no disk and no environment variables.
+/// Unlike `glomer test`, Maelstrom gives a node no disk, and sets none of Glomer's environment variables.
 #[test]
 fn the_broadcast_node_runs_as_maelstrom_starts_it() {
     let requests = [
