@@ -5,6 +5,7 @@ mod examples;
 mod logs;
 mod oracle;
 mod repeats;
+mod short_cycles;
 mod store;
 
 use glomer_checkers::history::Reader;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use adya::history::{Interner, ReadValue, Scalar};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::short_cycles::{self, Anomalies};
 use super::transactions::{Entry, Mop};
 use super::txn_history::TxnHistory;
 use super::why::{Dependency, Evidence, Sentence};
@@ -24,22 +25,24 @@ const MAX_EDGES: usize = 10_000;
 /// tells them from values. No value's notation begins like this.
 const KEY: &str = "key ";
 
-/// Returns the anomalies that an isolation level forbids. A witness rules out all of them.
+/// Returns the anomalies that an isolation level forbids: as `adya` reports them, and with short cycles.
+/// A witness rules out all of them.
 pub(super) fn check(
     txns: &TxnHistory<'_>,
     workload: adya::Workload,
     model: &str,
     searched: &Searched,
-) -> adya::Report {
+) -> (adya::Report, Anomalies) {
     let stale_reads = match searched {
         Searched::Proved => {
-            return adya::Report {
+            let report = adya::Report {
                 valid: adya::Valid::True,
                 anomaly_types: Vec::new(),
                 anomalies: BTreeMap::new(),
                 not: Vec::new(),
                 also_not: Vec::new(),
             };
+            return (report, Anomalies::new());
         }
         Searched::Refuted(refutation) => StaleReads::limited(txns, refutation.evidence.ends()),
         Searched::Open(_) => StaleReads::default(),
@@ -50,7 +53,11 @@ pub(super) fn check(
         wfr_keys: matches!(workload, adya::Workload::RwRegister),
         ..adya::Opts::default()
     };
-    adya::check(&to_history(txns, workload, stale_reads), workload, &options)
+    let check = |history: &adya::History| adya::check(history, workload, &options);
+    let history = to_history(txns, workload, stale_reads);
+    let report = check(&history);
+    let short = short_cycles::shorten(&history, &report.anomalies, check);
+    (report, short)
 }
 
 /// The reads of a key's last known state: null, or the longest list.

@@ -8,7 +8,7 @@ use super::transactions::Entry;
 use super::txn_history::TxnHistory;
 use super::why::{self, Case, Dependency, Evidence, Sentence};
 use super::witness::{Refutation, Searched};
-use super::{crossed, internal, recency, timeouts};
+use super::{crossed, internal, recency, short_cycles, timeouts};
 use crate::checker::ConsistencyModel;
 use crate::edn::Edn;
 use crate::history::Excerpt;
@@ -110,9 +110,8 @@ impl Findings {
         model: &'static str,
         searched: &Searched,
     ) -> Self {
-        let report = adya_conversion::check(txns, workload, model, searched);
-        let shown = report
-            .anomalies
+        let (report, short) = adya_conversion::check(txns, workload, model, searched);
+        let shown = short
             .iter()
             .map(|(kind, found)| (kind.clone(), found.iter().map(to_elle).collect()));
         let mut found: BTreeMap<String, Vec<Edn>> = shown.collect();
@@ -128,7 +127,7 @@ impl Findings {
                 found.entry(kind.to_owned()).or_default().extend(cases);
             }
         }
-        let cases = cases(txns, &report.anomalies, &found, &prohibited);
+        let cases = cases(txns, &short, &found, &prohibited);
         let kinds: BTreeSet<String> = found.keys().cloned().collect();
         let (not, also_not) = if kinds == before {
             (
@@ -144,6 +143,16 @@ impl Findings {
             (false, true) => Validity::Unknown,
             (false, false) => Validity::False,
         };
+
+        // Reasons always have short cycles. The results keep Elle's, unless those miss an anomaly.
+        if short.keys().all(|kind| report.anomalies.contains_key(kind)) {
+            for (kind, cycles) in &report.anomalies {
+                if short_cycles::order(kind).is_some() {
+                    found.insert(kind.clone(), cycles.iter().map(to_elle).collect());
+                }
+            }
+        }
+
         let unchecked = prohibited.is_empty().then_some(model);
         if unchecked.is_some() {
             valid = valid.max(Validity::Unknown);

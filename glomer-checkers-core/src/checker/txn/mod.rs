@@ -23,8 +23,9 @@
 //!
 //! If no write succeeded, the history is inconclusive.
 //!
-//! One thing differs from Elle's results: the steps of a cycle contain their type and reason
-//! (`:why`) in words, where Elle prints indices of transactions.
+//! Two things differ from Elle's results. The steps of a cycle contain their type and reason
+//! (`:why`) in words, where Elle prints indices of transactions. And if the [short form](short_cycles)
+//! of a cycle shows an anomaly that Elle does not name, the results have the short cycles.
 
 mod adya_conversion;
 mod clean;
@@ -37,6 +38,7 @@ mod meaning;
 mod recency;
 mod registers;
 mod sessions;
+mod short_cycles;
 mod timeouts;
 mod transactions;
 mod txn_history;
