@@ -24,7 +24,7 @@ pub use self::retry::Backoff;
 pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
-use crate::core::{Actor, Core, Fatal, RequestHeader, Task, WHOLE};
+use crate::core::{Actor, Core, Fatal, Origin, OriginKind, RequestHeader, Task, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
@@ -408,11 +408,14 @@ impl Context {
     #[track_caller]
     pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
         let location = std::panic::Location::caller();
-        let what = format!("task spawned at {}:{}", location.file(), location.line());
         self.core.tasks.spawn(Task {
             future: Box::pin(future),
             request: None,
-            what,
+            origin: Origin {
+                kind: OriginKind::Task,
+                file: location.file(),
+                line: location.line(),
+            },
         });
     }
 

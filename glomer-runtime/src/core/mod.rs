@@ -11,6 +11,7 @@ mod fatal;
 mod held;
 mod identity;
 mod life;
+mod origin;
 mod output;
 mod records;
 mod request;
@@ -41,6 +42,7 @@ pub(crate) use self::fatal::Fatal;
 use self::held::{HeldMessages, MAX_HELD_BYTES};
 pub(crate) use self::identity::Identity;
 use self::life::Life;
+pub(crate) use self::origin::{Origin, OriginKind};
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
 use self::records::Records;
 pub(crate) use self::request::RequestHeader;
@@ -211,7 +213,8 @@ impl Core {
     /// Puts back a task that still waits. If it keeps waking itself, warns at any level but `off`.
     pub(crate) fn park(&self, running: tasks::RunningTask) {
         if self.tasks.note_self_waking(&running) && self.log_level.get() > Level::Off {
-            self.records.push(self_waking::record(&running.task.what));
+            self.records
+                .push(self_waking::record(&running.task.origin.to_string()));
         }
         self.tasks.park(running);
     }

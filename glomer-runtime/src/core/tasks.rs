@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{self, Poll, Wake, Waker};
 
+use super::origin::Origin;
 use super::request::RequestHeader;
 use crate::log::self_waking::SELF_WAKES;
 
@@ -17,8 +18,7 @@ pub(crate) struct Task {
     pub(crate) future: Pin<Box<dyn Future<Output = ()>>>,
     /// The request to which the task replies when it completes.
     pub(crate) request: Option<Rc<RequestHeader>>,
-    /// Its description in messages for people.
-    pub(crate) what: String,
+    pub(crate) origin: Origin,
 }
 
 impl Task {
@@ -35,8 +35,8 @@ pub(crate) struct Tasks {
     step_start: Cell<u64>,
     /// Whether the node is gone.
     is_closed: Cell<bool>,
-    /// The descriptions of the tasks that were found to keep waking themselves.
-    self_waking: RefCell<BTreeSet<String>>,
+    /// The functions whose tasks were found to keep waking themselves.
+    self_waking: RefCell<BTreeSet<Origin>>,
 }
 
 #[derive(Default)]
@@ -218,10 +218,7 @@ impl Tasks {
     /// Returns true for the first task of each function that keeps waking itself.
     pub(super) fn note_self_waking(&self, running: &RunningTask) -> bool {
         running.waker.self_wakes.load(Ordering::Relaxed) == SELF_WAKES
-            && self
-                .self_waking
-                .borrow_mut()
-                .insert(running.task.what.clone())
+            && self.self_waking.borrow_mut().insert(running.task.origin)
     }
 
     /// Puts back a task that still waits.

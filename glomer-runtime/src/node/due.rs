@@ -116,6 +116,7 @@ impl<S: 'static> Node<S> {
                 .trace
                 .add(|| TraceEvent::Poll(running.number() as usize));
             let is_init = self.core.life.init_task.get() == Some(running.number());
+            let origin = running.task.origin;
             let step = || {
                 let progress = running.poll();
                 if !is_init {
@@ -130,13 +131,14 @@ impl<S: 'static> Node<S> {
                 Err(report) => {
                     let task = running.task;
                     let request = task.request.as_deref();
-                    self.panicked(&task.what, &report, request);
+                    self.panicked(&task.origin, &report, request);
                     if is_init {
-                        let error = Error::crash(format!("{} panicked", task.what));
+                        let error = Error::crash(format!("{} panicked", task.origin));
                         self.core.init_ended(Some(error));
                     }
                 }
             }
+            self.note_step(|| Some(origin));
         }
     }
 }

@@ -103,6 +103,7 @@ impl<S: 'static> Node<S> {
                 self.registry.react(&self.context, &self.states);
             });
         }
+        self.note_step(|| Some(self.registry.inits.last()?.function.origin()));
         self.start_computed_periods();
     }
 }

@@ -1,6 +1,8 @@
 //! A node without I/O: lines and the time go in, messages and the next deadline come out.
 
 mod due;
+pub(crate) mod follow;
+pub(crate) mod holdings;
 mod init;
 mod periodic;
 mod role;
@@ -19,12 +21,14 @@ pub use self::trigger::FiredTimer;
 pub(crate) use self::trigger::Trigger;
 
 use std::any::Any;
+use std::cell::RefCell;
 use std::fmt;
 use std::marker::PhantomData;
 use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
+use self::follow::Following;
 use self::periodic::Schedule;
 use self::role::ChooseRole;
 use crate::context::{Context, Shared};
@@ -37,6 +41,9 @@ use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table, w
 /// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
 const MAX_POLLS: usize = 1024;
+
+/// The length after which [`Node::state_text`] truncates a state.
+const MAX_STATE_BYTES: usize = 16 << 10;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
 pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the state \
@@ -124,6 +131,8 @@ pub struct Node<S: 'static> {
     names: Option<Rc<[String]>>,
     /// The timers that ran; `None` unless the driver asked for them.
     recorded_timers: Option<Vec<FiredTimer>>,
+    /// `None` unless the driver follows markers.
+    following: Option<Box<RefCell<Following>>>,
 }
 
 type MakeState = Box<dyn FnMut(&Init) -> Box<dyn AnyShared>>;
@@ -241,6 +250,7 @@ impl<S: 'static> Node<S> {
             room: Room::default(),
             names: None,
             recorded_timers: None,
+            following: None,
         }
     }
 
@@ -433,6 +443,7 @@ impl<S: 'static> Node<S> {
         }
         self.lines += 1;
         self.core.trace.add(|| TraceEvent::Line(self.lines));
+        self.note_line(Some(line));
         let mut envelope = self.room.enter();
         match envelope.read(line) {
             Ok(()) => {
@@ -452,6 +463,7 @@ impl<S: 'static> Node<S> {
         self.room.leave(envelope);
         let mut polls = MAX_POLLS;
         self.run_tasks(&mut polls);
+        self.note_line(None);
     }
 
     /// Like [`end`](Self::end), with an explicit time.
@@ -579,7 +591,8 @@ impl<S: 'static> Node<S> {
     ///
     /// If the state is [borrowed](Shared::with).
     pub fn state_text(&self) -> Option<String> {
-        self.registry.show(&**self.states.first()?)
+        let shown = self.registry.show(&**self.states.first()?, MAX_STATE_BYTES);
+        Some(shown?.text)
     }
 
     /// Passes the contents of the disk to `look`, including writes that are still in the output.

@@ -68,6 +68,7 @@ impl<S: 'static> Node<S> {
             function.call(&self.context, &*self.states[scope], last_run);
             self.registry.react(&self.context, &self.states);
         });
+        self.note_step(|| Some(function.origin()));
         // The run may have changed its period.
         if function.fixed_period().is_none() {
             self.schedule_computed(index, due);

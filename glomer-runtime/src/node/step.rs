@@ -33,6 +33,7 @@ impl<S: 'static> Node<S> {
                     function.call(context, &*self.states[handler.scope], body);
                     self.registry.react(context, &self.states);
                 });
+                self.note_step(|| Some(function.origin()));
             }
             Err(error) => self.core.reply_with_error(&self.context.request, &error),
         }

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use serde::de::DeserializeOwned;
 
+use super::erased::{AnyEvery, AnyHandler};
 use crate::context::{Context, Shared};
 use crate::core::{Core, MAX_WAITING, MAX_WAITING_BYTES, RequestHeader, Task};
 use crate::message::decode::decode;
@@ -18,8 +19,7 @@ pub struct Call<'a, S: 'static> {
     pub(crate) core: &'a Rc<Core>,
     pub(crate) context: &'a Context,
     pub(crate) state: &'a Shared<S>,
-    /// The name and the position of the handler.
-    pub(crate) function: &'a dyn fmt::Display,
+    pub(crate) function: &'a dyn AnyHandler,
     pub(crate) is_init: bool,
     pub(crate) body: &'a RawBody<'a>,
 }
@@ -173,11 +173,10 @@ impl<S, M, T: 'static> Typed<'_, S, M, T> {
                 (self.send_reply)(&core, &request, output);
             }
         };
-        let what = call.function.to_string();
         let number = call.core.tasks.spawn(Task {
             future: Box::pin(replying),
             request: Some(request),
-            what,
+            origin: call.function.origin(),
         });
         if call.is_init {
             call.core.life.init_task.set(Some(number));
@@ -190,8 +189,7 @@ pub struct Tick<'a, S: 'static> {
     pub(crate) core: &'a Rc<Core>,
     pub(crate) context: &'a Context,
     pub(crate) state: &'a Shared<S>,
-    /// The name and the position of the function.
-    pub(crate) function: &'a dyn fmt::Display,
+    pub(crate) function: &'a dyn AnyEvery,
     /// The task of the previous run, if that waited.
     pub(crate) last_run: &'a Cell<Option<u64>>,
 }
@@ -246,11 +244,10 @@ impl<S> Tick<'_, S> {
         F: Future<Output = ()> + 'static,
     {
         let future = f(self.state.clone(), self.context.clone());
-        let what = self.function.to_string();
         self.core.tasks.spawn(Task {
             future: Box::pin(future),
             request: None,
-            what,
+            origin: self.function.origin(),
         })
     }
 }

@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, Project, React, Registration, Table};
+use super::shown::Shown;
 use crate::context::Context;
 use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
 use crate::message::{Init, Message};
@@ -248,17 +249,17 @@ impl Registry {
     }
 
     /// Returns the state as text, or `None` if it is neither `Debug` nor `Serialize`.
-    pub(crate) fn show(&self, state: &dyn Any) -> Option<String> {
+    pub(crate) fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
         if let Some(table) = self.table {
-            return table.show.show(state);
+            return table.show.show(state, limit);
         }
         // Without a table, there are no parts, so all functions have this state.
         let mut handlers = self.handlers.values().chain(&self.inits);
-        let by_handler = handlers.find_map(|handler| handler.function.show(state));
+        let by_handler = handlers.find_map(|handler| handler.function.show(state, limit));
         by_handler.or_else(|| {
             self.every
                 .iter()
-                .find_map(|periodic| periodic.function.show(state))
+                .find_map(|periodic| periodic.function.show(state, limit))
         })
     }
 

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use super::call::{Call, Tick};
 use super::function::{Every, Handler, Period, Senders};
-use super::shown::{Show, text};
+use super::shown::{Show, Shown, text};
 use crate::context::{Context, Shared};
+use crate::core::Origin;
 use crate::message::read::RawBody;
 use crate::message::{Error, Init, Message};
 
@@ -64,13 +65,19 @@ impl<S: 'static> AnyShared for Shared<S> {
 
 /// A [`Handler`] with any state type.
 pub(crate) trait AnyHandler: Display + Sync {
+    fn origin(&self) -> Origin;
+
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>);
 
     /// Returns the state as text, or `None` if its type has no way.
-    fn show(&self, state: &dyn Any) -> Option<String>;
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown>;
 }
 
 impl<S> AnyHandler for Handler<S> {
+    fn origin(&self) -> Origin {
+        Handler::origin(self)
+    }
+
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>) {
         context.request.function.set(Some(self));
         if self.from != Senders::Any
@@ -88,8 +95,8 @@ impl<S> AnyHandler for Handler<S> {
         });
     }
 
-    fn show(&self, state: &dyn Any) -> Option<String> {
-        self.show.map(|show| shown(state, show))
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
+        self.show.map(|show| shown(state, show, limit))
     }
 }
 
@@ -108,6 +115,8 @@ fn check_sender(context: &Context, from: Senders, message: &str) -> Result<(), E
 
 /// An [`Every`] with any state type.
 pub(crate) trait AnyEvery: Display + Sync {
+    fn origin(&self) -> Origin;
+
     /// Returns the period if it is a literal without jitter.
     fn fixed_period(&self) -> Option<Duration>;
 
@@ -117,10 +126,14 @@ pub(crate) trait AnyEvery: Display + Sync {
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>);
 
     /// Returns the state as text, or `None` if its type has no way.
-    fn show(&self, state: &dyn Any) -> Option<String>;
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown>;
 }
 
 impl<S> AnyEvery for Every<S> {
+    fn origin(&self) -> Origin {
+        Every::origin(self)
+    }
+
     fn fixed_period(&self) -> Option<Duration> {
         match self.period {
             Period::Fixed(period) => Some(period),
@@ -146,20 +159,20 @@ impl<S> AnyEvery for Every<S> {
         });
     }
 
-    fn show(&self, state: &dyn Any) -> Option<String> {
-        self.show.map(|show| shown(state, show))
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
+        self.show.map(|show| shown(state, show, limit))
     }
 }
 
 /// The way to show a state of any type.
 pub(crate) trait AnyShow: Sync {
     /// Returns the state as text, or `None` if it is neither `Debug` nor `Serialize`.
-    fn show(&self, state: &dyn Any) -> Option<String>;
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown>;
 }
 
 impl<S: 'static> AnyShow for Option<Show<S>> {
-    fn show(&self, state: &dyn Any) -> Option<String> {
-        self.map(|show| shown(state, show))
+    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
+        self.map(|show| shown(state, show, limit))
     }
 }
 
@@ -168,6 +181,6 @@ pub(super) fn typed<S: 'static>(state: &dyn Any) -> &Shared<S> {
     state.expect("a node has only the functions of its state type")
 }
 
-fn shown<S: 'static>(state: &dyn Any, show: Show<S>) -> String {
-    typed(state).read(|state| text(&|text| show(state, text)))
+fn shown<S: 'static>(state: &dyn Any, show: Show<S>, limit: usize) -> Shown {
+    typed(state).read(|state| text(&|text| show(state, text), limit))
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::call::{Call, Tick};
 use super::shown::Show;
+use crate::core::{Origin, OriginKind};
 
 /// The position of a function in the source code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,9 +72,17 @@ pub struct Handler<S: 'static> {
     pub run: fn(Call<'_, S>),
 }
 
+impl<S> Handler<S> {
+    pub(super) fn origin(&self) -> Origin {
+        let Location { file, line } = self.location;
+        let kind = OriginKind::Handler(self.name);
+        Origin { kind, file, line }
+    }
+}
+
 impl<S> fmt::Display for Handler<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "handler `{}` at {}", self.name, self.location)
+        self.origin().fmt(f)
     }
 }
 
@@ -99,9 +108,17 @@ pub struct Every<S: 'static> {
     pub run: fn(Tick<'_, S>),
 }
 
+impl<S> Every<S> {
+    pub(super) fn origin(&self) -> Origin {
+        let Location { file, line } = self.location;
+        let kind = OriginKind::Periodic(self.name);
+        Origin { kind, file, line }
+    }
+}
+
 impl<S> fmt::Display for Every<S> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` at {}", self.name, self.location)
+        self.origin().fmt(f)
     }
 }
 

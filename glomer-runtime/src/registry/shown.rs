@@ -50,14 +50,21 @@ macro_rules! __as_text {
     }};
 }
 
-/// The maximum length of the text of a state, in bytes.
-const LIMIT: usize = 16 * 1024;
+/// A state as text.
+pub(crate) struct Shown {
+    pub(crate) text: String,
+    pub(crate) is_truncated: bool,
+}
 
-/// Returns a state as text. A longer text ends with `…`.
-pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
-    let mut text = Text::default();
+/// Returns a state as text. After `limit` bytes, the text ends with `…`.
+pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>, limit: usize) -> Shown {
+    let mut text = Text {
+        limit,
+        ..Text::default()
+    };
     let shown = panic::catch(|| show(&mut text));
     let mut said = text.start();
+    let is_truncated = !matches!(shown, Ok(Ok(())));
     match shown {
         Ok(Ok(())) => {}
         Ok(Err(_)) if text.is_truncated => said.push('…'),
@@ -67,13 +74,17 @@ pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>) -> String {
             said += &format!("… ({report})");
         }
     }
-    said
+    Shown {
+        text: said,
+        is_truncated,
+    }
 }
 
 /// The beginning of a string. It accepts no more than that, so that a large state takes no longer.
 #[derive(Default)]
 struct Text {
     bytes: Vec<u8>,
+    limit: usize,
     is_truncated: bool,
 }
 
@@ -90,7 +101,7 @@ impl Text {
 
 impl Write for Text {
     fn write(&mut self, more: &[u8]) -> io::Result<usize> {
-        let taken = more.len().min(LIMIT - self.bytes.len());
+        let taken = more.len().min(self.limit - self.bytes.len());
         self.bytes.extend_from_slice(&more[..taken]);
         self.is_truncated |= taken < more.len();
         Ok(taken)

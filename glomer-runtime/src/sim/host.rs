@@ -8,6 +8,7 @@ use super::program::Program;
 use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output, TraceEvent};
 use crate::line_limit;
 use crate::log::{Level, Record};
+use crate::node::follow::FollowedTurn;
 use crate::node::{AnyNode, DueTimers, FiredTimer, OVER, StateBudget, StateChanges, Trigger};
 use crate::registry::{StartError, StateType};
 use crate::rng::Rng;
@@ -701,6 +702,12 @@ pub trait HostExt {
     /// Takes the new events of a traced node.
     fn take_trace(&mut self, node: usize) -> Vec<TraceEvent>;
 
+    /// Lets a running node follow these markers. Without markers, the node stops following.
+    fn follow(&mut self, node: usize, markers: &[u64]);
+
+    /// Takes what a node has seen of its markers.
+    fn take_followed(&mut self, node: usize) -> Option<FollowedTurn>;
+
     /// Returns the states of up to five nodes as text, each truncated to 16,384 characters, with their names. The
     /// states of the `first` nodes come first. Of more nodes, those with different states take precedence.
     fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)>;
@@ -733,6 +740,16 @@ impl HostExt for Host {
     fn take_trace(&mut self, node: usize) -> Vec<TraceEvent> {
         let running = self.members[node].node.as_ref();
         running.map(AnyNode::take_trace).unwrap_or_default()
+    }
+
+    fn follow(&mut self, node: usize, markers: &[u64]) {
+        if let Some(running) = &mut self.members[node].node {
+            running.follow(markers);
+        }
+    }
+
+    fn take_followed(&mut self, node: usize) -> Option<FollowedTurn> {
+        self.members[node].node.as_mut()?.take_followed()
     }
 
     fn take_timers(&mut self, node: usize) -> Vec<FiredTimer> {

@@ -16,6 +16,7 @@ use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::core::{Cases, Choices, Chooser, Chosen};
 use crate::log::excerpt;
 use crate::node::AnyNode;
+use crate::node::follow::FollowedTurn;
 use crate::node::{FiredTimer, StateBudget, StateChanges};
 
 /// The sender of turns.
@@ -46,6 +47,8 @@ struct TurnBody<'a> {
     choose: Chooser,
     #[serde(default)]
     sync: bool,
+    #[serde(default)]
+    follow: Vec<u64>,
 }
 
 impl<'a> Turn<'a> {
@@ -113,6 +116,9 @@ struct DoneBody<'a> {
     /// The options that the node asked for first in this turn.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     chosen: BTreeMap<String, Chosen>,
+    /// What the node saw of the markers that the clock named for this turn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    followed: Option<FollowedTurn>,
 }
 
 /// Runs the node turn by turn until the input ends.
@@ -156,6 +162,7 @@ pub(super) fn serve(
             messages,
             ..
         } = turn.body;
+        node.follow(&turn.body.follow);
         now = now.max(Duration::from_nanos(nanos).saturating_sub(greeting.origin));
         let mut handled = 0;
         node.begin(now);
@@ -201,6 +208,7 @@ pub(super) fn serve(
                 timeouts,
                 sometimes: cases.take(),
                 chosen,
+                followed: node.take_followed(),
             },
         };
         serde_json::to_writer(&mut lines, &done)?;

@@ -1,0 +1,160 @@
+//! Looks for markers after each step of a node, for the trail of a write.
+//!
+//! A marker is an unmistakable number that a replay sends in place of a client's value. Only that replay runs
+//! this code. So it must create no standard hash table, which would shift the seeded keys of the node's tables.
+
+use std::cell::RefCell;
+
+use serde::{Deserialize, Serialize};
+
+use super::Node;
+use super::holdings::{Holdings, occurrences};
+use crate::core::{Contents, Origin, OriginKind, Write};
+use crate::message::is_client;
+
+/// The length after which a state is truncated.
+const MAX_STATE_BYTES: usize = 1 << 20;
+
+/// What a node saw of the markers during a turn. Each list of holdings has the order of the markers.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FollowedTurn {
+    /// The holdings before the turn, if the node did not follow the markers until then.
+    pub before: Option<Vec<Holdings>>,
+    /// The steps, in order.
+    pub steps: Vec<FollowedStep>,
+    /// The length of the text that the node searched, by which the driver limits the cost.
+    pub bytes: usize,
+}
+
+/// One call of a function, or one poll of a task.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FollowedStep {
+    /// The function that ran, if it is known.
+    pub function: Option<SourceFunction>,
+    /// The `id` of the message that the node was handling.
+    pub message: Option<u64>,
+    /// The clients to which the step sent a message.
+    pub clients: Vec<String>,
+    /// The holdings after the step, if they have changed.
+    pub holdings: Option<Vec<Holdings>>,
+}
+
+/// A handler, a periodic function or a spawned task.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SourceFunction {
+    /// `None` for a spawned task.
+    pub name: Option<String>,
+    /// The file and the line, such as `src/main.rs:12`.
+    pub location: String,
+}
+
+impl SourceFunction {
+    fn new(Origin { kind, file, line }: Origin) -> SourceFunction {
+        let name = match kind {
+            OriginKind::Handler(name) | OriginKind::Periodic(name) => Some(name.to_owned()),
+            OriginKind::Task => None,
+        };
+        let location = format!("{file}:{line}");
+        SourceFunction { name, location }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Following {
+    markers: Vec<String>,
+    message: Option<u64>,
+    holdings: Option<Vec<Holdings>>,
+    turn: FollowedTurn,
+}
+
+impl<S: 'static> Node<S> {
+    /// Starts or continues to follow markers. Without markers, stops.
+    pub(crate) fn follow(&mut self, markers: &[u64]) {
+        if markers.is_empty() {
+            self.following = None;
+        } else if self.following.is_none() {
+            let mut following = Following {
+                markers: markers.iter().map(u64::to_string).collect(),
+                ..Following::default()
+            };
+            following.turn.before = self.changed_holdings(&mut following);
+            self.following = Some(Box::new(RefCell::new(following)));
+        }
+    }
+
+    /// Takes what the node has seen since the last call, if it follows markers.
+    pub(crate) fn take_followed(&mut self) -> Option<FollowedTurn> {
+        Some(std::mem::take(&mut self.following.as_mut()?.get_mut().turn))
+    }
+
+    /// Notes the line that causes the next steps.
+    #[inline]
+    pub(super) fn note_line(&mut self, line: Option<&[u8]>) {
+        if let Some(following) = &mut self.following {
+            following.get_mut().message = line.and_then(message_id);
+        }
+    }
+
+    /// Notes the step that has just ended.
+    #[inline]
+    pub(super) fn note_step(&self, origin: impl FnOnce() -> Option<Origin>) {
+        if let Some(following) = &self.following {
+            self.add_step(&mut following.borrow_mut(), origin());
+        }
+    }
+
+    #[cold]
+    fn add_step(&self, following: &mut Following, origin: Option<Origin>) {
+        let holdings = self.changed_holdings(following);
+        let output = self.core.output.borrow();
+        let replies = output.step_messages().filter(|sent| is_client(sent.dest));
+        following.turn.steps.push(FollowedStep {
+            function: origin.map(SourceFunction::new),
+            message: following.message,
+            clients: replies.map(|sent| sent.dest.to_owned()).collect(),
+            holdings,
+        });
+    }
+
+    fn changed_holdings(&self, following: &mut Following) -> Option<Vec<Holdings>> {
+        // A node that is still reading its disk has not lost what it lacks.
+        if !self.core.life.is_ready.get() {
+            return None;
+        }
+        let state = self
+            .registry
+            .show(&**self.states.first()?, MAX_STATE_BYTES)?;
+        following.turn.bytes += state.text.len() + self.disk(Contents::size).unwrap_or(0);
+
+        let holdings = following.markers.iter().map(|marker| Holdings {
+            disk: self.disk(|disk| copies_on(disk, marker)).unwrap_or(0),
+            ..Holdings::in_state(&state.text, state.is_truncated, marker)
+        });
+        let holdings = Some(holdings.collect());
+        if holdings == following.holdings {
+            return None;
+        }
+        following.holdings.clone_from(&holdings);
+        holdings
+    }
+}
+
+fn copies_on(disk: &Contents, marker: &str) -> usize {
+    let count = |text| occurrences(text, marker).count();
+    let copies = disk.writes().map(|write| match write {
+        Write::Put { key, value } => count(key) + count(value),
+        Write::Append { entry, .. } => count(entry),
+        Write::Remove { .. } | Write::Cut { .. } => 0,
+    });
+    copies.sum()
+}
+
+fn message_id(line: &[u8]) -> Option<u64> {
+    #[derive(Deserialize)]
+    struct Numbered {
+        id: u64,
+    }
+    Some(serde_json::from_slice::<Numbered>(line).ok()?.id)
+}
