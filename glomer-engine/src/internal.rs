@@ -11,7 +11,7 @@ pub use crate::faults::schedule_check::open_schedule;
 pub use crate::workloads::answer::Answer;
 pub use crate::workloads::cast::SettingExt;
 pub use crate::workloads::erased::AnyWorkload;
-pub use crate::workloads::experiment::{Experiment, MessageOnLink};
+pub use crate::workloads::experiment::{Experiment, Follow, MessageOnLink};
 pub use crate::workloads::known::Workloads;
 pub use crate::workloads::recheck::Recheck;
 

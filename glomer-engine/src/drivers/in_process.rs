@@ -1,6 +1,6 @@
 //! Glomer nodes in this process, in virtual time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget, is_self_waking};
@@ -19,6 +19,7 @@ use super::unhandled::UnhandledErrors;
 use super::virtual_time::{Outlet, VirtualNodes, drive};
 use crate::engine::journal::Causes;
 use crate::engine::problem::{Problem, ProblemKind};
+use crate::engine::sightings::Lookout;
 use crate::engine::{CrashDetails, Engine};
 use crate::faults::plan::Plan;
 
@@ -260,6 +261,9 @@ impl VirtualNodes for InProcess<'_> {
         for (node, crash) in self.killed.drain(..) {
             self.crashes.push((now, node, crash));
         }
+        if let Some(lookout) = outlet.lookout() {
+            self.follow_markers(now, lookout);
+        }
         // The same order as in each turn of a `Node`.
         self.turns.sort_by_key(|(node, _)| *node);
         let mut nodes: Vec<usize> = Vec::new();
@@ -310,6 +314,22 @@ impl VirtualNodes for InProcess<'_> {
 }
 
 impl InProcess<'_> {
+    /// Tells the nodes of this round which markers to follow.
+    fn follow_markers(&mut self, now: Duration, mut lookout: Lookout<'_>) {
+        let receivers = self.turns.iter().map(|(node, _)| *node);
+        for node in BTreeSet::from_iter(receivers.chain(self.host.due(now))) {
+            // A node that a fault has resumed has taken its steps already.
+            self.take_followed(node, &mut lookout);
+            self.host.follow(node, lookout.begin_turn(node));
+        }
+    }
+
+    fn take_followed(&mut self, node: usize, lookout: &mut Lookout<'_>) {
+        if let Some(turn) = self.host.take_followed(node) {
+            lookout.add_turn(node, turn);
+        }
+    }
+
     /// Checks all invariants after a turn of a node.
     fn check_invariants(&mut self, now: Duration, node: usize) -> Result<(), Box<Problem>> {
         let Err(violation) = self.host.check_invariants(now, node) else {
@@ -344,6 +364,9 @@ impl InProcess<'_> {
             if let Some(tracer) = self.tracers.get_mut(&node) {
                 self.causes.ignored.extend(tracer.read(events, timers));
             }
+        }
+        if let Some(mut lookout) = outlet.lookout() {
+            self.take_followed(node, &mut lookout);
         }
         let was_running = self.host.is_running(node);
         self.host.swap_output(now, node, &mut self.output);

@@ -7,6 +7,7 @@ use glomer_runtime::internal::World;
 use glomer_runtime::sim::{Health, Latency, NodeStep};
 
 use crate::engine::problem::{Problem, ProblemKind};
+use crate::engine::sightings::{Lookout, Seen};
 use crate::engine::{Action, CrashDetails, Engine, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
@@ -109,6 +110,12 @@ impl Outlet<'_> {
     /// Notes that a node has changed its files.
     pub fn note_change(&mut self, node: usize, step: NodeStep) {
         self.engine.note_step(self.now, node, step);
+    }
+
+    /// Returns what takes the sightings of markers, if the run follows any.
+    #[inline]
+    pub fn lookout(&mut self) -> Option<Lookout<'_>> {
+        self.engine.lookout(self.now)
     }
 
     /// Returns whether a node must not take another step for now, because a kill may come. The engine withholds
@@ -263,6 +270,9 @@ fn complete_crashes(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Dur
 fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, action: Action) {
     match action {
         Action::Spawn(node) => {
+            if let Some(mut lookout) = engine.lookout(now) {
+                lookout.add(node, Seen::Restart);
+            }
             if let Err(problem) = nodes.start(now, node) {
                 engine.failed(node, problem);
             }

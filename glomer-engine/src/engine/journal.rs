@@ -17,6 +17,7 @@ use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
+use super::sightings::Sightings;
 use super::stderr::Stderr;
 use crate::faults::period::FaultPeriod;
 
@@ -183,6 +184,9 @@ pub struct Journal {
     /// What the logs of processes show.
     #[doc(hidden)]
     pub stderr: Stderr,
+    /// Where a replay saw its markers.
+    #[doc(hidden)]
+    pub sightings: Sightings,
     crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.

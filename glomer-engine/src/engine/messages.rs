@@ -138,6 +138,9 @@ impl Engine {
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
+        if let Some(follow) = &self.plan.setting.experiment.follow {
+            self.plan.workload.mark(&mut body, &follow.markers);
+        }
         let body = body.to_string();
         self.allowance.add_request(&body);
         self.send(now, client, self.address(node), body.into());
@@ -243,7 +246,10 @@ impl Engine {
             }
             Role::Client => {
                 self.record_end(now, EventKind::Recv, &passage);
-                let body = passage.message;
+                let body = match &self.plan.setting.experiment.follow {
+                    Some(follow) => follow.markers.unmark(&passage.message).into(),
+                    None => passage.message,
+                };
                 let Some(owner) = self.clients.waiting(dest) else {
                     return self.note_stray_reply(now, dest, &body);
                 };

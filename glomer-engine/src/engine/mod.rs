@@ -27,6 +27,7 @@ pub mod problem;
 mod replay_clock;
 mod replies;
 mod retries;
+pub mod sightings;
 pub mod stderr;
 mod steps;
 mod storm;

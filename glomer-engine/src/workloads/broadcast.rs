@@ -12,8 +12,8 @@ use super::readback::{Readback, SetReads};
 use super::topology::Neighbours;
 use super::unique_numbers::UniqueNumbers;
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
-    TypedHistory, Workload, take,
+    Client, Errors, FinalContext, FinalStep, KeyAccess, Markers, OpContext, Operation, ReplyForm,
+    Setting, Shape, TypedHistory, Workload, take,
 };
 
 const TOPOLOGY_OK: ReplyForm = ReplyForm {
@@ -107,6 +107,14 @@ impl Workload for Broadcast {
             Op::Broadcast(_) => Errors::Definite,
             Op::Read => Errors::Harmless,
         }
+    }
+
+    fn key_accesses(op: &Op, output: Option<&Edn>) -> Vec<KeyAccess> {
+        vec![KeyAccess::to_set(added(op), output)]
+    }
+
+    fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+        markers.mark(body, None, "/message");
     }
 
     fn check(&self, history: &TypedHistory<Op, Edn>) -> Verdict {

@@ -7,15 +7,16 @@ use std::sync::Arc;
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::TypedHistory;
-use glomer_checkers_core::history::{History, Op};
+use glomer_checkers_core::history::{History, Op, OpType};
 use glomer_checkers_core::internal::{TypedHistoryExt, objects};
 use glomer_checkers_core::verdict::Verdict;
+use serde_json::Value;
 
 use super::answer::Answer;
 use super::cast::SettingExt;
 use super::recheck::{Recheck, TypedRecheck};
 use super::run::{TypedRun, WorkloadRun};
-use super::{Notation, NotedOp, Setting, Workload};
+use super::{KeyAccess, Markers, Notation, NotedOp, NotedOutput, Setting, Workload};
 
 /// A workload of any type.
 #[derive(Clone)]
@@ -37,6 +38,8 @@ trait Erased: Any + Send + Sync {
     fn value_fields(&self) -> &'static [&'static str];
     fn can_read(&self, operation: &Notation) -> Result<(), String>;
     fn keys(&self, operation: &Notation) -> Vec<Edn>;
+    fn accesses(&self, invoked: &Op, completed: Option<&Op>) -> Vec<KeyAccess>;
+    fn mark(&self, request: &mut Value, markers: &Markers);
     fn examines(&self, operation: &Notation, code: u32) -> bool;
     fn dependencies(&self, operations: &[(usize, Notation)]) -> Vec<Option<usize>>;
 }
@@ -154,6 +157,16 @@ impl AnyWorkload {
         self.0.keys(&notation(invoked))
     }
 
+    /// Returns the values that an operation of a history writes and reads, if the workload names them.
+    #[doc(hidden)]
+    pub fn accesses(&self, invoked: &Op, completed: Option<&Op>) -> Vec<KeyAccess> {
+        self.0.accesses(invoked, completed)
+    }
+
+    pub(crate) fn mark(&self, request: &mut Value, markers: &Markers) {
+        self.0.mark(request, markers);
+    }
+
     /// Returns the answer to an operation, which may lack its completion.
     #[doc(hidden)]
     pub fn answer(&self, invoked: &Op, completed: Option<&Op>) -> Answer {
@@ -260,6 +273,17 @@ impl<W: Workload> Erased for W {
 
     fn keys(&self, operation: &Notation) -> Vec<Edn> {
         W::Op::read(operation).map_or(Vec::new(), |op| W::keys_of(&op))
+    }
+
+    fn accesses(&self, invoked: &Op, completed: Option<&Op>) -> Vec<KeyAccess> {
+        let succeeded = completed.filter(|entry| entry.kind == OpType::Ok);
+        let output = succeeded.and_then(|entry| W::Output::told(entry).ok()?);
+        W::Op::read(&notation(invoked))
+            .map_or(Vec::new(), |op| W::key_accesses(&op, output.as_ref()))
+    }
+
+    fn mark(&self, request: &mut Value, markers: &Markers) {
+        W::mark_request(request, markers);
     }
 
     fn examines(&self, operation: &Notation, code: u32) -> bool {

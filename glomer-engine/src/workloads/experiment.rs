@@ -1,12 +1,31 @@
-//! The changes with which a failing run is repeated, to find out whether an event caused its failure.
+//! The changes with which a failing run is repeated, to find out what caused its failure.
 
-/// The events that a run in virtual time leaves out. The default changes nothing.
+use std::ops::RangeInclusive;
+
+use super::Markers;
+
+/// The changes to a run in virtual time. The default changes nothing.
 #[derive(Clone, Debug, Default)]
 pub struct Experiment {
     /// The messages that arrive once and without delay, as do their replies.
     pub prompt: Vec<MessageOnLink>,
     /// Whether killed nodes lose only their messages, and keep their memory.
     pub keeps_memory: bool,
+    /// The values that the run follows through the nodes.
+    pub follow: Option<Follow>,
+}
+
+/// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.
+#[derive(Clone, Debug)]
+pub struct Follow {
+    /// The markers of all values.
+    pub markers: Markers,
+    /// The markers to look for.
+    pub wanted: Vec<u64>,
+    /// The time in which nodes look for them. Nodes with large states skip turns.
+    pub during: RangeInclusive<i64>,
+    /// The times in which no node skips a turn.
+    pub closely: Vec<RangeInclusive<i64>>,
 }
 
 /// A message, by a name that changes less with other messages than its number in the run does.

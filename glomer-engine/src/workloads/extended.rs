@@ -12,8 +12,8 @@ use glomer_runtime::{Error, Rng};
 
 use super::cast::SettingExt;
 use super::{
-    Client, Errors, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback,
-    Setting, Stage, Threads, Unseen, Workload,
+    Client, Errors, FinalContext, FinalStep, KeyAccess, Markers, Notation, NotedOp, NotedOutput,
+    OpContext, Readback, Setting, Stage, Threads, Unseen, Workload,
 };
 
 /// The key that marks the added operations in histories and schedules.
@@ -370,6 +370,18 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
             (Either::Added(earlier), Either::Added(later)) => A::goes_with(earlier, later),
             _ => false,
         }
+    }
+
+    fn key_accesses(op: &Self::Op, output: Option<&Self::Output>) -> Vec<KeyAccess> {
+        match (op, output) {
+            (Either::Base(op), Some(Either::Base(output))) => W::key_accesses(op, Some(output)),
+            (Either::Base(op), _) => W::key_accesses(op, None),
+            (Either::Added(_), _) => Vec::new(),
+        }
+    }
+
+    fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+        W::mark_request(body, markers);
     }
 
     fn keys_of(op: &Self::Op) -> Vec<Edn> {

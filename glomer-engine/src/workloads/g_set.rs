@@ -11,8 +11,8 @@ use super::add_or_read::{errors, perform};
 use super::readback::{Readback, SetReads};
 use super::unique_numbers::UniqueNumbers;
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, Operation, ReplyForm, Setting, Shape,
-    TypedHistory, Workload,
+    Client, Errors, FinalContext, FinalStep, KeyAccess, Markers, OpContext, Operation, ReplyForm,
+    Setting, Shape, TypedHistory, Workload,
 };
 
 const READ_OK: ReplyForm = ReplyForm {
@@ -79,6 +79,14 @@ impl Workload for GSet {
 
     fn is_write(op: &AddOrRead) -> bool {
         matches!(op, AddOrRead::Add(_))
+    }
+
+    fn key_accesses(op: &AddOrRead, output: Option<&Edn>) -> Vec<KeyAccess> {
+        vec![KeyAccess::to_set(added(op), output)]
+    }
+
+    fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+        markers.mark(body, None, "/element");
     }
 
     fn check(&self, history: &TypedHistory<AddOrRead, Edn>) -> Verdict {

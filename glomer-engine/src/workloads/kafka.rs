@@ -27,8 +27,8 @@ use self::readback::LogReads;
 use super::probe_keys::ProbeKeys;
 use super::txn::{Generator, MicroOp};
 use super::{
-    Client, Errors, FinalContext, FinalStep, OpContext, Readback, ReplyForm, Setting, Shape,
-    TypedHistory, Workload, take,
+    Client, Errors, FinalContext, FinalStep, KeyAccess, Markers, OpContext, Readback, ReplyForm,
+    Setting, Shape, TypedHistory, Workload, take,
 };
 
 const SEND_OK: ReplyForm = ReplyForm {
@@ -264,6 +264,33 @@ impl Workload for Kafka {
 
     fn readback(setting: &Setting) -> Option<Box<dyn Readback<Op, Output>>> {
         Some(Box::new(LogReads::new(setting)))
+    }
+
+    fn key_accesses(op: &Op, output: Option<&Output>) -> Vec<KeyAccess> {
+        if let Some((key, message)) = sent(op) {
+            return vec![KeyAccess {
+                key: name(key),
+                written: Some(message.clone()),
+                read: None,
+            }];
+        }
+        let logs = output.map_or(&[][..], |output| polled_logs(&output.value));
+        let accesses = logs.iter().filter_map(|(key, pairs)| {
+            let messages = pairs
+                .as_seq()?
+                .iter()
+                .filter_map(|pair| pair.as_seq()?.get(1));
+            Some(KeyAccess {
+                key: name(key_of(key)?),
+                written: None,
+                read: Some(messages.cloned().collect()),
+            })
+        });
+        accesses.collect()
+    }
+
+    fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+        markers.mark(body, Some("/key"), "/msg");
     }
 
     fn keys_of(op: &Op) -> Vec<Edn> {
@@ -587,6 +614,14 @@ fn micro_op(value: &Edn) -> Option<&[Edn]> {
     value.as_seq()?.first()?.as_seq()
 }
 
+/// Returns the keys of a completed poll, each with its pairs of offset and message.
+fn polled_logs(value: &Edn) -> &[(Edn, Edn)] {
+    match micro_op(value) {
+        Some([f, messages]) if f.name() == Some("poll") => messages.as_map().unwrap_or(&[]),
+        _ => &[],
+    }
+}
+
 /// Returns the offset of a completed send, by its key.
 fn sent_offset(value: &Edn) -> Offsets {
     let sent = || {
@@ -601,11 +636,7 @@ fn sent_offset(value: &Edn) -> Offsets {
 
 /// Returns the highest offset of each key in a completed poll; -1 for a key without messages.
 fn polled_offsets(value: &Edn) -> Offsets {
-    let messages = match micro_op(value) {
-        Some([f, messages]) if f.name() == Some("poll") => messages.as_map().unwrap_or(&[]),
-        _ => &[],
-    };
-    messages
+    polled_logs(value)
         .iter()
         .filter_map(|(key, pairs)| {
             let pairs = pairs.as_seq().unwrap_or(&[]).iter();

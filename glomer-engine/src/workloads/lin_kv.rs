@@ -15,8 +15,8 @@ use self::few_writes::FewWrites;
 use super::answer::lacking_data;
 use super::probe_keys::ProbeKeys;
 use super::{
-    Client, Errors, OpContext, Operation, ReplyForm, Setting, Shape, Threads, TypedHistory,
-    Workload, take,
+    Client, Errors, KeyAccess, Markers, OpContext, Operation, ReplyForm, Setting, Shape, Threads,
+    TypedHistory, Workload, take,
 };
 
 const READ_OK: ReplyForm = ReplyForm {
@@ -311,6 +311,25 @@ impl Workload for LinKv {
             key: write.key.clone(),
             f: Function::Read,
         })
+    }
+
+    fn key_accesses(op: &Op, output: Option<&KeyedOutput>) -> Vec<KeyAccess> {
+        let (written, read) = match &op.f {
+            Function::Write(value) => (Some(value.clone()), None),
+            Function::Cas(from, to) => (Some(to.clone()), Some(vec![from.clone()])),
+            _ => (
+                None,
+                Some(Vec::from_iter(output.map(|output| output.value.clone()))),
+            ),
+        };
+        let key = op.key.clone();
+        vec![KeyAccess { key, written, read }]
+    }
+
+    fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+        for value in ["/value", "/from", "/to"] {
+            markers.mark(body, Some("/key"), value);
+        }
     }
 
     fn keys_of(op: &Op) -> Vec<Edn> {

@@ -110,6 +110,7 @@ mod kafka;
 pub(crate) mod known;
 mod lin_kv;
 pub(crate) mod link_kind;
+mod markers;
 mod probe_keys;
 mod readback;
 pub(crate) mod received;
@@ -149,6 +150,8 @@ pub use g_set::GSet;
 pub use glomer_checkers_core::history::notation::{Notation, NotedOp, NotedOutput};
 pub use kafka::{Kafka, KafkaConsumer};
 pub use lin_kv::LinKv;
+#[doc(hidden)]
+pub use markers::{KeyAccess, Markers};
 #[doc(hidden)]
 pub use readback::{Asks, Readback, Stage, Unseen};
 pub use reply_form::{ReplyForm, Shape};
@@ -356,6 +359,16 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     fn keys_of(_: &Self::Op) -> Vec<Edn> {
         Vec::new()
     }
+
+    /// Returns the values that an operation writes and reads, from which a trail chooses its write.
+    #[doc(hidden)]
+    fn key_accesses(_: &Self::Op, _: Option<&Self::Output>) -> Vec<KeyAccess> {
+        Vec::new()
+    }
+
+    /// Puts markers in place of those values in the body of a request.
+    #[doc(hidden)]
+    fn mark_request(_: &mut serde_json::Value, _: &Markers) {}
 
     /// Returns the fields of messages that hold the values of clients. The report follows a value
     /// through these fields, and the explanation of a failure says what became of the messages

@@ -16,7 +16,8 @@ use serde_json::json;
 use self::readback::TxnReads;
 use super::probe_keys::ProbeKeys;
 use super::{
-    Client, OpContext, Operation, Readback, ReplyForm, Setting, Shape, TypedHistory, Workload, take,
+    Client, KeyAccess, Markers, OpContext, Operation, Readback, ReplyForm, Setting, Shape,
+    TypedHistory, Workload, take,
 };
 
 const LIST_TXN_OK: ReplyForm = ReplyForm {
@@ -320,6 +321,23 @@ macro_rules! transactions {
             fn keys_of(txn: &Self::Op) -> Vec<Edn> {
                 let key = |mop: &$mop<Edn, Edn>| mop.note().as_seq()?.get(1).cloned();
                 txn.0.iter().filter_map(key).collect()
+            }
+
+            fn key_accesses(txn: &Self::Op, output: Option<&Self::Op>) -> Vec<KeyAccess> {
+                let accesses = output.unwrap_or(txn).0.iter().map(|mop| KeyAccess {
+                    key: mop.key().clone(),
+                    written: mop.written().cloned(),
+                    read: (output.is_some() && mop.written().is_none())
+                        .then(|| mop.found().to_vec()),
+                });
+                accesses.collect()
+            }
+
+            fn mark_request(body: &mut serde_json::Value, markers: &Markers) {
+                let mops = body.get_mut("txn").and_then(|txn| txn.as_array_mut());
+                for mop in mops.into_iter().flatten() {
+                    markers.mark(mop, Some("/1"), "/2");
+                }
             }
 
             /// Keys are numbers, too.

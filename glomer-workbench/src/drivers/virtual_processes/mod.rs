@@ -158,14 +158,14 @@ fn run_as(
         shown: None,
         stray: None,
         spool,
-        lines: states
-            .is_any()
+        lines: (states.is_any() || plan.setting.experiment.follow.is_some())
             .then(|| StateLines::new(names.len(), states.are_checked())),
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
         checks_states: true,
         new_state: None,
+        followed: None,
         timers: Timers::default(),
         violation: None,
         failure: None,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_engine::internal::engine::wire;
-use glomer_runtime::internal::FiredTimer;
+use glomer_runtime::internal::{FiredTimer, FollowedTurn};
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
@@ -129,8 +129,8 @@ impl NodeSlot {
     }
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
-    /// accepts them.
-    pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>) {
+    /// accepts them. The node follows the `markers` during this turn.
+    pub(super) fn begin_turn(&mut self, now: Duration, greeting: Greeting<'_>, markers: &[u64]) {
         let was_halted = std::mem::replace(&mut self.halt, Halt::None) == Halt::Released;
         if was_halted
             && self.is_in_turn
@@ -175,6 +175,9 @@ impl NodeSlot {
                 body += &format!(r#","choose":{}"#, serde_json::json!(chooser));
             }
         }
+        if !markers.is_empty() {
+            body += &format!(r#","follow":{}"#, serde_json::json!(markers));
+        }
         body.push('}');
         let mut lines = Vec::new();
         let output = match &mut self.process {
@@ -213,21 +216,26 @@ struct ClockReply {
     /// Likewise, the `msg_id` of each request that timed out.
     #[serde(default)]
     timeouts: Vec<u64>,
+    /// What the node saw of the markers of this turn.
+    followed: Option<FollowedTurn>,
     #[serde(flatten)]
     notes: SearchNotes,
+}
+
+/// What a node says at the end of its turn.
+pub(super) struct TurnReport {
+    /// The time of its next turn.
+    pub(super) next: Option<Duration>,
+    pub(super) state: Option<String>,
+    pub(super) timers: Vec<FiredTimer>,
+    pub(super) followed: Option<FollowedTurn>,
 }
 
 /// The meaning of a line that a node writes during a turn.
 pub(super) enum TurnLine {
     Message,
-    /// The end of the turn: the time of the next one, the new state as text, the timers that ran, and
-    /// the notes for a search.
-    Done(
-        Option<Duration>,
-        Option<String>,
-        Vec<FiredTimer>,
-        SearchNotes,
-    ),
+    /// The end of the turn.
+    Done(TurnReport, SearchNotes),
     /// A message for the clock that does not end the turn.
     NotDone,
     /// A message for the clock that exceeds [`NOTES_LIMIT`].
@@ -263,12 +271,13 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
                 let next = done.next.map(Duration::from_nanos);
                 let timeouts = done.timeouts.into_iter().map(FiredTimer::Timeout);
                 let timers = timeouts.chain(done.timers.into_iter().map(FiredTimer::Other));
-                TurnLine::Done(
+                let report = TurnReport {
                     next,
-                    done.state,
-                    timers.take(Journal::MOST_TIMERS).collect(),
-                    done.notes,
-                )
+                    state: done.state,
+                    timers: timers.take(Journal::MOST_TIMERS).collect(),
+                    followed: done.followed,
+                };
+                TurnLine::Done(report, done.notes)
             }
             _ => TurnLine::NotDone,
         }

@@ -12,8 +12,10 @@ use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{Outlet, VirtualNodes};
 use glomer_engine::internal::engine::problem::{FirstTurnFailure, NonReply, Problem, ProblemKind};
+use glomer_engine::internal::engine::sightings::Lookout;
 use glomer_engine::internal::engine::{CrashDetails, Engine, wire};
 use glomer_engine::internal::text::excerpt;
+use glomer_runtime::internal::FollowedTurn;
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -84,6 +86,8 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) eventually: Option<Eventually>,
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
+    /// What that node saw of the markers.
+    pub(super) followed: Option<FollowedTurn>,
     pub(super) timers: Timers,
     /// The turn whose state the checker rejected, with its time since the start of the run.
     pub(super) violation: Option<(Duration, Incident)>,
@@ -228,7 +232,10 @@ impl VirtualNodes for ProcessNodes<'_> {
                 syncs: self.crashes.drops_unsynced,
                 chooser: &self.chooser,
             };
-            slot.begin_turn(now, greeting);
+            let markers = outlet
+                .lookout()
+                .map(|mut lookout| lookout.begin_turn(*node));
+            slot.begin_turn(now, greeting, markers.unwrap_or_default());
         }
         // All these nodes have begun their turns, so the record needs their output even after a
         // failed check.
@@ -240,7 +247,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             if let Err(problem) = ended {
                 return checked.and(Err(problem));
             }
-            checked = checked.and_then(|()| self.see_state(now, *node, logged));
+            checked = checked.and_then(|()| self.see_state(now, *node, logged, outlet.lookout()));
             if logged.is_some() {
                 self.logs.limit(*node).map_err(|error| self.fail(error))?;
             }
@@ -336,12 +343,19 @@ impl ProcessNodes<'_> {
         now: Duration,
         node: usize,
         logged: Option<u64>,
+        mut lookout: Option<Lookout<'_>>,
     ) -> Result<(), Box<Problem>> {
+        if let Some((lookout, turn)) = lookout.as_mut().zip(self.followed.take()) {
+            lookout.add_turn(node, turn);
+        }
         let Some(lines) = &mut self.lines else {
             return Ok(());
         };
         if let Some(state) = self.new_state.take() {
             lines.refuse_bare();
+            if let Some(lookout) = &mut lookout {
+                lookout.add_state(node, &state);
+            }
             return self.show_state(now, node, state);
         }
         let Some(end) = logged else {
@@ -352,6 +366,9 @@ impl ProcessNodes<'_> {
                 .read(node, log, end)
                 .map_err(|error| self.fail(error))?
         {
+            if let Some((lookout, state)) = lookout.as_mut().zip(states.last()) {
+                lookout.add_state(node, state);
+            }
             for state in states {
                 self.show_state(now, node, state)?;
             }
@@ -458,12 +475,8 @@ impl ProcessNodes<'_> {
                     return;
                 }
                 match read(line, slot.turn, &self.for_clock) {
-                    TurnLine::Done(next, state, timers, notes) => {
-                        done = Some(
-                            self.notes
-                                .add(&slot.name, notes)
-                                .map(|()| (next, state, timers)),
-                        );
+                    TurnLine::Done(report, notes) => {
+                        done = Some(self.notes.add(&slot.name, notes).map(|()| report));
                     }
                     TurnLine::TooLarge => done = Some(Err(too_many_notes(&slot.name))),
                     TurnLine::Message | TurnLine::NotDone
@@ -482,11 +495,12 @@ impl ProcessNodes<'_> {
                 return failed(ProblemKind::NoVirtualTime { instead });
             }
             if let Some(done) = done {
-                let (next, state, timers) = done.map_err(|kind| Problem::of(&slot.name, kind))?;
-                self.timers.add(now, &slot.name, timers);
-                self.new_state = state;
+                let report = done.map_err(|kind| Problem::of(&slot.name, kind))?;
+                self.timers.add(now, &slot.name, report.timers);
+                self.new_state = report.state;
+                self.followed = report.followed;
                 slot.is_in_turn = false;
-                slot.next = next;
+                slot.next = report.next;
                 return Ok(());
             }
             match state {
@@ -550,8 +564,8 @@ impl ProcessNodes<'_> {
                 return outlet.send(node, line);
             }
             match read(line, slot.turn, &self.for_clock) {
-                TurnLine::Done(next, state, timers, notes) => {
-                    done = Some(self.notes.add(name, notes).map(|()| (next, state, timers)));
+                TurnLine::Done(report, notes) => {
+                    done = Some(self.notes.add(name, notes).map(|()| report));
                 }
                 TurnLine::TooLarge => done = Some(Err(too_many_notes(name))),
                 TurnLine::Message | TurnLine::NotDone => outlet.send(node, line),
@@ -566,10 +580,11 @@ impl ProcessNodes<'_> {
         }
         let has_reply = done.is_some();
         if let Some(done) = done {
-            let (next, state, timers) = done.map_err(|kind| Problem::of(name, kind))?;
-            self.timers.add(now, name, timers);
-            self.new_state = state;
-            slot.next = next;
+            let report = done.map_err(|kind| Problem::of(name, kind))?;
+            self.timers.add(now, name, report.timers);
+            self.new_state = report.state;
+            self.followed = report.followed;
+            slot.next = report.next;
             slot.is_in_turn = false;
         }
         match end {

@@ -1,0 +1,187 @@
+//! Records where a replay sees its markers, and limits the cost of looking.
+//!
+//! A look formats a node's whole state. So each node has a budget, and skips turns while that is spent. If its
+//! holdings change meanwhile, the record has that gap, and a second replay can look [closely](Follow::closely).
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings};
+
+use super::Engine;
+use crate::workloads::experiment::Follow;
+
+/// The bytes of its states that a node may search at first, and in addition for each turn.
+const FIRST_BYTES: usize = 8 << 20;
+const BYTES_PER_TURN: usize = 2 << 10;
+/// Maximum number of bytes that all nodes search.
+const MAX_BYTES: usize = 2 << 30;
+/// Maximum number of sightings. Steps that change nothing may fill only half of them.
+const MAX_SIGHTINGS: usize = 200_000;
+
+/// What a replay saw of its markers.
+#[derive(Debug, Default)]
+pub struct Sightings {
+    /// The sightings, oldest first.
+    pub all: Vec<Sighting>,
+    /// The times in which holdings changed while their node skipped turns.
+    pub gaps: Vec<RangeInclusive<i64>>,
+    bytes: usize,
+    nodes: BTreeMap<usize, Watched>,
+}
+
+/// An event at a node.
+#[derive(Debug)]
+pub struct Sighting {
+    /// Time in ns, on the scale of the history.
+    pub time: i64,
+    /// Index of the node.
+    pub node: usize,
+    /// The event.
+    pub seen: Seen,
+}
+
+/// What happened at a node.
+#[derive(Debug)]
+pub enum Seen {
+    /// The node had these holdings when it first looked.
+    Initial(Vec<Holdings>),
+    /// The node had these new holdings after a gap.
+    Late(Vec<Holdings>),
+    /// The node took a step. For a program that only shows its states, that is a whole turn.
+    Step(FollowedStep),
+    /// The node started again.
+    Restart,
+}
+
+#[derive(Debug, Default)]
+struct Watched {
+    holdings: Option<Vec<Holdings>>,
+    /// The time at which the node itself last looked.
+    looked: Option<i64>,
+    /// The bytes that the node has searched, less those that its turns have earned.
+    spent: usize,
+}
+
+impl Sightings {
+    /// Returns whether the replay exceeded a limit, so that later sightings are missing.
+    pub fn is_incomplete(&self) -> bool {
+        self.bytes > MAX_BYTES || self.all.len() > MAX_SIGHTINGS
+    }
+}
+
+/// Takes the sightings of one moment of a replay.
+#[derive(Debug)]
+pub struct Lookout<'a> {
+    follow: &'a Follow,
+    sightings: &'a mut Sightings,
+    time: i64,
+}
+
+impl Engine {
+    /// Returns `None` unless the run follows markers.
+    #[inline]
+    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
+        let follow = self.plan.setting.experiment.follow.as_ref()?;
+        let time = super::nanos(now) - super::nanos(self.origin?);
+        let sightings = &mut self.journal.sightings;
+        Some(Lookout {
+            follow,
+            sightings,
+            time,
+        })
+    }
+}
+
+impl<'a> Lookout<'a> {
+    /// Returns the markers that a node follows in the turn that it begins, if any.
+    pub fn begin_turn(&mut self, node: usize) -> &'a [u64] {
+        if !self.follow.during.contains(&self.time) || self.sightings.is_incomplete() {
+            return &[];
+        }
+        let watched = self.sightings.nodes.entry(node).or_default();
+        watched.spent = watched.spent.saturating_sub(BYTES_PER_TURN);
+        if watched.spent < FIRST_BYTES || self.looks_closely() {
+            &self.follow.wanted
+        } else {
+            &[]
+        }
+    }
+
+    /// Adds what a node saw in its turn.
+    pub fn add_turn(&mut self, node: usize, turn: FollowedTurn) {
+        let looks_closely = self.looks_closely();
+        self.sightings.bytes = self.sightings.bytes.saturating_add(turn.bytes);
+        let watched = self.sightings.nodes.entry(node).or_default();
+        if !looks_closely {
+            watched.spent = watched.spent.saturating_add(turn.bytes);
+        }
+
+        match (turn.before, watched.looked.replace(self.time)) {
+            (Some(before), None) => self.add(node, Seen::Initial(before)),
+            (Some(before), Some(since)) if watched.holdings.as_ref() != Some(&before) => {
+                self.sightings.gaps.push(since..=self.time);
+                self.add(node, Seen::Late(before));
+            }
+            _ => {}
+        }
+        for step in turn.steps {
+            let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
+            if step.holdings.is_some() || looks_closely || has_room {
+                self.add(node, Seen::Step(step));
+            }
+        }
+    }
+
+    /// Searches the state that a program has shown after its turn, unless the program looks for markers itself.
+    pub fn add_state(&mut self, node: usize, state: &str) {
+        let watched = self.sightings.nodes.entry(node).or_default();
+        if watched.looked.is_some() {
+            return;
+        }
+        // The clock protocol marks a truncated state in this way.
+        let is_truncated = state.ends_with('…');
+        let search = |marker: &u64| Holdings::in_state(state, is_truncated, &marker.to_string());
+        let holdings = Some(self.follow.wanted.iter().map(search).collect());
+        if holdings != watched.holdings {
+            let step = FollowedStep {
+                holdings,
+                ..FollowedStep::default()
+            };
+            self.add(node, Seen::Step(step));
+        }
+    }
+
+    pub(crate) fn add(&mut self, node: usize, seen: Seen) {
+        let time = self.time;
+        if time > *self.follow.during.end() || self.sightings.is_incomplete() {
+            return;
+        }
+        let watched = self.sightings.nodes.entry(node).or_default();
+        if let Some(holdings) = seen.holdings() {
+            watched.holdings = Some(holdings.to_vec());
+        } else if matches!(seen, Seen::Restart) {
+            watched.holdings = None;
+        }
+        self.sightings.all.push(Sighting { time, node, seen });
+    }
+
+    fn looks_closely(&self) -> bool {
+        self.follow
+            .closely
+            .iter()
+            .any(|times| times.contains(&self.time))
+    }
+}
+
+impl Seen {
+    /// Returns the node's new holdings, in the order of the markers.
+    pub fn holdings(&self) -> Option<&[Holdings]> {
+        match self {
+            Seen::Initial(holdings) | Seen::Late(holdings) => Some(holdings),
+            Seen::Step(step) => step.holdings.as_deref(),
+            Seen::Restart => None,
+        }
+    }
+}
