@@ -76,7 +76,7 @@ fn explains_a_value_that_a_killed_node_lost() {
 Why: value 4 is lost.
   n0 acknowledged it at 0.002 s (operation 2).
   A client read it from n0 at 20.793 s (operation 200).
-  n2 received it from n0 at 0.012 s, and lost it when it was killed at 5.778 s. Nobody sent it to n2 again.
+  n2 received it from n0 at 0.012 s, and was killed at 5.778 s. Nobody sent it to n2 again.
   The final read from n2 at 20.793 s (operation 202) lacks it. The same holds for 42 other values."
     );
 }

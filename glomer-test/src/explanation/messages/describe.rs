@@ -203,10 +203,15 @@ impl Messages<'_> {
         } else {
             &message.sent.src
         };
+        // Messages do not show which of these kills lost the value, if any did.
+        let kills: BTreeSet<i64> = self.kills(node, last_had, until).collect();
+        let when = match kills.last().filter(|last| **last > killed) {
+            Some(last) => format!("{} times, last at {}", kills.len(), seconds(*last)),
+            None => format!("at {}", seconds(killed)),
+        };
         let mut text = format!(
-            "{node} received it from {source} at {}, and lost it when it was killed at {}. ",
-            seconds(arrived_at),
-            seconds(killed)
+            "{node} received it from {source} at {}, and was killed {when}. ",
+            seconds(arrived_at)
         );
         let arrival = Subject::Ended(message.sent.id, arrived_at);
         let in_vain = to_node.into_iter().filter(|message| {

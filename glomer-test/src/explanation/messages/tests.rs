@@ -236,7 +236,7 @@ fn a_confirmation_is_not_taken_for_the_source_of_a_value() {
     assert_eq!(
         net.explained(KILLED).as_deref(),
         Some(
-            "n1 received it from a client at 0.010 s, and lost it when it was killed at 0.400 s. \
+            "n1 received it from a client at 0.010 s, and was killed at 0.400 s. \
              Nobody sent it to n1 again."
         )
     );
