@@ -2,11 +2,12 @@
 
 use std::cmp::Reverse;
 
-use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
 use crate::explanation::traffic::{Message, Traffic};
+use crate::results::Ending;
 pub use crate::results::saving_change::SavingChange;
 use crate::results::saving_change::changes;
 use crate::results::tested::Tested;
@@ -79,9 +80,70 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
     changes
 }
 
-/// Returns whether fewer operations have a result after a change. Then the change hides the failure
+/// Returns whether a change has made a run valid, and has not merely hidden its failure.
+pub(super) fn is_cured(before: &Tested, after: &Tested) -> bool {
+    after.ending() == Ending::Valid
+        && keeps_results(before, after)
+        && !repeats_cited_results(before, after)
+        && !silences_operations(&before.run, &after.run)
+}
+
+/// Returns whether as many scheduled operations have a result after a change, including the cited ones. Otherwise,
+/// the change may only hide the wrong reply.
+pub(super) fn keeps_results(before: &Tested, after: &Tested) -> bool {
+    let runs = [before, after].map(with_results);
+    let mut cited = runs[0]
+        .iter()
+        .filter(|(_, op)| cited_operations(before).contains(&op.index));
+    runs[1].len() >= runs[0].len()
+        && cited.all(|(thread, op)| {
+            let is_alike = |other: &&(usize, &Op)| {
+                (other.0, &other.1.f, &other.1.value) == (*thread, &op.f, &op.value)
+            };
+            runs[1].iter().filter(is_alike).count() >= runs[0].iter().filter(is_alike).count()
+        })
+}
+
+/// Returns the threads and invocations of the scheduled operations that have a result. An error that the checker
+/// examines, such as a missing key, is one.
+fn with_results(Tested { run, plan, .. }: &Tested) -> Vec<(usize, &Op)> {
+    let scheduled = run.schedule.operations.iter().zip(run.history.pairs());
+    scheduled
+        .filter(|(_, (begun, ended))| plan.workload.answer(begun, *ended).is_result())
+        .map(|(planned, (begun, _))| (planned.thread, begun))
+        .collect()
+}
+
+pub(super) fn cited_operations(tested: &Tested) -> &[usize] {
+    tested.decisive_reason().map_or(&[], Reason::operations)
+}
+
+/// Returns whether clients get all the cited results again after a change. Such a change only makes the wrong reply
+/// legal, as when it delays the acknowledgement of a write until after its stale read.
+fn repeats_cited_results(before: &Tested, after: &Tested) -> bool {
+    fn result<'a>((begun, ended): &(&'a Op, Option<&'a Op>)) -> impl PartialEq + use<'a> {
+        (&begun.f, &begun.value, ended.map(|op| (op.kind, &op.value)))
+    }
+    let cited = cited_operations(before);
+    let runs = [before.run.pairs(), after.run.pairs()];
+    let mut operations = runs[0]
+        .iter()
+        .filter(|(begun, _)| cited.contains(&begun.index));
+    !cited.is_empty()
+        && operations.all(|operation| {
+            let [old, new] = runs.each_ref().map(|pairs| {
+                pairs
+                    .iter()
+                    .filter(|other| result(other) == result(operation))
+                    .count()
+            });
+            new >= old
+        })
+}
+
+/// Returns whether fewer operations succeed or end after a change. Then the change hides the failure
 /// from clients and says nothing of its cause, as when it drops a forwarded request.
-pub(crate) fn silences_operations(before: &Run, after: &Run) -> bool {
+fn silences_operations(before: &Run, after: &Run) -> bool {
     let count = |run: &Run, kind| {
         run.history
             .client_ops()

@@ -5,6 +5,7 @@ mod experiments;
 mod gossip;
 mod pages;
 mod quorums;
+mod remedies;
 mod statements;
 mod stores;
 mod stuck;

@@ -16,7 +16,7 @@ use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::cache::SearchCache;
 use crate::search::causes::with_causes;
-use crate::search::what_if::{self, SavingChange, silences_operations};
+use crate::search::what_if::{self, SavingChange};
 use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
 /// The search for a saving message gets one of this many parts of the limits.
@@ -197,13 +197,17 @@ impl<'a> Replays<'a> {
             if turns == 0 || began.elapsed() >= self.limits.time || self.nodes.is_interrupted() {
                 break;
             }
-            let changed = found.schedule.clone().with_message(&saving.change);
+            // The user replays the recorded schedule. It has the times at which operations really began.
+            let changed = found
+                .outcome
+                .run
+                .schedule
+                .clone()
+                .with_message(&saving.change);
             let Some(tried) = self.replay(changed, Purpose::Verdict(0), self.asks(), false)? else {
                 continue;
             };
-            if tried.ending() == Ending::Valid
-                && !silences_operations(&found.outcome.run, &tried.run)
-            {
+            if what_if::is_cured(&found.outcome, &tried) {
                 return Ok(Some(saving));
             }
             turns = turns.saturating_sub(tried.run.timing.turns());
