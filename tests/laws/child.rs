@@ -20,6 +20,8 @@ pub(crate) const SEED: &str = "LAWS_CHILD";
 pub(crate) const LINE: &str = "LAWS_LINE";
 /// The variable with the path of a schedule to replay.
 pub(crate) const SCHEDULE: &str = "LAWS_SCHEDULE";
+/// The variable with the path of a schedule that the user adds to the unchanged test.
+pub(crate) const ADDED_SCHEDULE: &str = "LAWS_ADDED_SCHEDULE";
 /// The variable that asks for other words.
 pub(crate) const OTHER_WORDS: &str = "LAWS_OTHER_WORDS";
 /// The variable that asks for the conditions of processes: no invariants, and disks that take no time.
@@ -46,7 +48,9 @@ pub(crate) fn run(seed: u64) {
             case.has_invariants = false;
             test_of(&case).disk_latency(Latency::default())
         }
-        _ => test_of(&case),
+        _ => env::var(ADDED_SCHEDULE)
+            .into_iter()
+            .fold(test_of(&case), Test::schedule_file),
     };
     let tests = test.run_programs(|_| program(&case.node));
     let verdict = tests.refused().map(Tested::validity);

@@ -42,6 +42,7 @@ phrases! {
     NOT_SENT_BY = "{} sent it to no other node.";
     OPERATION_AT = " at {} s (operation {})" from [" at {} (operation {})"];
     OPERATION_ON = " at {} s on {} (operation {})" from ["\"on {} \""];
+    WHAT_IF = "set GLOMER_WHAT_IF={} GLOMER_SEED={}, and add .schedule_file(";
     STATE = "State of ";
     FAILURE_TABLE = "kind of failure";
 }

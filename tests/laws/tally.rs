@@ -48,7 +48,7 @@ checks! {
     5: ReplayAgrees ExplainAgrees ExplainClosesAlike FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
        ReplayHasSameCalls;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
-    7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid;
+    7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid ChangeMakesTestPass TrailHasRealTurns;
     8: WordsKeepVerdict WordsKeepSmallestRun;
     9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower NatsAgreesOnVerdict;
     10: StuckIsNamed StuckFailsIfRequired;

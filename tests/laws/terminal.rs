@@ -41,6 +41,12 @@ pub(crate) fn cargo_test(text: &str) -> Option<(&str, &str)> {
     lines.find_map(|line| line[line.find("GLOMER_SEED=")?..].split_once(" cargo test "))
 }
 
+/// Returns the variables with which a `Test` tries the change that makes its smallest run valid.
+pub(crate) fn what_if_variables(text: &str) -> Option<String> {
+    let [change, seed] = fill(phrases::WHAT_IF, text)?;
+    Some(format!("GLOMER_WHAT_IF={change} GLOMER_SEED={seed}"))
+}
+
 /// A diagram of messages.
 pub(crate) struct Diagram<'a> {
     pub(crate) lanes: Vec<&'a str>,

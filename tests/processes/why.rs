@@ -25,6 +25,13 @@ Why: value 7 is lost.
   A client read it from n1 at 20.000 s (operation 202).
   n0 sent it to n2 at 0.002 s, and n1 did at 0.002 s, but the partition from 0.000 s to 4.763 s dropped both messages. Nobody sent it to n2 again.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
+The write of 7 (operation 2):
+   0.002 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14
+   0.002 s  n0 acknowledged it; held by n0        broadcast from c6  tests/support/flood.rs:14
+   0.002 s  n2 missed it in a dropped message     broadcast from n0
+   0.002 s  n1 put it into `messages`             broadcast from n0  tests/support/flood.rs:14
+  20.001 s  n2 answered operation 203 without it  read from c11      tests/support/flood.rs:23
+  20.001 s  n1 answered operation 202 with it     read from c10      tests/support/flood.rs:23
 
 Analysis invalid!
 ");

@@ -1,6 +1,7 @@
 //! Shared by the tests of the workspace: nodes and the command as processes.
 
 pub mod flood;
+pub mod mirror;
 pub mod quiet;
 pub mod sandbox;
 pub mod scenarios;

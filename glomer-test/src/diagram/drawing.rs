@@ -121,6 +121,13 @@ impl Diagram<'_> {
             .iter()
             .map(|index| &self.traffic.messages[*index].sent);
         let named = self.why().map(Reason::nodes).unwrap_or_default().iter();
+        let named = named.chain(
+            self.tested
+                .results
+                .why
+                .trail_rows()
+                .map(|row| &row.turn.node),
+        );
         let taking_part = sent.flat_map(|sent| [&*sent.src, &*sent.dest]);
         let taking_part: Vec<&str> = taking_part.chain(named.map(String::as_str)).collect();
         let nodes = &self.tested.plan.setting.nodes;

@@ -19,6 +19,7 @@ use glomer_engine::internal::period::FaultPeriod;
 use self::selection::Selection;
 use crate::explanation::slice::Slice;
 use crate::explanation::traffic::Traffic;
+use crate::explanation::trail::Row;
 use crate::explanation::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
 
@@ -67,7 +68,8 @@ impl<'a> Diagram<'a> {
         let run = &tested.run;
         let why = tested.reasons().next();
         let cited = why.map(Reason::operations).unwrap_or_default();
-        let named = why.map(Reason::named_messages).unwrap_or_default();
+        let mut named = why.map(Reason::named_messages).unwrap_or_default();
+        named.extend(tested.results.why.trail_rows().filter_map(Row::message));
         let traffic = if is_whole {
             Traffic::new(run, &tested.plan, |_| true)
         } else {
@@ -109,8 +111,10 @@ impl<'a> Diagram<'a> {
                 return text;
             }
         }
+        // A trail takes room from the diagram, and adds rows to it. That must not displace the causes.
+        let overflow = OVERFLOW + 2 * self.tested.results.why.trail_rows().count();
         let mut text = with_note(&shown);
-        while rows(&text) > lines + OVERFLOW
+        while rows(&text) > lines + overflow
             && let Some(index) = spare.pop()
         {
             shown.remove(&index);
@@ -127,7 +131,7 @@ impl<'a> Diagram<'a> {
         text
     }
 
-    /// Returns the numbers of the messages in the slices of the cited operations, which the page marks.
+    /// Returns the numbers of the messages in the slices of the cited operations and in the trails, which the page marks.
     pub(crate) fn sliced(tested: &Tested) -> Vec<u64> {
         let Some(why) = tested.reasons().next() else {
             return Vec::new();
@@ -137,6 +141,7 @@ impl<'a> Diagram<'a> {
         let indices = slices.flat_map(|slice| [slice.decisive, slice.others].concat());
         indices
             .map(|index| traffic.messages[index].sent.id)
+            .chain(tested.results.why.trail_rows().filter_map(Row::message))
             .collect()
     }
 

@@ -1,4 +1,4 @@
-//! The rows with node output: errors that no client saw, crashes, and log lines.
+//! The rows with node output: errors that no client saw, crashes, log lines, and the changes of a trail.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -8,9 +8,11 @@ use glomer_runtime::sim::CrashCause;
 use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MAX_FAULTS};
 use crate::explanation::crashes;
+use crate::explanation::unhandled::ErrorKind;
 
 const LOG: char = '»';
 const CRASH: char = '†';
+const CHANGE: char = '±';
 
 impl Diagram<'_> {
     /// Returns the errors that the first reason quotes, and those of these messages. The whole run has all errors,
@@ -36,14 +38,21 @@ impl Diagram<'_> {
         let mut last = None;
         for event in &run.unhandled {
             let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
+            let is_routine = !quoted.contains(event)
+                && self
+                    .tested
+                    .remarks
+                    .routine_errors
+                    .contains(&ErrorKind::new(event));
             let is_shown = self.is_whole
                 || quoted.contains(event)
-                || messages.any(|message| {
-                    message
-                        .ends
-                        .iter()
-                        .any(|end| event.follows(&message.sent, end.time))
-                });
+                || !is_routine
+                    && messages.any(|message| {
+                        message
+                            .ends
+                            .iter()
+                            .any(|end| event.follows(&message.sent, end.time))
+                    });
             let Some(time) = event.time else {
                 continue;
             };
@@ -58,13 +67,24 @@ impl Diagram<'_> {
             } else {
                 format!("{node}: {error}")
             };
-            rows.push(row(time, node, FAILURE, text));
+            rows.push(row(
+                time,
+                node,
+                if is_routine { LOG } else { FAILURE },
+                text,
+            ));
         }
         for CrashEvent {
             time, node, crash, ..
         } in self.crashes()
         {
             rows.push(row(*time, node, CRASH, format!("{node} {crash}")));
+        }
+        for trail in &self.tested.results.why.trails {
+            for change in trail.rows.iter().filter(|row| row.event.is_change()) {
+                let text = change.words(&trail.value);
+                rows.push(row(change.turn.time, &change.turn.node, CHANGE, text));
+            }
         }
         rows
     }

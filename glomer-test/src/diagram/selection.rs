@@ -1,7 +1,7 @@
 //! Chooses the messages of a diagram.
 //!
 //! The operations and messages that the reason names are the failure, and the [slices](Slice) of these operations show
-//! how it arose. In a small run, each other operation on their keys may be a cause. Dropped, copied and late messages
+//! how it arose, as do the turns of the trails. In a small run, each other operation on their keys may be a cause. Dropped, copied and late messages
 //! come next, and then examples of what timers sent.
 
 use std::cmp::Reverse;
@@ -12,6 +12,7 @@ use glomer_checkers_core::verdict::Reason;
 use super::{Diagram, words};
 use crate::explanation::slice::Slice;
 use crate::explanation::traffic::{Message, Traffic};
+use crate::explanation::trail::Event;
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.
 const MAX_LINKS: usize = 30;
@@ -25,6 +26,8 @@ const LEAST_OTHERS: usize = 8;
 const LAST_HEARD: usize = 2;
 /// Number of first tries that an operation shows of each request and reply. It also shows the last one.
 const FIRST_TRIES: usize = 2;
+/// Number of messages that lead to the first loss in a trail, such as the votes for the leader that caused it.
+const BEFORE_LOSS: usize = 5;
 /// A type is periodic if it occurs in this many eighths of the run.
 const PERIODIC: u32 = 6;
 
@@ -58,6 +61,8 @@ impl Selection {
         );
         let subjects = [&named[..], &requests].concat();
         let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
+        let trail = TrailMessages::new(diagram);
+        shown.extend(&trail.decisive);
 
         let marked = traffic.indices(why.map(Reason::messages).unwrap_or_default());
         let mut related = traffic.with_consequences(&requests);
@@ -122,7 +127,7 @@ impl Selection {
         let rest = slices
             .iter()
             .flat_map(|slice| [&slice.decisive, &slice.others]);
-        let links = (outline.iter().copied())
+        let links = (trail.others.iter().chain(&outline).copied())
             .chain(traffic.causes(&named))
             .chain(affected.iter().copied().take(MAX_LINKS / 3))
             .chain(stray.into_iter().take(if is_small { max_stray } else { 0 }))
@@ -166,7 +171,7 @@ impl Selection {
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
         }
         spare.sort_by_key(|index| {
-            ![&outline, &marked, &telling]
+            ![&outline, &trail.others, &marked, &telling]
                 .iter()
                 .any(|main| main.contains(index))
         });
@@ -184,6 +189,43 @@ impl Selection {
             shown,
             spare,
             further,
+        }
+    }
+}
+
+/// The messages that caused the turns of the trails.
+struct TrailMessages {
+    /// Those at which a node lost or did not keep the value, and those that led to the first loss.
+    decisive: Vec<usize>,
+    others: Vec<usize>,
+}
+
+impl TrailMessages {
+    fn new(diagram: &Diagram<'_>) -> TrailMessages {
+        let traffic = &diagram.traffic;
+        let of_rows = |is_wanted: fn(&Event) -> bool| {
+            let rows = diagram
+                .tested
+                .results
+                .why
+                .trail_rows()
+                .filter(|row| is_wanted(&row.event));
+            Vec::from_iter(rows.filter_map(|row| traffic.index(row.message()?)))
+        };
+        let mut decisive = of_rows(Event::is_loss);
+        let before_loss = traffic.causes(&decisive[..decisive.len().min(1)]);
+        decisive.extend(
+            before_loss
+                .into_iter()
+                .filter(|index| !sets_up(&traffic.messages[*index]))
+                .take(BEFORE_LOSS),
+        );
+        decisive.extend(of_rows(|event| {
+            *event == Event::Received { is_unkept: true }
+        }));
+        TrailMessages {
+            decisive,
+            others: of_rows(|_| true),
         }
     }
 }

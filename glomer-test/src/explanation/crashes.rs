@@ -9,10 +9,14 @@ use glomer_runtime::sim::{Crash, CrashCause};
 
 use super::{cited_times, is_small, seconds};
 
-/// Adds the crash that concerns a reason, if one does.
-pub(super) fn with_crash(reason: Reason, run: &Run) -> Reason {
+/// Adds the crash that concerns a reason, if one does. A trail shows by itself what a plain restart lost.
+pub(super) fn with_crash(reason: Reason, run: &Run, has_trail: bool) -> Reason {
     let Some(event @ CrashEvent { node, crash, .. }) = concerning(&reason, run) else {
-        return with_restart(reason, run);
+        return if has_trail {
+            reason
+        } else {
+            with_restart(reason, run)
+        };
     };
     let mut reason = reason.conclude(&sentence(event));
     reason.name_nodes([node.as_str()]);

@@ -65,7 +65,7 @@ pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
             .about([Subject::Sent(id)]);
         reason.mark([id]);
     }
-    with_circumstances(with_crash(reason, run), run, incident)
+    with_circumstances(with_crash(reason, run, false), run, incident)
 }
 
 /// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by

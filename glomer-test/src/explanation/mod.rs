@@ -22,7 +22,8 @@ mod store_calls;
 mod stuck;
 pub mod suspects;
 pub(crate) mod traffic;
-mod unhandled;
+pub mod trail;
+pub mod unhandled;
 pub mod wrap;
 
 use std::cell::RefCell;
@@ -45,6 +46,7 @@ use self::fields::ValueFields;
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
 use self::traffic::Traffic;
+use self::trail::{Row, Trail};
 use crate::checks::finding::{Finding, Kind};
 
 /// Maximum number of lines in a terminal.
@@ -81,6 +83,9 @@ pub struct Explanation {
     /// A change to a message with which the run would have been valid.
     #[doc(hidden)]
     pub remedy: Option<MessageChange>,
+    /// The trails of the writes that the decisive reason cites.
+    #[doc(hidden)]
+    pub trails: Vec<Trail>,
 }
 
 impl Explanation {
@@ -240,9 +245,9 @@ impl Explanation {
     }
 
     /// Names the crash that concerns the decisive reason. The reason of a broken invariant has its own.
-    pub(crate) fn name_crash(&mut self, run: &Run) {
+    pub(crate) fn name_crash(&mut self, run: &Run, has_trail: bool) {
         if run.violation.is_none() && !run.explains_itself() {
-            self.amend(|reason| crashes::with_crash(reason, run));
+            self.amend(|reason| crashes::with_crash(reason, run, has_trail));
         }
     }
 
@@ -298,6 +303,20 @@ impl Explanation {
             ])
         });
         (!self.is_empty()).then(|| Edn::vector(shown))
+    }
+
+    /// Returns the rows of all trails.
+    pub(crate) fn trail_rows(&self) -> impl Iterator<Item = &Row> {
+        self.trails.iter().flat_map(|trail| &trail.rows)
+    }
+
+    /// Returns the trails as text, each after a line break.
+    #[doc(hidden)]
+    pub fn trail_lines(&self) -> String {
+        self.trails
+            .iter()
+            .map(|trail| format!("\n{trail}"))
+            .collect()
     }
 
     /// Returns the text: the leading reasons, eight lines of the others, and the headlines of further kinds.

@@ -1,5 +1,6 @@
 //! The findings of a run with their judgement, and the reasons and warnings that follow from both.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_checkers_core::verdict::Validity;
@@ -16,6 +17,7 @@ use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
+use crate::explanation::unhandled::ErrorKind;
 use crate::explanation::{Explanation, crashes, error_codes, outages};
 use crate::judge::{Inconclusive, Judgement, judge};
 
@@ -26,6 +28,9 @@ pub(crate) struct Judged {
     pub(crate) answers: Answers,
     pub(crate) rules: Rules,
     pub(crate) judgement: Judgement,
+    /// What experiments showed, which only the explanation uses.
+    routine_errors: BTreeSet<ErrorKind>,
+    has_trail: bool,
 }
 
 impl Judged {
@@ -47,6 +52,8 @@ impl Judged {
             findings,
             answers,
             rules,
+            routine_errors: remarks.routine_errors.clone(),
+            has_trail: !remarks.trails.is_empty(),
         }
     }
 
@@ -138,9 +145,9 @@ impl Judged {
             .count();
         let has_ended = crashes::ended_by_itself(run).is_some();
         if self.judgement.validity == Validity::False || has_ended {
-            why.name_crash(run);
+            why.name_crash(run, self.has_trail);
         }
-        why.quote_errors(run);
+        why.quote_errors(run, &self.routine_errors);
         why
     }
 

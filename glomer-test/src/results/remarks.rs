@@ -1,5 +1,7 @@
 //! The facts about a run that its record lacks, and that no check can find.
 
+use std::collections::BTreeSet;
+
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::{Validity, Verdict};
 
@@ -10,6 +12,8 @@ use crate::checks::finding::Finding;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
 use crate::explanation::suspects::Cause;
+use crate::explanation::trail::Trail;
+use crate::explanation::unhandled::ErrorKind;
 
 /// Figures of the original run that do not follow from its files. Logs may lack node errors.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
@@ -37,6 +41,10 @@ pub struct Remarks {
     pub causes: Vec<Cause>,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,
+    /// The kinds of its errors that a passing run had, too.
+    pub routine_errors: BTreeSet<ErrorKind>,
+    /// The trails of the cited writes.
+    pub trails: Vec<Trail>,
 }
 
 impl Remarks {
@@ -66,6 +74,9 @@ impl Remarks {
             results.why = why.clone();
         } else if let Some(change) = &self.remedy {
             change.explain(&mut results.why, is_of_command);
+        }
+        if results.validity == Validity::False {
+            results.why.trails.clone_from(&self.trails);
         }
         for key in MEASURED {
             if let Some(figures) = self.results.get(key) {

@@ -50,6 +50,7 @@ impl SavingChange {
     }
 
     /// Adds the change to the explanation of a run. For a run of the command, names the option that tries it.
+    /// A test needs its schedule, too, and prints that itself.
     pub(crate) fn explain(&self, why: &mut Explanation, is_of_command: bool) {
         let mut sentence = self.sentence.clone();
         if is_of_command {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::panic::AssertUnwindSafe;
+use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::counted;
@@ -10,6 +11,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_runtime::internal::quoted;
 
 use super::judged::Judged;
 use super::remarks::Remarks;
@@ -333,6 +335,10 @@ impl Tested {
     /// Explains why the run is not valid, in the lines of a terminal. Empty for a valid run.
     #[doc(hidden)]
     pub fn why(&self) -> String {
+        self.why_without_trails() + &self.results.why.trail_lines()
+    }
+
+    pub(crate) fn why_without_trails(&self) -> String {
         let why = match self.detailed_problem() {
             Some(problem) if !self.has_reason(Kind::RefusedStart) => {
                 let why = format!("Why: {}", problem.to_string().trim_end());
@@ -348,6 +354,17 @@ impl Tested {
             .filter(|part| !part.is_empty())
             .collect::<Vec<_>>()
             .join("\n")
+    }
+
+    /// Says how a test tries the change that makes its run valid. The number of a message is valid only in
+    /// its own run, so the test needs the file with this run's schedule.
+    #[doc(hidden)]
+    pub fn way_to_remedy(&self, schedule: &Path) -> Option<String> {
+        let change = quoted(&self.results.why.remedy.as_ref()?.to_string());
+        let seed = self.seed;
+        self.case.program.is_empty().then(|| {
+            format!("To try that change, set GLOMER_WHAT_IF={change} GLOMER_SEED={seed}, and add .schedule_file({schedule:?})")
+        })
     }
 
     /// Returns the verdict of the run.

@@ -3,13 +3,16 @@
 //! The search decides which runs to repeat and to shrink, and when to stop. Its callers print and store.
 
 pub(super) mod cache;
-pub(crate) mod causes;
+mod causes;
 pub(crate) mod coverage;
 pub mod difference;
+mod experiments;
 mod nodes;
 mod open_runs;
+mod routine_errors;
 pub mod shrink;
 pub mod summary;
+mod trail;
 pub mod what_if;
 
 use std::io;
@@ -79,6 +82,11 @@ pub trait Observer: Send {
     /// Returns whether the search ends with this run, although it could continue.
     fn ends_with(&mut self, _: &Tested) -> bool {
         false
+    }
+
+    /// Returns whether the user gets the explanation of a failed run, so that it is worth experiments.
+    fn shows(&self, _: &Step) -> bool {
+        true
     }
 
     /// Gets a run before the search shrinks it, so that neither a kill nor a full disk loses a failure.
@@ -191,8 +199,10 @@ impl Search<'_> {
 
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
-        step.tested = causes::with_causes(step.tested, self.nodes);
         step.of_its_kind = self.summary().add(&step.tested);
+        if step.tested.has_failed() && locked(observer).shows(&step) {
+            step.tested = experiments::with_experiments(step.tested, self.nodes);
+        }
         step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
         let replays = if step.is_shrunk {

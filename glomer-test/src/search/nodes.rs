@@ -16,7 +16,7 @@ pub enum Purpose {
     Search(usize),
     /// Only the verdict counts, on the thread of shrinking with this number.
     Verdict(usize),
-    /// Only the verdict counts, of a failed run without a possible cause. One such run takes place at a time.
+    /// The run is a failed one with a change, and needs no logs. One such run takes place at a time.
     Experiment,
     /// The run is a smallest one, and gets a page with the logs and states of its nodes.
     Page,

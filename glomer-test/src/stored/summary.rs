@@ -1,6 +1,7 @@
 //! `run.json`: the settings and the verdict of a run. Lists of runs read it instead of the results and
 //! the schedule, which can be long.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
@@ -18,6 +19,8 @@ use super::folder;
 use crate::case::Case;
 use crate::checks::finding::Identity;
 use crate::explanation::suspects::Cause;
+use crate::explanation::trail::Trail;
+use crate::explanation::unhandled::ErrorKind;
 use crate::results::tested::Tested;
 use crate::results::{self, Results};
 use crate::stored::observations::Observations;
@@ -57,6 +60,12 @@ pub struct RunSummary {
     /// The events without which the run passed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
+    /// The kinds of its errors that a passing run had, too.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub routine_errors: BTreeSet<ErrorKind>,
+    /// The trails of the cited writes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub trails: Vec<Trail>,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_replies: Vec<MissingReply>,
@@ -139,6 +148,8 @@ impl RunSummary {
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             causes: tested.remarks.causes.clone(),
+            routine_errors: tested.remarks.routine_errors.clone(),
+            trails: tested.remarks.trails.clone(),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Observations::new(tested)),

@@ -170,6 +170,14 @@ impl Tests {
             None => Ok(()),
         };
         let mut end = String::new();
+        if let Some(way) =
+            stored_run::smallest_schedule().and_then(|file| shown.way_to_remedy(&file))
+        {
+            let _ = writeln!(end, "{way}");
+        }
+        for trail in &shown.results.why.trails {
+            let _ = writeln!(end, "{trail}");
+        }
         if shown.rules().errors == ErrorRule::Fail
             && shown.run.node_errors.total() > 0
             && !shown.has_reason(Kind::RefusedStart)
@@ -212,7 +220,7 @@ impl Tests {
 
 /// Returns the reasons of a run, and the figures of its checker if that gives no reason.
 fn reasons(tested: &Tested) -> String {
-    let mut text = format!("\n{}\n", tested.why());
+    let mut text = format!("\n{}\n", tested.why_without_trails());
     let workload = &tested.results.checked.workload;
     if workload.validity() == Validity::False && workload.reasons().is_empty() {
         let figures = workload.to_edn(&tested.run.history).shown(WIDTH);

@@ -1,7 +1,7 @@
 //! Stores the run of a failed test in a folder beside the programs that Cargo built.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::command_for;
@@ -9,7 +9,7 @@ use glomer_runtime::sim::command_for;
 use super::Tested;
 use super::paths::path_for_test;
 use crate::search::shrink::Shrunk;
-use crate::stored::folder::{self, NODE_LOGS, SMALLEST};
+use crate::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;
 use crate::stored::{logs, save};
@@ -43,6 +43,12 @@ pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<()>) -> String {
             format!("For a report, run: glomer explain {dir}{missing}")
         }
     }
+}
+
+/// Returns the stored schedule of the smallest run of the test on this thread.
+pub(super) fn smallest_schedule() -> Option<PathBuf> {
+    let file = path_for_test(FOLDER)?.join(SMALLEST).join(SCHEDULE);
+    file.exists().then_some(file)
 }
 
 /// Writes a run and the smallest one that fails in the same way to `dir`.

@@ -11,7 +11,7 @@ use glomer_test::internal::diagram::Diagram;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::stored::folder::{self, SMALLEST};
+use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 
 use crate::command::stored::page::PageOf;
 use crate::command::stored::{self, StoredRun, has_related, is_run};
@@ -81,6 +81,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             diagram(&tested, &args.dir)
         };
         paint.print_why(&why.brief())?;
+        if let Some(way) = tested.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
+            print(&way)?;
+        }
+        paint.print_why(why.trail_lines().trim_start())?;
         if !diagram.is_empty() {
             print(&format!("\n{}", diagram.trim_start_matches('\n')))?;
         }

@@ -9,6 +9,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::node_errors::Cause;
+use glomer_test::internal::explanation::trail::Trail;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, html};
 
@@ -46,7 +47,12 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         } else {
             None
         };
-        reasons.push(reason_view(reason, shown, remedy));
+        let trails = if reasons.len() == why.decisive {
+            &why.trails[..]
+        } else {
+            &[]
+        };
+        reasons.push(reason_view(reason, shown, remedy, trails));
     }
     html! {
         @if let Some(problem) = &run.problem {
@@ -125,7 +131,12 @@ fn limited(parts: Vec<Markup>) -> Markup {
 
 /// Returns a reason, with links to its operations and messages, and to the subjects of its sentences.
 /// `remedy` is the change to a message that the last sentence names.
-fn reason_view(reason: &Reason, shown: &PageParts<'_>, remedy: Option<&MessageChange>) -> Markup {
+fn reason_view(
+    reason: &Reason,
+    shown: &PageParts<'_>,
+    remedy: Option<&MessageChange>,
+    trails: &[Trail],
+) -> Markup {
     let first = (reason.messages().iter()).find_map(|message| shown.diagram.marked.get(message));
     let address = |subject: &Subject| match subject {
         Subject::Operation(index) => Some(format!("#op-{index}")),
@@ -144,6 +155,25 @@ fn reason_view(reason: &Reason, shown: &PageParts<'_>, remedy: Option<&MessageCh
                     " are marked in the diagram."
                 }
             }
+            @for trail in trails { (trail_view(trail, shown)) }
+        }
+    }
+}
+
+/// Returns a trail. A row with a message leads to its delivery.
+fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
+    html! {
+        div.trail {
+            p { b { (linked(&trail.heading(), None)) } }
+            @for row in &trail.rows {
+                @let [time, event, cause, location] = row.cells();
+                @let moment = shown.diagram.step_of_turn(&row.turn).map(|step| format!("#moment-{step}"));
+                p.because {
+                    (linked(&format!("{time}: {event}"), moment.as_deref()))
+                    " " span.note { (printable(&cause)) " " (printable(&location)) }
+                }
+            }
+            @if let Some(limits) = trail.limits() { p.note { (limits) } }
         }
     }
 }

@@ -5,13 +5,16 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::Trial;
-use super::printed::without_shrinking;
+use super::printed::{NO_SHRINKING, without_shrinking};
+use crate::child;
+use crate::sandbox::quoted;
 use crate::stored::{Message, Stored, list, number};
 use crate::tally::{Check, Tally};
 use crate::terminal::{self, Claim, ROUNDING};
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     for run in trial.runs() {
+        check_trails(run, tally);
         for line in run.why_lines() {
             for claim in terminal::claims(line) {
                 let check = match claim {
@@ -29,19 +32,58 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             }
         }
     }
-    let change = trial
-        .smallest()
-        .and_then(|run| run.summary["remedy"].as_str());
-    let commands = terminal::commands(&trial.outcome.text);
-    let replay = commands
-        .iter()
-        .find(|command| command.contains(" --schedule "));
-    if let Some((change, replay)) = change.zip(replay) {
+    check_remedy(trial, tally);
+}
+
+/// Replays the stored smallest run with the printed change.
+fn check_remedy(trial: &Trial<'_>, tally: &mut Tally) -> Option<()> {
+    let run = trial.smallest()?;
+    let change = run.summary["remedy"].as_str()?;
+    let text = &trial.outcome.text;
+    let (check, changed) = if let Some(variables) = terminal::what_if_variables(text) {
+        let file = quoted(run.folder.join("schedule.json").to_str()?);
+        let variables = format!(
+            "{NO_SHRINKING} {variables} {}={file}",
+            child::ADDED_SCHEDULE
+        );
+        (
+            Check::ChangeMakesTestPass,
+            trial.sandbox.run_test(&variables),
+        )
+    } else {
+        let mut commands = terminal::commands(text).into_iter();
+        let replay = commands.find(|command| command.contains(" --schedule "))?;
         let option = format!(" test --what-if {change} ");
         let command = without_shrinking(replay).replacen(" test ", &option, 1);
-        let changed = trial.sandbox.run(&command);
-        tally.check(Check::ChangeMakesRunValid, changed.code == 0, || {
-            format!("{}\n{}", trial.outcome.shown(), changed.shown())
+        (Check::ChangeMakesRunValid, trial.sandbox.run(&command))
+    };
+    tally.check(check, changed.code == 0 && text.contains(change), || {
+        format!("{}\n{}", trial.outcome.shown(), changed.shown())
+    });
+    Some(())
+}
+
+/// A trail comes from a replay, but its messages must be those of the stored run.
+fn check_trails(run: &Stored, tally: &mut Tally) {
+    let trails = run.summary["trails"].as_array().into_iter().flatten();
+    for row in trails.flat_map(|trail| list(&trail["rows"])) {
+        let turn = &row["turn"];
+        let Some(id) = turn["message"]["id"].as_u64() else {
+            continue;
+        };
+        let end = if row["event"]["type"] == "missed" {
+            "drop"
+        } else {
+            "receive"
+        };
+        let message = &run.messages[&id];
+        let holds = turn["node"] == message.dest
+            && turn["message"]["src"] == message.src
+            && run
+                .events(end)
+                .any(|event| event["id"] == id && event["time"].as_i64() <= turn["time"].as_i64());
+        tally.check(Check::TrailHasRealTurns, holds, || {
+            format!("The events of {} refute {row}", run.folder.display())
         });
     }
 }

@@ -9,6 +9,7 @@ mod remedies;
 mod statements;
 mod stores;
 mod stuck;
+mod trails;
 
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};

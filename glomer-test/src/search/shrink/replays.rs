@@ -15,7 +15,7 @@ use crate::checks::finding::Finding;
 use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::cache::SearchCache;
-use crate::search::causes::with_causes;
+use crate::search::experiments::with_experiments;
 use crate::search::what_if::{self, SavingChange};
 use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
@@ -57,7 +57,7 @@ impl<'a> Replays<'a> {
             Ok(found) => found,
             not_shrunk => return Ok(not_shrunk),
         };
-        found.outcome = with_causes(found.outcome, self.nodes);
+        found.outcome = with_experiments(found.outcome, self.nodes);
         if let Some(saving) = self.saving_change(&found, began)? {
             found.outcome = found
                 .outcome

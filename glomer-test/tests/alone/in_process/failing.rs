@@ -212,12 +212,13 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     // The explanation comes last.
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();
-    assert_eq!(last.len(), 4, "{text}");
+    assert_eq!(last.len(), 5, "{text}");
     assert!(last[2].ends_with(" delivered, the run is valid."), "{text}");
+    assert!(last[3].contains(" GLOMER_WHAT_IF=deliver:"), "{text}");
     assert!(!text.contains("stack backtrace"), "{text}");
 
     // Run the printed command with a `cargo` that runs this program instead of building it.
-    let repeat = last[3].strip_prefix("To repeat this run: ").unwrap();
+    let repeat = last[4].strip_prefix("To repeat this run: ").unwrap();
     let dir = tempfile::tempdir().unwrap();
     let cargo = dir.path().join("cargo");
     let program = std::env::current_exe().unwrap();

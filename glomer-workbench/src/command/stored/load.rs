@@ -140,6 +140,8 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         }
     }
     remarks.causes.clone_from(&summary.causes);
+    remarks.routine_errors.clone_from(&summary.routine_errors);
+    remarks.trails.clone_from(&summary.trails);
     remarks.remedy = summary
         .remedy
         .as_ref()

@@ -109,7 +109,7 @@ pub(super) fn show(
 
 /// Prints the reasons of a run, and the closing line.
 pub(super) fn explain(tested: &Tested) -> io::Result<()> {
-    let why = tested.results.why.brief();
+    let why = tested.results.why.brief() + &tested.results.why.trail_lines();
     let paint = Paint::for_stdout();
     if !why.is_empty() {
         paint.print_why(&why)?;

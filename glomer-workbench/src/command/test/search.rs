@@ -88,6 +88,10 @@ fn is_stored(step: &Step) -> bool {
 }
 
 impl Observer for Printer<'_> {
+    fn shows(&self, step: &Step) -> bool {
+        is_stored(step)
+    }
+
     fn ran(&mut self, step: &mut Step) -> io::Result<()> {
         if is_stored(step) {
             self.saver.ran(step)?;

@@ -22,6 +22,7 @@ use glomer_engine::internal::engine::journal::{Journal, NetEvent};
 use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::journal_body::JournalBody;
+use glomer_test::internal::explanation::trail::Turn;
 use glomer_test::internal::stored::page_input::FailedTurn;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
@@ -306,6 +307,16 @@ impl Diagram {
             Subject::Ended(message, time) => Some((*self.marked_ends.get(&(message, time))?, time)),
             Subject::FailedTurn => self.failure,
         }
+    }
+
+    /// Returns the step of the message that caused a turn. A paused node handles it after its delivery.
+    pub(super) fn step_of_turn(&self, turn: &Turn) -> Option<usize> {
+        let id = turn.message.as_ref()?.id;
+        let step = self
+            .marked_ends
+            .get(&(id, turn.time))
+            .or(self.marked.get(&id));
+        step.copied()
     }
 
     /// Returns the HTML, which the scripts fill.

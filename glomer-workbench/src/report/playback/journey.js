@@ -14,6 +14,8 @@ class Journey {
   #wanted;
   #hasText;
   #fields;
+  // The numbers of the messages with the value, if its trail knows them.
+  #carriers;
   #carrying = new WeakMap();
   #run;
   #nodes;
@@ -28,7 +30,8 @@ class Journey {
     return journey;
   }
 
-  constructor(wanted, run, { fields }) {
+  constructor(wanted, run, { fields, follow, carriers }) {
+    this.#carriers = carriers && wanted === follow ? new Set(carriers) : null;
     this.#wanted = wanted;
     this.#hasText = matcher(wanted);
     this.#fields = { ...fields, counting: new Set(fields.counting) };
@@ -38,6 +41,7 @@ class Journey {
 
   // Whether a message has the value.
   carries(arrow) {
+    if (this.#carriers) return isMessage(arrow) && this.#carriers.has(arrow.id);
     if (!this.#carrying.has(arrow)) {
       this.#carrying.set(arrow, isMessage(arrow) && this.#hasText(arrow) && holds(arrow.body, this.#wanted, this.#fields));
     }

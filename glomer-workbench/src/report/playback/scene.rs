@@ -65,6 +65,8 @@ struct Scene<'a> {
     zoom: Option<(i64, i64)>,
     /// The value that a node lacks, which the page follows, and that node.
     follow: Option<String>,
+    /// The messages that carried that value, if a trail tells it apart from equal numbers.
+    carriers: Option<&'a [u64]>,
     lacking: Option<&'a str>,
     fields: ValueFields,
     /// The command that reproduces the run, if messages have stable names, as in virtual time.
@@ -124,6 +126,7 @@ pub(in crate::report) fn scene(
     let paths = run.logs()?;
     let first = run.results.why.reasons().first();
     let missing = first.and_then(|reason| Some(reason.missing()?.0));
+    let trail = run.results.why.trails.first().filter(|_| missing.is_none());
     let end = page::end(run, diagram);
     let scene = Scene {
         workload: run.workload.name(),
@@ -139,7 +142,10 @@ pub(in crate::report) fn scene(
         opening: opening.event.map(|(step, _)| step),
         conflict: opening.conflict,
         zoom: opening.zoom(run, diagram, operations, end),
-        follow: missing.and_then(|missing| followed(&missing.value)),
+        follow: missing
+            .and_then(|missing| followed(&missing.value))
+            .or(trail.map(|trail| trail.value.clone())),
+        carriers: trail.map(|trail| &trail.messages[..]),
         lacking: missing.map(|missing| missing.node.as_str()),
         fields: ValueFields::new(run.workload.value_fields(), run.journal),
         replay: run.is_virtual.then_some(run.replay),

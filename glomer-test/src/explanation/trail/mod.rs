@@ -1,0 +1,154 @@
+//! The trail of a write: the steps in which nodes gained and lost its value.
+//!
+//! [`writes`] chooses the writes of a failure, `search::trail` replays the run with markers for their values, and
+//! [`rows`] reads that replay. A trail says what was seen, not who is guilty. It comes from the text of states,
+//! so no verdict may depend on it.
+
+pub(crate) mod rows;
+mod summary;
+mod words;
+pub(crate) mod writes;
+
+use glomer_runtime::internal::{Holdings, SourceFunction};
+use serde::{Deserialize, Serialize};
+
+/// The trail of one write, as `run.json` stores it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trail {
+    /// The index of the write's invocation.
+    pub operation: usize,
+    /// The key; `None` for a set.
+    pub key: Option<String>,
+    /// The written value.
+    pub value: String,
+    /// The number of other requests with the same key and value, which the trail cannot tell apart.
+    pub lookalikes: usize,
+    /// How much the states showed.
+    pub sight: Sight,
+    /// The rows, oldest first.
+    pub rows: Vec<Row>,
+    /// The number of further rows.
+    pub left_out: usize,
+    /// The numbers of the first messages that carried the value to each node.
+    pub messages: Vec<u64>,
+}
+
+/// How much the states of the nodes showed of a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Sight {
+    /// Whole states showed it.
+    States,
+    /// Some states were truncated.
+    Truncated,
+    /// No state showed it.
+    Messages,
+}
+
+/// An event that happened at one node, or at several in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Row {
+    /// The turn of the first node.
+    pub turn: Turn,
+    /// The turns of the other nodes.
+    pub others: Vec<Turn>,
+    /// What happened.
+    pub event: Event,
+    /// The function that ran, if the node names its functions.
+    pub function: Option<SourceFunction>,
+}
+
+/// A turn of a node or a service.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Turn {
+    /// Time in ns, on the scale of the history.
+    pub time: i64,
+    /// Name of the node.
+    pub node: String,
+    /// The message that the node was handling, or missed.
+    pub message: Option<TurnMessage>,
+}
+
+/// The message that caused a turn.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TurnMessage {
+    /// Its number in the journal.
+    pub id: u64,
+    /// Its type.
+    pub kind: String,
+    /// Name of its sender.
+    pub src: String,
+}
+
+/// What happened to a value at a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "type", rename_all = "kebab-case")]
+#[allow(missing_docs, reason = "the variants describe their fields")]
+pub enum Event {
+    /// The holdings changed. If `is_late`, that happened in an earlier turn.
+    Changed {
+        before: Holdings,
+        after: Holdings,
+        is_late: bool,
+    },
+    /// The node came back from a crash with other holdings. Both are empty for a node without states.
+    Restarted { before: Holdings, after: Holdings },
+    /// A message brought the value. `is_unkept` says that it came from a node, and the receiver's state lacks it.
+    Received { is_unkept: bool },
+    /// The network dropped a message with the value, which the receiver lacked.
+    Missed,
+    /// The node acknowledged the write while these nodes had it in memory, and these on their disks.
+    /// A list is `None` if the states do not show that.
+    Acknowledged {
+        in_memory: Option<Vec<String>>,
+        on_disk: Option<Vec<String>>,
+    },
+    /// The node gave any other reply to the write or to a cited operation, while it had these holdings.
+    Replied {
+        operation: usize,
+        reply: Reply,
+        holdings: Option<Holdings>,
+    },
+}
+
+/// What a reply says of a value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reply {
+    /// The operation read the value.
+    With,
+    /// The operation read the key, and not the value.
+    Without,
+    /// The reply is an error with this code.
+    Error(i64),
+    /// Any other reply.
+    Other,
+}
+
+impl Row {
+    /// Returns the turns of all its nodes.
+    pub fn turns(&self) -> impl Iterator<Item = &Turn> {
+        [&self.turn].into_iter().chain(&self.others)
+    }
+
+    /// Returns the number of the message that caused its first turn.
+    pub fn message(&self) -> Option<u64> {
+        self.turn.message.as_ref().map(|message| message.id)
+    }
+}
+
+impl Event {
+    /// Returns whether the holdings of a node changed.
+    pub(crate) fn is_change(&self) -> bool {
+        matches!(self, Event::Changed { before, after, .. } | Event::Restarted { before, after } if before != after)
+    }
+
+    /// Returns whether the value vanished from a node's memory, or from its disk.
+    pub(crate) fn is_loss(&self) -> bool {
+        let (Event::Changed { before, after, .. } | Event::Restarted { before, after }) = self
+        else {
+            return false;
+        };
+        !before.fields.is_empty() && after.fields.is_empty() || before.disk > 0 && after.disk == 0
+    }
+}

@@ -1,0 +1,233 @@
+//! A trail in words.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use glomer_checkers_core::internal::{counted, listed};
+use glomer_runtime::internal::Holdings;
+
+use super::{Event, Reply, Row, Sight, Trail};
+use crate::explanation::seconds;
+use crate::explanation::wrap::columns;
+
+/// Maximum number of names in a list.
+const MAX_NAMES: usize = 5;
+/// Maximum width of the column of events. A longer event shifts only its own row.
+const MAX_WIDTH: usize = 50;
+
+impl Trail {
+    /// Names the write.
+    pub fn heading(&self) -> String {
+        let key = self.key.as_ref().map(|key| format!(" to key {key}"));
+        format!(
+            "The write of {}{} (operation {})",
+            self.value,
+            key.unwrap_or_default(),
+            self.operation
+        )
+    }
+
+    /// Says what the rows do not show, if anything.
+    pub fn limits(&self) -> Option<String> {
+        let mut limits = Vec::new();
+        match self.sight {
+            Sight::States => {}
+            Sight::Truncated => {
+                limits.push("Some states are truncated, so changes may be missing.".to_owned())
+            }
+            Sight::Messages => limits.push("No state shows the value.".to_owned()),
+        }
+        if self.lookalikes > 0 {
+            let requests = counted(self.lookalikes, "other request");
+            limits.push(format!("Copies may come from {requests} with this value."));
+        }
+        if self.left_out > 0 {
+            limits.push(format!(
+                "The trail omits {}.",
+                counted(self.left_out, "row")
+            ));
+        }
+        (!limits.is_empty()).then(|| limits.join(" "))
+    }
+}
+
+impl fmt::Display for Trail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let rows: Vec<[String; 4]> = self.rows.iter().map(Row::cells).collect();
+        let [times, events, causes] = [0, 1, 2].map(|column| {
+            let widths = rows.iter().map(|cells| columns(&cells[column]));
+            widths
+                .filter(|width| *width <= MAX_WIDTH)
+                .max()
+                .unwrap_or(0)
+        });
+        write!(f, "{}:", self.heading())?;
+        for [time, event, cause, location] in rows {
+            let line = format!("{time:>times$}  {event:events$}  {cause:causes$}  {location}");
+            write!(f, "\n  {}", line.trim_end())?;
+        }
+        self.limits()
+            .map_or(Ok(()), |limits| write!(f, "\n  {limits}"))
+    }
+}
+
+impl Row {
+    /// Returns the time, the event, its cause, and the source location of its function.
+    pub fn cells(&self) -> [String; 4] {
+        let location = self
+            .function
+            .as_ref()
+            .map(|function| function.location.clone());
+        let cells = [
+            seconds(self.turn.time),
+            self.words("it"),
+            self.cause(),
+            location.unwrap_or_default(),
+        ];
+        cells.map(|cell| cell.replace(char::is_control, " "))
+    }
+
+    /// Says what its nodes did. `it` stands for the value.
+    pub(crate) fn words(&self, it: &str) -> String {
+        let nodes: Vec<String> = self.turns().map(|turn| turn.node.clone()).collect();
+        format!("{} {}", names(&nodes), self.event.words(it))
+    }
+
+    /// Names the function and its message: `append from n1`, `write, on ack from n1`, or `tick`.
+    fn cause(&self) -> String {
+        let function = self
+            .function
+            .as_ref()
+            .map(|function| function.name.as_deref().unwrap_or("a task"));
+        let Some(message) = &self.turn.message else {
+            return function.unwrap_or_default().to_owned();
+        };
+        let mut others = self.others.iter().flat_map(|turn| &turn.message);
+        let sender = if others.all(|other| other.src == message.src) {
+            &message.src
+        } else {
+            "several"
+        };
+        match function {
+            Some(function) if function != message.kind => {
+                format!("{function}, on {} from {sender}", message.kind)
+            }
+            _ => format!("{} from {sender}", message.kind),
+        }
+    }
+}
+
+impl Event {
+    fn words(&self, it: &str) -> String {
+        match self {
+            Event::Changed {
+                before,
+                after,
+                is_late,
+            } => {
+                let late = if *is_late { " in an earlier turn" } else { "" };
+                change(before, after, it) + late
+            }
+            Event::Restarted { before, after } => restart(before, after, it),
+            Event::Received { is_unkept: false } => format!("received {it}"),
+            Event::Received { is_unkept: true } => format!("received {it}, but put it in no field"),
+            Event::Missed => format!("missed {it} in a dropped message"),
+            Event::Acknowledged { in_memory, on_disk } => {
+                let memory = in_memory
+                    .as_ref()
+                    .map(|nodes| format!("; held by {}", names(nodes)));
+                let disk = on_disk.as_ref().filter(|_| on_disk != in_memory);
+                let disk = disk.map(|nodes| format!("; on disk at {}", names(nodes)));
+                format!(
+                    "acknowledged {it}{}{}",
+                    memory.unwrap_or_default(),
+                    disk.unwrap_or_default()
+                )
+            }
+            Event::Replied {
+                operation,
+                reply,
+                holdings,
+            } => {
+                let how = match reply {
+                    Reply::With => format!(" with {it}"),
+                    Reply::Without => format!(" without {it}"),
+                    Reply::Error(code) => format!(" with error {code}"),
+                    Reply::Other => String::new(),
+                };
+                let held = holdings
+                    .as_ref()
+                    .filter(|held| !held.is_empty() && *reply != Reply::With);
+                let held = held.map(|held| format!("; has it in {}", all_places(held)));
+                format!(
+                    "answered operation {operation}{how}{}",
+                    held.unwrap_or_default()
+                )
+            }
+        }
+    }
+}
+
+fn change(before: &Holdings, after: &Holdings, it: &str) -> String {
+    let removed = places_where(before, after, |_, new| new == 0);
+    let added = places_where(before, after, |old, _| old == 0);
+    let fewer = places_where(before, after, |old, new| 0 < new && new < old);
+    let more = places_where(before, after, |old, new| 0 < old && old < new);
+    let main = match (removed, added) {
+        (Some(from), Some(to)) => Some(format!("moved {it} from {from} to {to}")),
+        (Some(from), None) if after.fields.is_empty() && after.disk > 0 => {
+            Some(format!("removed {it} from {from}, but not from disk"))
+        }
+        (Some(from), None) => Some(format!("removed {it} from {from}")),
+        (None, Some(to)) => Some(format!("put {it} into {to}")),
+        (None, None) => None,
+    };
+    let fewer = fewer.map(|from| format!("removed a copy of {it} from {from}"));
+    let more = more.map(|to| format!("added a copy of {it} to {to}"));
+    Vec::from_iter([main, fewer, more].into_iter().flatten()).join("; ")
+}
+
+fn restart(before: &Holdings, after: &Holdings, it: &str) -> String {
+    let lost = places_where(before, after, |_, new| new == 0);
+    match places_where(before, after, |old, _| old == 0) {
+        _ if before == after => "restarted".to_owned(),
+        _ if after.is_empty() => format!("restarted without {it}"),
+        Some(back) if lost.is_none() => format!("restarted with {it} back in {back}"),
+        _ if lost.is_some() => format!("restarted with {it} only in {}", all_places(after)),
+        _ => format!("restarted, and {}", change(before, after, it)),
+    }
+}
+
+fn all_places(held: &Holdings) -> String {
+    places_where(held, held, |_, _| true).unwrap_or_default()
+}
+
+/// Names the fields, and the disk, whose old and new numbers of copies meet a condition.
+fn places_where(
+    before: &Holdings,
+    after: &Holdings,
+    condition: impl Fn(usize, usize) -> bool,
+) -> Option<String> {
+    let mut counts: BTreeMap<&str, [usize; 2]> = BTreeMap::new();
+    for (side, held) in [before, after].into_iter().enumerate() {
+        for (path, count) in &held.fields {
+            counts.entry(path).or_default()[side] = *count;
+        }
+    }
+    let fields = counts.into_iter().map(|(path, counts)| match path {
+        "" => ("its state".to_owned(), counts),
+        path => (format!("`{path}`"), counts),
+    });
+    let places = fields.chain([("disk".to_owned(), [before.disk, after.disk])]);
+    let places = places.filter(|(_, [old, new])| *old.max(new) > 0 && condition(*old, *new));
+    let places: Vec<String> = places.map(|(name, _)| name).collect();
+    (!places.is_empty()).then(|| names(&places))
+}
+
+fn names(names: &[String]) -> String {
+    match names.len() {
+        0 => "no node".to_owned(),
+        1..=MAX_NAMES => listed(&Vec::from_iter(names.iter().map(String::as_str))),
+        count => format!("{} and {} others", names[..2].join(", "), count - 2),
+    }
+}

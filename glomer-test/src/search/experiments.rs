@@ -1,0 +1,41 @@
+//! Runs the experiments that explain a failure. None of them changes its verdict.
+
+use std::io;
+
+use glomer_checkers_core::verdict::Validity;
+
+use super::Nodes;
+use super::causes::causes;
+use super::routine_errors::routine_errors;
+use super::trail::trails;
+use crate::results::tested::Tested;
+
+/// Returns the run with the causes of its failure, its routine errors, and the trails of its writes.
+pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
+    // If runs differ, a second one says nothing about the first.
+    let is_repeatable = tested.can_run_again() && tested.run.timing.unrepeatable().is_none();
+    if tested.results.validity != Validity::False || !is_repeatable || nodes.is_interrupted() {
+        return tested;
+    }
+
+    // A full disk must not hide the failure.
+    let mut error = None;
+    let causes = or_default(causes(&tested, nodes), &mut error);
+    let routine_errors = or_default(routine_errors(&tested, nodes), &mut error);
+    let trails = or_default(trails(&tested, nodes), &mut error);
+    tested.amended(|_, remarks| {
+        remarks.causes = causes;
+        remarks.routine_errors = routine_errors;
+        remarks.trails = trails;
+        remarks.warnings.extend(error.map(|error| {
+            format!("the run could not be repeated, so its explanation may lack a cause: {error}")
+        }));
+    })
+}
+
+fn or_default<T: Default>(result: io::Result<T>, first_error: &mut Option<io::Error>) -> T {
+    result.unwrap_or_else(|error| {
+        first_error.get_or_insert(error);
+        T::default()
+    })
+}

@@ -1,0 +1,91 @@
+//! Replays a failed run with markers, for the [trails](crate::explanation::trail) of its writes.
+
+use std::io;
+
+use glomer_checkers_core::history::Op;
+use glomer_engine::internal::Follow;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::NetEvent;
+use glomer_engine::workloads::Markers;
+
+use super::{Nodes, Purpose, run_unless_check_crashes};
+use crate::checks::finding::{Finding, Kind};
+use crate::explanation::trail::writes::{CitedWrite, cited_writes};
+use crate::explanation::trail::{Trail, rows};
+use crate::results::tested::Tested;
+
+/// Returns the trails of the writes that the failure cites. That takes one replay, or two for large states.
+pub(super) fn trails(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Trail>> {
+    let is_violation = tested.failure().map(Finding::kind) == Some(Kind::BrokenPromise);
+    let Some(reason) = tested.decisive_reason().filter(|_| is_violation) else {
+        return Ok(Vec::new());
+    };
+    let writes = cited_writes(reason, &tested.run, &tested.plan.workload);
+    let Some(mut follow) = to_follow(&writes) else {
+        return Ok(Vec::new());
+    };
+
+    let mut replayed = replay(tested, &follow, nodes)?;
+    if let Some(first) = replayed.take_if(|run| !run.journal.sightings.gaps.is_empty()) {
+        let sightings = &first.journal.sightings;
+        let changes = sightings
+            .all
+            .iter()
+            .filter(|sighting| sighting.seen.holdings().is_some());
+        follow
+            .closely
+            .extend(changes.map(|change| change.time..=change.time));
+        follow.closely.extend(sightings.gaps.iter().cloned());
+        replayed = replay(tested, &follow, nodes)?.or(Some(first));
+    }
+    Ok(replayed.map_or(Vec::new(), |run| rows::trails(&writes, &follow, &run)))
+}
+
+fn to_follow(writes: &[CitedWrite<'_>]) -> Option<Follow> {
+    let mut markers = Markers::default();
+    let wanted = writes
+        .iter()
+        .map(|write| markers.add(&write.key, &write.value));
+    let wanted = wanted.collect::<Option<_>>()?;
+    let start = writes.iter().map(|write| write.writer.begun.time).min()?;
+    let end = writes.iter().map(|write| write.end).max()?;
+    let operations = writes
+        .iter()
+        .flat_map(|write| write.witnesses.iter().chain([&write.writer]));
+    Some(Follow {
+        markers,
+        wanted,
+        during: start..=end,
+        closely: operations.map(|op| op.begun.time..=op.end()).collect(),
+    })
+}
+
+/// Returns the replay, unless the markers changed the run, as they do for a node that stores a `u8`.
+fn replay(tested: &Tested, follow: &Follow, nodes: &dyn Nodes) -> io::Result<Option<Run>> {
+    let mut plan = tested.plan.clone();
+    plan.setting.experiment.follow = Some(follow.clone());
+    let marked = run_unless_check_crashes(nodes, tested.case.clone(), plan, Purpose::Experiment)?;
+    let usable = marked.filter(|marked| {
+        !marked.run.journal.sightings.is_incomplete() && is_same_failure(tested, marked)
+    });
+    Ok(usable.map(|marked| marked.run))
+}
+
+fn is_same_failure(original: &Tested, marked: &Tested) -> bool {
+    let reason = |tested: &Tested| {
+        let reason = tested.decisive_reason()?;
+        Some((reason.headline().to_owned(), reason.operations().to_vec()))
+    };
+    // Results are left out, because the order of a hash set may depend on its values.
+    let entry = |op: &Op| (op.time, op.kind);
+    let event = |event: &NetEvent| (event.time, event.kind, event.id, event.dest.clone());
+    // Markers are longer, so a journal that is full ends earlier with them.
+    let mut events = original.run.journal.all().zip(marked.run.journal.all());
+    reason(original) == reason(marked)
+        && original
+            .run
+            .entries()
+            .map(entry)
+            .eq(marked.run.entries().map(entry))
+        && events.all(|(one, other)| event(&one) == event(&other))
+}
