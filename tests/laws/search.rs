@@ -13,7 +13,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::case::{Case, Way};
 use crate::sandbox::Sandbox;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
-use crate::{SEARCH, law, nats, replicas};
+use crate::{SEARCH, law, nats, replicas, symmetry};
 
 /// The seeds of `.ci/run`, which take about 3 minutes on two cores.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
@@ -182,11 +182,12 @@ pub(crate) fn run() {
     };
     let work = || {
         for case in std::iter::from_fn(next).map(Case::draw) {
-            if let Some((replicas, tally)) = replicas::check(case.seed) {
+            let in_process = [replicas::check(case.seed), symmetry::check(case.seed)];
+            for (words, tally) in in_process.into_iter().flatten() {
                 totals
                     .lock()
                     .unwrap()
-                    .add(case.seed, &replicas, tally, is_single);
+                    .add(case.seed, &words, tally, is_single);
             }
             // Real time is slow, and its runs do not repeat.
             if case.way != Way::BothClocks || !matches!(scope, Scope::Fixed) {

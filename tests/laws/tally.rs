@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 16] = [
+const LAWS: [&str; 17] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -19,6 +19,7 @@ const LAWS: [&str; 16] = [
     "`Test` and the command agree for a seed, with any number of jobs.",
     "Two bugs give two kinds of failures.",
     "A run tests what the cluster claims to survive.",
+    "Renaming the nodes changes no verdict of a symmetric node.",
 ];
 
 macro_rules! checks {
@@ -57,6 +58,7 @@ checks! {
     13: TestAgreesWithCommand JobsChangeNothing;
     14: TwoBugsAreTwoKinds;
     15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss;
+    16: NamesKeepVerdict;
 }
 
 impl Check {

@@ -36,6 +36,13 @@ impl Mirror {
         entries.map(|entry| entry.1).collect()
     }
 
+    fn check_lock(&self, key: u64) -> Result<(), Error> {
+        if self.has("locks") && key == 1 && !self.values(key).is_empty() {
+            return Err(Error::temporarily_unavailable("the key is locked"));
+        }
+        Ok(())
+    }
+
     fn put(&mut self, cx: &Context, key: u64, value: u64) {
         self.log.push((key, value));
         cx.disk().put("log", &self.log);
@@ -96,6 +103,7 @@ async fn write(node: &Shared<Mirror>, cx: &Context, key: u64, value: u64) -> Res
     if node.read(|node| node.has("bytes")) && value > 255 {
         return Err(Error::malformed_request("the value is no byte"));
     }
+    node.read(|node| node.check_lock(key))?;
     node.with(|node| node.put(cx, key, value));
     cx.sleep(Duration::from_millis(200)).await;
     Ok(())
@@ -103,6 +111,7 @@ async fn write(node: &Shared<Mirror>, cx: &Context, key: u64, value: u64) -> Res
 
 #[handler("cas")]
 fn cas(node: &mut Mirror, cx: &Context, key: u64, from: u64, to: u64) -> Result<(), Error> {
+    node.check_lock(key)?;
     if node.values(key).pop() != Some(from) {
         return Err(Error::precondition_failed("another value"));
     }

@@ -125,7 +125,7 @@ impl Engine {
         let sender = match self.clients.owner(src) {
             Some(Owner::Thread(thread)) => Sender::Thread {
                 thread,
-                home: self.node_of_thread(thread),
+                home: self.cast.node_index(thread),
             },
             Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
             None => Sender::Other(src),
@@ -141,7 +141,7 @@ impl Engine {
         let link = delay.links.entry((sender, node)).or_insert_with(|| {
             // These names stay the same when shrinking removes other parts of the run.
             let names = &self.names;
-            let count = self.client_nodes.len();
+            let count = self.cast.client_nodes().len();
             let name = match sender {
                 Sender::Thread { thread, home } => {
                     format!("client {} of {}", thread / count, names[home])

@@ -53,6 +53,7 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{History, Op};
+use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::service::{self, Service};
 use glomer_runtime::sim::{Address, Held, Network, Role};
@@ -79,6 +80,7 @@ use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
+use crate::workloads::cast::SettingExt;
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
@@ -186,8 +188,7 @@ pub struct Engine {
 
     workload: Box<dyn WorkloadRun>,
     threads: Threads,
-    /// The indices of the nodes that serve clients. Thread `t` belongs to the one at `t` modulo their number.
-    client_nodes: Vec<usize>,
+    cast: Cast,
     clients: Clients,
     thread_clients: Vec<Option<ThreadClient>>,
     invoked: Vec<Option<InvokedOp>>,
@@ -326,7 +327,7 @@ impl Engine {
             service_seed,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
-            client_nodes: plan.setting.client_indices(),
+            cast: plan.setting.cast(),
             clients: Clients::default(),
             thread_clients: (0..concurrency).map(|_| None).collect(),
             invoked: (0..concurrency).map(|_| None).collect(),
@@ -610,11 +611,6 @@ impl Engine {
                     };
                     next.is_none() || matches!(self.workload.final_step(cx), Ok(FinalChoice::Done))
                 })
-    }
-
-    /// Returns the index of the node that a thread belongs to.
-    fn node_of_thread(&self, thread: usize) -> usize {
-        self.client_nodes[thread % self.client_nodes.len()]
     }
 
     /// Returns the name of a node.

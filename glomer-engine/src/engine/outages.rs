@@ -47,12 +47,12 @@ impl Engine {
 
     /// Returns all nodes, except one that alone serves clients. Without it, no probe could run.
     fn dispensable_nodes(&self) -> impl Iterator<Item = usize> {
-        (0..self.nodes.len()).filter(|node| self.client_nodes != [*node])
+        (0..self.nodes.len()).filter(|node| self.cast.client_nodes() != [*node])
     }
 
     /// Returns the number of the other nodes that serve clients.
     pub(super) fn serving_without(&self, lost: usize) -> usize {
-        self.client_nodes.len() - usize::from(self.client_nodes.contains(&lost))
+        self.cast.client_nodes().len() - usize::from(self.cast.client_nodes().contains(&lost))
     }
 
     pub(super) fn cut_off(&mut self, now: Duration, node: usize) {

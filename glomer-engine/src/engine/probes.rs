@@ -94,7 +94,7 @@ impl Engine {
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
         self.prepare_step(now, step);
         let threads = self.threads.count();
-        let nodes = self.client_nodes.len();
+        let nodes = self.cast.client_nodes().len();
         let (count, wait) = match step {
             Step::Reread => (threads, TICK),
             Step::ReadBack => (threads.min(nodes), PAUSE.0),
@@ -105,8 +105,8 @@ impl Engine {
                 .step_by(nodes)
                 .any(|thread| self.workload.unseen(thread).is_some()),
             Step::Probe | Step::Control | Step::ProbeAgain => true,
-            Step::Failover { lost, .. } => self.client_nodes[node] != lost,
-            Step::LastWrite { writer, .. } => self.client_nodes[node] == writer,
+            Step::Failover { lost, .. } => self.cast.node_index(node) != lost,
+            Step::LastWrite { writer, .. } => self.cast.node_index(node) == writer,
             Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,
         };
         let prober = |thread: usize| Prober {
@@ -180,7 +180,9 @@ impl Engine {
             Ok(Some(op)) => self.invoke(now, thread, op),
             // The threads of a node take turns, because their retries together could overload it.
             Ok(None) => {
-                let next = probing.threads.get_mut(thread + self.client_nodes.len());
+                let next = probing
+                    .threads
+                    .get_mut(thread + self.cast.client_nodes().len());
                 if let Some(next) = next.filter(|next| !next.has_given_up) {
                     next.due = Some(now);
                 }
@@ -200,7 +202,7 @@ impl Engine {
     ) {
         let patience = self.patience();
         let time = self.history_time(now);
-        let node = &self.plan.setting.nodes[self.node_of_thread(thread)];
+        let node = &self.plan.setting.nodes[self.cast.node_index(thread)];
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
@@ -269,7 +271,7 @@ impl Engine {
                 if !answer.is_result() {
                     let node_threads = probing.threads[thread..]
                         .iter_mut()
-                        .step_by(self.client_nodes.len());
+                        .step_by(self.cast.client_nodes().len());
                     node_threads.for_each(|prober| prober.has_given_up = true);
                 }
             }

@@ -36,7 +36,7 @@ impl Engine {
         let rng = Rng::named(self.plan.seed, &["sides", &name]);
         // Beside its own node, a client finds a deposed leader. Elsewhere, it loses requests and replies.
         let side = if rng.chance(0.5) {
-            self.node_of_thread(thread)
+            self.cast.node_index(thread)
         } else {
             rng.below(self.nodes.len() as u64) as usize
         };

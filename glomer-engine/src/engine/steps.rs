@@ -237,11 +237,13 @@ impl Engine {
 
     /// Returns the first step of the crash of all nodes, if the run has one.
     fn last_write(&self) -> Option<Step> {
-        let nodes_with_clients = self.threads.count().min(self.client_nodes.len());
+        let nodes_with_clients = self.threads.count().min(self.cast.client_nodes().len());
         let crash = self.final_crash()?;
         self.checks_probes().then(|| Step::LastWrite {
             crash,
-            writer: self.client_nodes[self.outage_rng.below(nodes_with_clients as u64) as usize],
+            writer: self
+                .cast
+                .node_index(self.outage_rng.below(nodes_with_clients as u64) as usize),
         })
     }
 

@@ -53,7 +53,7 @@ impl Engine {
             let previous = self.reads_after_writes.back().map(|previous| previous.due);
             self.reads_after_writes.push_back(ReadAfterWrite {
                 due: end.max(previous.unwrap_or_default()) + INSTANT,
-                node: self.node_of_thread(thread),
+                node: self.cast.node_index(thread),
                 read,
             });
         }
@@ -72,7 +72,7 @@ impl Engine {
         let mut is_asked = vec![false; self.nodes.len()];
         is_asked[node] = true;
         for thread in 0..self.threads.count() {
-            let node = self.node_of_thread(thread);
+            let node = self.cast.node_index(thread);
             if is_asked[node] || !self.threads.is_free(thread) {
                 continue;
             }

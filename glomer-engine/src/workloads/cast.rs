@@ -1,4 +1,4 @@
-//! The node of each client, for checkers.
+//! The node of each client.
 
 use glomer_checkers_core::internal::Cast;
 
@@ -12,6 +12,6 @@ pub trait SettingExt {
 
 impl SettingExt for Setting {
     fn cast(&self) -> Cast {
-        Cast::new(self.client_nodes().to_vec(), self.concurrency)
+        Cast::new(self.nodes.clone(), self.concurrency).serving(self.named_client_nodes.as_deref())
     }
 }

@@ -223,7 +223,7 @@ impl<W: Workload> Erased for W {
     fn has_probes(&self, setting: &Setting) -> bool {
         let mut workload = self.clone();
         workload.begin(setting);
-        let first = setting.client_indices().first().copied();
+        let first = setting.cast().client_nodes().first().copied();
         workload.probe(first.unwrap_or(0), 0).is_some()
     }
 

@@ -18,12 +18,14 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
+use glomer_checkers_core::internal::Cast;
 use glomer_checkers_core::internal::objects::{self, LogsOp as Op, LogsOutput as Output};
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::{Error, Rng};
 use serde_json::json;
 
 use self::readback::LogReads;
+use super::cast::SettingExt;
 use super::probe_keys::ProbeKeys;
 use super::txn::{Generator, MicroOp};
 use super::{
@@ -103,7 +105,7 @@ pub struct Kafka {
     finale: Option<FinalPolls>,
     probes: ProbeKeys<Access>,
     concurrency: usize,
-    nodes: usize,
+    cast: Cast,
     latency: Duration,
 }
 
@@ -123,7 +125,7 @@ impl Workload for Kafka {
             crash_interval: CRASH_INTERVAL / setting.concurrency.max(1) as u32,
             assigned_at: vec![Duration::ZERO; setting.concurrency],
             concurrency: setting.concurrency,
-            nodes: setting.client_nodes().len(),
+            cast: setting.cast(),
             latency: setting.latency,
             probes: ProbeKeys::new(setting),
             ..Kafka::default()
@@ -212,7 +214,7 @@ impl Workload for Kafka {
             self.probes
                 .note(process, (key, Access::ListOffset), None, has_result);
         }
-        let thread = operation.process as usize % self.concurrency.max(1);
+        let thread = self.cast.thread(process).unwrap_or(0);
         let (Outcome::Ok(Output { value, .. }), Op::Send(_) | Op::Poll(_)) =
             (&operation.outcome, &operation.op)
         else {
@@ -243,7 +245,7 @@ impl Workload for Kafka {
         let finale = self.finale.get_or_insert_with(|| FinalPolls {
             threads: vec![FinalReader::new(&self.highest); self.concurrency],
             middles: middles(&self.acknowledged),
-            nodes: self.nodes,
+            cast: self.cast.clone(),
             latency: self.latency,
         });
         finale.step(cx)
@@ -399,7 +401,7 @@ struct FinalPolls {
     threads: Vec<FinalReader>,
     /// The offsets from which the first thread of each node polls again.
     middles: Offsets,
-    nodes: usize,
+    cast: Cast,
     latency: Duration,
 }
 
@@ -463,19 +465,18 @@ impl FinalReader {
 
 impl FinalPolls {
     fn step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
-        let of_node = self
-            .threads
-            .iter()
-            .skip(cx.thread % self.nodes)
-            .step_by(self.nodes);
+        let mut of_node = self.cast.threads_beside(cx.thread);
         let has_read_all =
             |reader: &FinalReader| reader.missing.is_empty() || reader.is_in_the_middle;
-        let node_was_read = of_node.into_iter().any(has_read_all);
+        let node_was_read = of_node.any(|thread| has_read_all(&self.threads[thread]));
         // How long a thread that polls one key at a time waits for new messages.
         let patience = FINAL_LIMIT + FINAL_HOPS * self.latency;
         let reader = &mut self.threads[cx.thread];
         if reader.missing.is_empty() {
-            if reader.is_in_the_middle || cx.thread >= self.nodes || self.middles.is_empty() {
+            if reader.is_in_the_middle
+                || cx.thread >= self.cast.client_nodes().len()
+                || self.middles.is_empty()
+            {
                 return FinalStep::Done;
             }
             *reader = FinalReader {

@@ -490,15 +490,6 @@ impl Setting {
         self.named_client_nodes.as_ref().unwrap_or(&self.nodes)
     }
 
-    /// Returns the indices of the [`client_nodes`](Setting::client_nodes) among all nodes.
-    pub(crate) fn client_indices(&self) -> Vec<usize> {
-        let Some(named) = &self.named_client_nodes else {
-            return (0..self.nodes.len()).collect();
-        };
-        let index = |name| self.nodes.iter().position(|node| node == name);
-        named.iter().filter_map(index).collect()
-    }
-
     /// Checks that the nodes named for clients exist.
     pub(crate) fn check_client_nodes(&self) -> Result<(), String> {
         let Some(named) = &self.named_client_nodes else {

@@ -4,9 +4,11 @@
 use std::collections::BTreeSet;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
 
 use super::Setting;
+use super::cast::SettingExt;
 use super::unique_numbers::UniqueNumbers;
 
 /// Maximum number of changed keys that each node reads back. The newest ones count.
@@ -15,7 +17,7 @@ const MAX_READ_BACK: usize = 1_000;
 /// Follows the operations of a run. `F` is a kind of operation.
 #[derive(Clone, Debug)]
 pub(super) struct ProbeKeys<F> {
-    threads: usize,
+    cast: Cast,
     /// For each node: the keys and kinds whose last operation there had no result.
     failed: Vec<BTreeSet<(u64, F)>>,
     /// The reads of the keys that the main phase changed.
@@ -32,7 +34,7 @@ pub(super) struct ProbeKeys<F> {
 impl<F> Default for ProbeKeys<F> {
     fn default() -> ProbeKeys<F> {
         ProbeKeys {
-            threads: 0,
+            cast: Cast::default(),
             failed: Vec::new(),
             changed: BTreeSet::new(),
             new: 0,
@@ -47,7 +49,7 @@ impl<F> Default for ProbeKeys<F> {
 impl<F: Copy + Ord> ProbeKeys<F> {
     pub(super) fn new(setting: &Setting) -> ProbeKeys<F> {
         ProbeKeys {
-            threads: setting.concurrency,
+            cast: setting.cast(),
             failed: vec![BTreeSet::new(); setting.nodes.len()],
             ..ProbeKeys::default()
         }
@@ -61,11 +63,10 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         value: Option<&Edn>,
         has_result: bool,
     ) {
-        let thread = (process as usize).checked_rem(self.threads);
-        let node = thread.and_then(|thread| thread.checked_rem(self.failed.len()));
-        if let Some(node) = node
+        if let Some(thread) = self.cast.thread(process)
             && !self.is_probing
         {
+            let node = self.cast.node_index(thread);
             self.new = self.new.max(access.0.wrapping_add(1));
             self.values.note(value);
             if has_result {

@@ -8,11 +8,12 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::history::typed::{Moment, Operation, Outcome};
-use glomer_checkers_core::internal::SENT_TO;
+use glomer_checkers_core::internal::{Cast, SENT_TO};
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Rng;
 
 use super::answer::UNFINISHED;
+use super::cast::SettingExt;
 use super::checking::Checking;
 use super::client::Client;
 use super::client_task::{ClientEvent, ClientTask, TaskState, Wait};
@@ -172,8 +173,7 @@ pub(crate) trait WorkloadRun {
 pub(super) struct TypedRun<W: Workload> {
     workload: W,
     nodes: Rc<[String]>,
-    /// The indices of the nodes that serve clients.
-    client_nodes: Vec<usize>,
+    cast: Cast,
     threads: Vec<ClientThread<W>>,
     set_ups: Vec<Option<ClientTask<()>>>,
     checking: Checking<W>,
@@ -213,7 +213,7 @@ impl<W: Workload> TypedRun<W> {
         TypedRun {
             workload,
             nodes: setting.nodes.as_slice().into(),
-            client_nodes: setting.client_indices(),
+            cast: setting.cast(),
             threads: (0..setting.concurrency)
                 .map(|_| ClientThread::default())
                 .collect(),
@@ -234,10 +234,6 @@ impl<W: Workload> TypedRun<W> {
                 new
             }
         }
-    }
-
-    fn node(&self, thread: usize) -> usize {
-        self.client_nodes[thread % self.client_nodes.len()]
     }
 
     /// Stores the next operation of a thread.
@@ -270,7 +266,7 @@ impl<W: Workload> TypedRun<W> {
 
     /// Notes which node got the request that ended the operation of a thread, unless it is the thread's node.
     fn note_node(&mut self, thread: usize, node: Option<usize>, end: &mut Completion) {
-        let node = node.filter(|node| *node != self.node(thread));
+        let node = node.filter(|node| *node != self.cast.node_index(thread));
         if let (Some(node), Some(operation)) = (node, &mut self.threads[thread].operation) {
             let name = self.nodes[node].as_str();
             operation.sent_to = Some(name.into());
@@ -325,7 +321,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let workload = self.workload.clone();
         let task_client = client.clone();
         let future = async move { workload.set_up(&task_client).await };
-        let serves_clients = self.client_nodes.contains(&node);
+        let serves_clients = self.cast.client_nodes().contains(&node);
         self.set_ups[node] = serves_clients.then(|| ClientTask::new(client, future));
     }
 
@@ -393,7 +389,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String> {
-        let op = self.workload.probe(self.node(thread), done);
+        let op = self.workload.probe(self.cast.node_index(thread), done);
         op.map(|op| self.choose(thread, op, Stage::Probe))
             .transpose()
     }
@@ -423,7 +419,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn invoke(&mut self, thread: usize, process: u64, client: Arc<str>, at: Moment) {
-        let client = Client::new(client, self.nodes.clone(), self.node(thread));
+        let client = Client::new(client, self.nodes.clone(), self.cast.node_index(thread));
         let session = self.session(thread, process);
         let Some(operation) = &mut self.threads[thread].operation else {
             return;

@@ -12,11 +12,13 @@ pub(super) fn sent_to(completion: &Entry) -> Option<&str> {
     completion.extra(SENT_TO)?.name()
 }
 
-/// The assignment of processes to nodes, as in Jepsen: process `p` is thread `p mod t`, and thread
-/// `t` uses node `t mod n`.
+/// The nodes of a run, and the assignment of its clients to them. As in Jepsen, process `p` is thread
+/// `p mod t`, and thread `t` uses the client node `t mod n`. No other code computes that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cast {
     nodes: Vec<String>,
+    /// The indices of the nodes that serve clients.
+    client_nodes: Vec<usize>,
     pub(super) threads: usize,
     /// The processes that asked another node than their own, with that node if they asked only one.
     roaming: BTreeMap<u64, Option<Box<str>>>,
@@ -26,18 +28,51 @@ impl Cast {
     /// Creates the assignment for a number of threads. 0 threads mean that it is unknown.
     pub fn new(nodes: Vec<String>, threads: usize) -> Cast {
         Cast {
+            client_nodes: (0..nodes.len()).collect(),
             nodes,
             threads,
             roaming: BTreeMap::new(),
         }
     }
 
+    /// Lets only the nodes with these names serve clients, if there are names. Skips unknown ones.
+    #[must_use]
+    pub fn serving(mut self, names: Option<&[String]>) -> Cast {
+        if let Some(names) = names {
+            let index = |name| self.nodes.iter().position(|node| node == name);
+            self.client_nodes = names.iter().filter_map(index).collect();
+        }
+        self
+    }
+
+    /// Returns the indices of the nodes that serve clients.
+    pub fn client_nodes(&self) -> &[usize] {
+        &self.client_nodes
+    }
+
+    /// Returns the thread of a process.
+    pub fn thread(&self, process: u64) -> Option<usize> {
+        usize::try_from(process).ok()?.checked_rem(self.threads)
+    }
+
+    /// Returns the index of the node that a thread uses.
+    ///
+    /// # Panics
+    /// If no node serves clients.
+    pub fn node_index(&self, thread: usize) -> usize {
+        self.client_nodes[thread % self.client_nodes.len()]
+    }
+
+    /// Returns all threads that use the same node as this one, in order.
+    pub fn threads_beside(&self, thread: usize) -> impl Iterator<Item = usize> + use<> {
+        let count = self.client_nodes.len();
+        (thread % count..self.threads).step_by(count)
+    }
+
     /// Returns the node that a process uses.
     pub fn node(&self, process: u64) -> Option<&str> {
-        let process = usize::try_from(process).ok()?;
-        let thread = process.checked_rem(self.threads)?;
-        let node = thread.checked_rem(self.nodes.len())?;
-        Some(&self.nodes[node])
+        let thread = self.thread(process)?;
+        (!self.client_nodes.is_empty()).then(|| &*self.nodes[self.node_index(thread)])
     }
 
     /// Returns the node that got the request of an operation.
