@@ -87,7 +87,7 @@ fn with_given_value(
     initial: &Edn,
     check: impl Fn(&History, Initial<'_>) -> Verdict,
 ) -> Verdict {
-    if let Some((index, key)) = find(history, READ, |_, value| value.is_nil()) {
+    if let Some((index, key)) = unexplained_null(history, |_| true) {
         return read_of_null(index, key, initial);
     }
     let verdict = check(history, Initial::Given(initial));
@@ -113,8 +113,7 @@ fn with_unknown_values(
     check: impl Fn(&History, Initial<'_>) -> Verdict,
 ) -> Verdict {
     let initial = unwritten(history);
-    let is_lost = |key: &Edn, value: &Edn| value.is_nil() && initial.contains_key(key);
-    if let Some((index, key)) = find(history, READ, is_lost) {
+    if let Some((index, key)) = unexplained_null(history, |key| initial.contains_key(key)) {
         return read_of_null(index, key, initial[key]);
     }
     let verdict = check(history, Initial::Unknown);
@@ -141,6 +140,15 @@ fn with_unknown_values(
         first.value,
         history.0[first.start.unwrap_or(first.end)].index
     ))
+}
+
+/// Finds a read of null from a register that began with a value, and to which no transaction wrote null.
+fn unexplained_null(history: &History, has_value: impl Fn(&Edn) -> bool) -> Option<(usize, &Edn)> {
+    let nulls = writes(history).filter(|(_, value)| value.is_nil());
+    let deleted: FxHashSet<&Edn> = nulls.map(|(key, _)| key).collect();
+    find(history, READ, |key, value| {
+        value.is_nil() && has_value(key) && !deleted.contains(key)
+    })
 }
 
 fn read_of_null(index: usize, key: &Edn, initial: &Edn) -> Verdict {

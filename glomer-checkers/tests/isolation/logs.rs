@@ -203,3 +203,21 @@ fn a_timeout_without_an_end_keeps_the_session() {
         assert_eq!(check(txns, &expected).validity(), Validity::False, "{txns}");
     }
 }
+
+#[test]
+fn a_deleted_initial_value_does_not_come_back() {
+    let mut given = Expected::default();
+    let mut unknown = Expected::default();
+    given.initial_value = 5.into();
+    unknown.unknown_initial_values = true;
+    for expected in [given, unknown, Expected::default()] {
+        for (last, validity) in [("5", Validity::False), ("null", Validity::True)] {
+            let txns = format!("0 0 1 ok r 5; 0 2 3 ok w 0; 0 4 5 ok r {last}");
+            let history = super::store::with_null(log(&txns).history, 0);
+            let verdict = Object::named("rw-register")
+                .unwrap()
+                .check(&history, &expected);
+            assert_eq!(verdict.validity(), validity, "{txns}: {expected:?}");
+        }
+    }
+}

@@ -90,3 +90,51 @@ fn a_written_initial_value_is_not_blamed_if_the_oracle_accepts_it() {
         }
     }
 }
+
+#[test]
+fn initial_values_with_a_write_of_null_agree_with_the_oracle() {
+    const INITIAL: u64 = 1_000;
+    let object = Object::named("rw-register").unwrap();
+    let mut refuted = 0;
+    for seed in 0..10 * history_count() {
+        let rng = Rng::seeded(seed);
+        let txns = store::small(&rng);
+        // Values are unique, so to the oracle, null is a value like any other.
+        let log = store::log(&txns, false, Some(INITIAL));
+        let history = Reader::strict().read(&log).unwrap().history;
+        let history = store::with_null(history, 1 + rng.below(4));
+        let model = EXACT[seed as usize % EXACT.len()];
+        let holds = oracle::holds(&txns, false, model);
+        let mut expected = Expected::default();
+        expected.consistency_models = vec![model.parse().unwrap()];
+
+        expected.initial_value = INITIAL.into();
+        let verdict = object.check(&history, &expected);
+        let is_refuted = verdict.validity() == Validity::False;
+        let is_proved = verdict.validity() == Validity::True && verdict.warnings().is_empty();
+        let is_disputed =
+            model.ends_with("read-committed") && txns.iter().any(Txn::misses_own_write);
+        assert!(
+            is_refuted != holds || is_disputed && !is_refuted && !is_proved,
+            "seed {seed}, {model}\n{log}{verdict:?}"
+        );
+        refuted += u64::from(is_refuted);
+
+        // Once a client has read the initial value of each key, the checker knows as much without the option.
+        let mut keys = (0..store::SMALL_KEYS).filter(|key| log.contains(&format!("\",{key},")));
+        let is_read = |key| {
+            let mut ops = txns
+                .iter()
+                .filter(|txn| txn.is_ok())
+                .flat_map(|txn| &txn.ops);
+            ops.any(|op| matches!(op, Op::Read(read, list) if *read == key && list.is_empty()))
+        };
+        if keys.all(is_read) {
+            expected.initial_value = Default::default();
+            expected.unknown_initial_values = true;
+            let inferred = object.check(&history, &expected).validity();
+            assert_eq!(inferred, verdict.validity(), "seed {seed}, {model}\n{log}");
+        }
+    }
+    assert!(refuted > history_count(), "the generator is one-sided");
+}

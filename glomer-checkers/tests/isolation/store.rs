@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use glomer_checkers::checker::{ListOp, RegisterOp, list_append, rw_register};
+use glomer_checkers::edn::Edn;
+use glomer_checkers::history::History;
 use glomer_checkers::history::typed::{Operation, Outcome, TypedHistory};
 use glomer_checkers::verdict::Verdict;
 use glomer_runtime::Rng;
@@ -296,4 +298,19 @@ pub(super) fn long(rng: &Rng, store: Store, count: u64, clients: u64, keys: u64)
             txn
         });
     txns.collect()
+}
+
+/// Puts null in place of a value, because the strict form has no writes of null.
+pub(super) fn with_null(mut history: History, value: u64) -> History {
+    for op in &mut history.0 {
+        let mops = op.value.as_seq().unwrap().iter().map(|mop| {
+            let mut mop = mop.as_seq().unwrap().to_vec();
+            if mop[2] == value.into() {
+                mop[2] = Edn::Nil;
+            }
+            Edn::vector(mop)
+        });
+        op.value = Edn::vector(mops);
+    }
+    history
 }

@@ -1,13 +1,17 @@
 //! Finds the value with which each register began.
 //!
 //! All other modules know one initial state, null. So this step comes first, and turns each initial
-//! value into null.
+//! value into null. A null that a transaction writes to such a register becomes [`DELETED`].
 
 use rustc_hash::FxHashMap;
 
 use super::transactions::Transaction;
 use super::witness::CompactHistory;
 use crate::edn::Edn;
+use crate::history::OpType;
+
+/// The keyword that stands for null in a register that did not begin empty.
+pub(super) const DELETED: &str = "glomer/deleted";
 
 /// What the user said about the initial values.
 #[derive(Clone, Copy, PartialEq)]
@@ -19,8 +23,15 @@ pub(crate) enum Initial<'a> {
     Given(&'a Edn),
 }
 
-/// The initial value of each key that did not begin empty.
-pub(super) struct InitialValues(FxHashMap<Edn, Edn>);
+/// The registers that did not begin empty.
+#[derive(Default)]
+pub(super) struct InitialValues {
+    values: FxHashMap<Edn, Edn>,
+    /// Whether a transaction read or wrote one of these values.
+    pub(super) are_seen: bool,
+    /// Whether a transaction read or wrote null in one of these registers.
+    pub(super) has_deletes: bool,
+}
 
 impl InitialValues {
     /// Finds the initial values, and replaces them with null in the history.
@@ -28,35 +39,49 @@ impl InitialValues {
         let ids = match initial {
             Initial::Given(value) => {
                 let keys = 0..history.keys.len();
-                keys.map(|key| history.find_value(key, value)).collect()
+                keys.map(|key| Some(history.value_id(key, value))).collect()
             }
             Initial::Unstated | Initial::Unknown => first_unwritten(history),
         };
-        let mut values = FxHashMap::default();
-        for access in history.txns.iter_mut().flat_map(|txn| &mut txn.accesses) {
-            let key = &history.keys[access.key];
-            if ids[access.key] == Some(access.value) && access.value != key.null {
-                values.insert(key.name.clone(), history.values[access.value].clone());
-                access.value = key.null;
+
+        let mut found = Self::default();
+        let mut replaced = FxHashMap::default();
+        for (key, id) in ids.into_iter().enumerate() {
+            let null = history.keys[key].null;
+            if let Some(id) = id.filter(|id| *id != null) {
+                let name = history.keys[key].name.clone();
+                found.values.insert(name, history.values[id].clone());
+                replaced.insert(id, null);
+                replaced.insert(null, history.value_id(key, &Edn::kw(DELETED)));
             }
         }
-        Self(values)
+
+        for access in history.txns.iter_mut().flat_map(|txn| &mut txn.accesses) {
+            if let Some(&value) = replaced.get(&access.value) {
+                let is_initial = value == history.keys[access.key].null;
+                found.are_seen |= is_initial;
+                found.has_deletes |= !is_initial;
+                access.value = value;
+            }
+        }
+        found
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Returns a copy with null in place of the initial values, or `None` if there are none.
+    /// Returns a copy with the same replacements, or `None` if there were none.
     pub(super) fn replace_in(&self, transactions: &[Transaction]) -> Option<Vec<Transaction>> {
-        if self.is_empty() {
+        if !self.are_seen && !self.has_deletes {
             return None;
         }
         let mut copy = transactions.to_vec();
-        let entries = copy.iter_mut().flat_map(Transaction::entries_mut);
-        for mop in entries.flat_map(|entry| &mut entry.mops) {
-            if self.0.get(&mop.key) == Some(&mop.value) {
-                mop.value = Edn::Nil;
+        for entry in copy.iter_mut().flat_map(Transaction::entries_mut) {
+            for mop in &mut entry.mops {
+                // A read without a result also has null.
+                let has_value = mop.is_write || entry.kind == OpType::Ok;
+                match self.values.get(&mop.key) {
+                    Some(initial) if *initial == mop.value => mop.value = Edn::Nil,
+                    Some(_) if has_value && mop.value.is_nil() => mop.value = Edn::kw(DELETED),
+                    _ => {}
+                }
             }
         }
         Some(copy)

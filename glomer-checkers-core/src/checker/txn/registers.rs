@@ -2,7 +2,7 @@
 //! none, a description of the anomalies.
 
 use super::findings::{EMPTY, Findings, any_forbids, local_evidence};
-use super::initial::{Initial, InitialValues};
+use super::initial::{DELETED, Initial, InitialValues};
 use super::transactions::{RegisterOp, transactions, without_ambiguous_reads};
 use super::txn_history::TxnHistory;
 use super::witness::{self, CompactHistory, Searched};
@@ -35,7 +35,7 @@ impl RegisterSearch {
         let (models, undecided) = known_models(&history, models);
         Self {
             searched: witness::prove(&history, &models),
-            has_defaults: initial == Initial::Unstated && !initial_values.is_empty(),
+            has_defaults: initial == Initial::Unstated && initial_values.are_seen,
             initial_values,
             models,
             undecided,
@@ -101,8 +101,13 @@ impl RegisterSearch {
         if self.has_defaults {
             warnings.extend(default_warning(&whole, history.is_foreign()));
         }
-        if verdict.validity() == Validity::False && !self.initial_values.is_empty() {
+        if verdict.validity() == Validity::False && self.initial_values.are_seen {
             warnings.push("in the reasons, nil stands for the initial value of a key".to_owned());
+        }
+        if verdict.validity() == Validity::False && self.initial_values.has_deletes {
+            warnings.push(format!(
+                "in the reasons, :{DELETED} stands for a written nil"
+            ));
         }
         warnings.extend(txns.warning());
         let verdict = warnings.into_iter().fold(verdict, Verdict::warn);

@@ -117,10 +117,6 @@ impl CompactHistory {
         });
     }
 
-    pub(crate) fn find_value(&self, key: usize, value: &Edn) -> Option<usize> {
-        self.value_ids.get(&(key, value.clone())).copied()
-    }
-
     /// Splits the history into parts that share no key, the smallest first.
     pub(crate) fn parts(&self) -> Vec<Self> {
         let groups = self.key_groups();
@@ -206,7 +202,7 @@ impl CompactHistory {
         key
     }
 
-    fn value_id(&mut self, key: usize, value: &Edn) -> usize {
+    pub(crate) fn value_id(&mut self, key: usize, value: &Edn) -> usize {
         let id = self.value_ids.entry((key, value.clone()));
         *id.or_insert_with(|| {
             self.values.push(value.clone());
