@@ -1,5 +1,7 @@
 //! The record of the liveness check that ends a run.
 
+use std::collections::BTreeSet;
+
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
@@ -38,6 +40,10 @@ pub struct Epilogue {
     /// For each request type that never succeeded: the main-phase requests that nodes did not
     /// understand, or answered with a malformed reply.
     pub unusable: Vec<FailedRequests>,
+    /// The indices of the main-phase operations that never ended on a healed network, if the run requires progress.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[doc(hidden)]
+    pub endless: BTreeSet<usize>,
     /// The checker's warnings, if it accepts the history only with the retried final reads.
     #[doc(hidden)]
     pub accepted: Option<Vec<String>>,

@@ -24,6 +24,13 @@ impl Engine {
         last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
     }
 
+    pub(super) fn is_network_healed(&self) -> bool {
+        let network = &self.network;
+        network.latency().mean() <= CALM_LATENCY
+            && network.loss() == 0.0
+            && network.duplicate() == 0.0
+    }
+
     /// If the run heals its network before the final phase, makes it wait at the end of the
     /// recovery time until the driver has inspected the nodes.
     pub fn wait_after_recovery(&mut self) {

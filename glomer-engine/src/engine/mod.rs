@@ -155,6 +155,8 @@ struct InvokedOp {
     invoked: Moment,
     /// When the run gives it up.
     deadline: Duration,
+    /// When its client last sent a request.
+    last_request: Duration,
 }
 
 struct ThreadClient {

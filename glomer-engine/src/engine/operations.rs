@@ -35,6 +35,7 @@ impl Engine {
             op,
             invoked,
             deadline,
+            last_request: Duration::ZERO,
         };
         self.begin_write(thread, &operation);
         self.invoked[thread] = Some(operation);
@@ -131,10 +132,11 @@ impl Engine {
         let Some(operation) = &self.invoked[thread] else {
             return;
         };
-        let action = if now < operation.deadline {
+        let action = if now < operation.deadline || self.heal_for_overdue_operations(now) {
             self.workload
                 .continue_operation(now, thread, ClientEvent::Wake)
         } else {
+            self.note_endless(now, thread);
             self.workload.give_up(thread)
         };
         self.perform_action(now, thread, action);
@@ -153,12 +155,15 @@ impl Engine {
     ) {
         match action {
             Ok(ClientAction::Wait(Wait { requests, wake })) => {
-                let Some(InvokedOp {
-                    invoked, deadline, ..
-                }) = self.invoked[thread]
-                else {
+                let Some(operation) = &mut self.invoked[thread] else {
                     return;
                 };
+                if !requests.is_empty() {
+                    operation.last_request = now;
+                }
+                let InvokedOp {
+                    invoked, deadline, ..
+                } = *operation;
                 let address = self.client_of(thread);
                 let alarm = wake.map_or(deadline, |wake| wake.min(deadline));
                 self.clients.set_alarm(address, Some(alarm));

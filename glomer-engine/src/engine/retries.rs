@@ -26,6 +26,36 @@ impl Engine {
         now.max(end).saturating_add(self.grace())
     }
 
+    /// Returns whether an operation that reaches its deadline now may fail the run. An active fault excuses it, and
+    /// the probes have their own deadline.
+    fn requires_operations_to_end(&self) -> bool {
+        self.plan.setting.requires_progress && self.faults.is_empty() && self.epilogue.cut.is_none()
+    }
+
+    /// Constant loss or a long latency may be all that keeps operations from ending. So before one fails the run,
+    /// heals the network and restarts their deadlines. Returns whether it did.
+    pub(super) fn heal_for_overdue_operations(&mut self, now: Duration) -> bool {
+        if !self.requires_operations_to_end() || self.is_network_healed() {
+            return false;
+        }
+        let deadline = self.heal_network(now).saturating_add(self.grace());
+        for operation in self.invoked.iter_mut().flatten() {
+            operation.deadline = deadline;
+        }
+        true
+    }
+
+    /// Notes the operation of a thread at its deadline, unless a fault excuses it. A client that has stopped asking
+    /// may still be backing off from a fault, or waiting for a reply that the fault lost.
+    pub(super) fn note_endless(&mut self, now: Duration, thread: usize) {
+        if let Some(operation) = &self.invoked[thread]
+            && self.requires_operations_to_end()
+            && now - operation.last_request <= self.grace() / 2
+        {
+            self.epilogue.endless.insert(operation.invoked.index);
+        }
+    }
+
     /// Lets network faults reach the new client of a process, if the workload's clients retry.
     pub(super) fn expose_client(&mut self, client: Address, thread: usize, process: u64) {
         if !self.workload.clients_retry() || !matches!(self.phase, Phase::Main) {

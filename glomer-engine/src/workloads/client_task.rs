@@ -44,7 +44,9 @@ pub(super) struct Mailbox {
     last_node: Option<usize>,
     /// The last request that failed: its node, and the error.
     last_failure: Option<(usize, RequestError)>,
-    /// The same for the last request that got an error as its reply.
+    /// Whether that node has answered a later request.
+    has_recovered: bool,
+    /// The last request that got an error as its reply.
     last_refusal: Option<(usize, RequestError)>,
     /// Why the last call sent nothing, if it did not.
     unsendable: Option<Unsendable>,
@@ -159,7 +161,13 @@ impl Mailbox {
         let (node, reply) = self.replies.remove(&number)?;
         self.last_node = Some(node);
         let (error, cause) = match reply {
-            Some(reply) if !is_error(&reply.body) => return Some(Ok(reply)),
+            Some(reply) if !is_error(&reply.body) => {
+                self.has_recovered |= self
+                    .last_failure
+                    .as_ref()
+                    .is_some_and(|(failed, _)| *failed == node);
+                return Some(Ok(reply));
+            }
             Some(reply) => {
                 let cause = RequestError::of(&reply.body);
                 self.last_refusal = Some((node, cause.clone()));
@@ -168,6 +176,7 @@ impl Mailbox {
             None => (RequestError::Timeout.to_error(), RequestError::Timeout),
         };
         self.last_failure = Some((node, cause.clone()));
+        self.has_recovered = false;
         self.last_error = Some((error.clone(), cause));
         Some(Err(error))
     }
@@ -317,7 +326,7 @@ impl<T> ClientTask<T> {
         if let Some(why) = &mailbox.unsendable {
             return format!("{why}; {result}");
         }
-        let Some((index, error)) = &mailbox.last_failure else {
+        let (Some((index, error)), false) = (&mailbox.last_failure, mailbox.has_recovered) else {
             return result;
         };
         let node = &self.client.nodes()[*index];

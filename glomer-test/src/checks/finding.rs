@@ -71,6 +71,8 @@ pub enum Finding {
     Unusable(FailedRequests),
     /// Clients still retried these operations when the run gave them up.
     Unfinished(Requests),
+    /// The same on a healed network, in a run that requires progress.
+    Endless(Requests),
     /// Requests got error 13 (`crash`). This is a reply: a process that exits is an `EarlyEnd`.
     CrashReplies(Requests),
     /// Nodes refused requests as malformed or not supported, although others of their function succeeded.
@@ -129,7 +131,7 @@ pub enum Kind {
     UnusableRequest,
     /// The workload's checker rejects the history.
     BrokenPromise,
-    /// The nodes failed probes that the user requires, or a check of `eventually`.
+    /// The nodes did not make the progress that the user requires, or failed a check of `eventually`.
     NoProgress,
     /// Fewer operations succeeded than the user demands.
     TooFewSucceeded,
@@ -178,9 +180,10 @@ impl Finding {
             Finding::Stuck {
                 requires_progress, ..
             } if !requires_progress => Kind::Stuck,
-            Finding::Stuck { .. } | Finding::NoFailover { .. } | Finding::Unsettled(_) => {
-                Kind::NoProgress
-            }
+            Finding::Stuck { .. }
+            | Finding::NoFailover { .. }
+            | Finding::Unsettled(_)
+            | Finding::Endless(_) => Kind::NoProgress,
             Finding::Unusable(_) => Kind::UnusableRequest,
             Finding::Unanswered { .. } => Kind::Unanswered,
             Finding::TimedOut {
@@ -222,6 +225,7 @@ impl Finding {
             Finding::Unusable(_) => "a request type never worked",
             Finding::TimedOut { .. } => "timed out",
             Finding::Unfinished(_) => "unfinished",
+            Finding::Endless(_) => "an operation never finished",
             Finding::CrashReplies(_) => "crashed",
             Finding::Unsupported(_) => "unsupported",
             Finding::RefusedMessage(_) => "refused message",

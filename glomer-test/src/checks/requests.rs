@@ -19,6 +19,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     }
 
     let failures = Failures::new(run, plan, answers);
+    findings.extend(failures.endless.map(Finding::Endless));
     findings.extend(failures.unfinished.map(Finding::Unfinished));
     // A reply that never came says more than one that may only have been late.
     if let Some(&first) = failures.unanswered.first() {
@@ -42,6 +43,7 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
 struct Failures<'a> {
     unanswered: Vec<&'a SentRequest>,
     timeouts: Option<Requests>,
+    endless: Option<Requests>,
     unfinished: Option<Requests>,
     crashes: Option<Requests>,
     rejections: Option<Requests>,
@@ -80,6 +82,9 @@ impl<'a> Failures<'a> {
             }
             let alike = match Answer::new(invoked, completed) {
                 Answer::Timeout if reports_timeouts && is_fault_free => &mut failures.timeouts,
+                Answer::Unfinished if epilogue.endless.contains(&invoked.index) => {
+                    &mut failures.endless
+                }
                 Answer::Unfinished => &mut failures.unfinished,
                 Answer::Crash if reports_crashes => &mut failures.crashes,
                 Answer::Rejected

@@ -85,6 +85,9 @@ impl Finding {
                 }
             }
             Finding::Unfinished(requests) => failed_with_error(requests, "never finished"),
+            Finding::Endless(requests) => {
+                failed_with_error(requests, "never finished, even on a healed network")
+            }
             Finding::CrashReplies(requests) => failed_with_error(requests, "got error 13 (crash)"),
             Finding::Unsupported(requests) => {
                 failed(requests, "failed as malformed or not supported")

@@ -259,7 +259,7 @@ impl<'a> Replays<'a> {
         let whole = &self.whole.run;
         let keeps_nodes = whole.unsettled.is_some()
             || self.whole.plan.setting.requires_failover
-            || matches!(self.failure, Finding::Stuck { .. });
+            || matches!(self.failure, Finding::Stuck { .. } | Finding::Endless(_));
         if keeps_nodes && schedule.nodes != whole.schedule.nodes {
             return Ok((0, None));
         }
