@@ -377,3 +377,27 @@ fn shrinking_skips_the_runs_in_which_the_check_crashes() {
     let output = sandbox.test(&sandbox.node(&[SHOWS_STATE]), options);
     assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
 }
+
+#[test]
+fn a_run_without_states_ends_no_search_unless_all_runs_are_like_it() {
+    let sandbox = Sandbox::new();
+    checker(&sandbox, 1_000);
+    // Only runs with enough operations show a state.
+    let from_size = |size: u32| {
+        let shows = format!(
+            "        if len(held) >= {size}: {}",
+            SHOWS_STATE.1.trim_start()
+        );
+        let node = sandbox.node(&[(SHOWS_STATE.0, &shows)]);
+        let options = "--time-limit 1 --rate 10 --latency 0 --probes false --seed 1 --runs 10 --until-failure --always ./check.py";
+        let output = sandbox.test(&node, options);
+        (output.status.code(), stderr(&output) + &stdout(&output))
+    };
+    let (code, text) = from_size(5);
+    assert!(code == Some(0) && text.contains("10 runs: "), "{text}");
+    assert!(text.contains("an invariant checked no state"), "{text}");
+
+    let (code, text) = from_size(1_000);
+    assert_eq!(code, Some(2), "{text}");
+    assert!(text.contains("showed a state to --always"), "{text}");
+}

@@ -44,6 +44,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub endless: BTreeSet<usize>,
+    /// Whether `--eventually` did not run, because the last state of a node is not JSON.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[doc(hidden)]
+    pub has_unreadable_state: bool,
     /// The checker's warnings, if it accepts the history only with the retried final reads.
     #[doc(hidden)]
     pub accepted: Option<Vec<String>>,

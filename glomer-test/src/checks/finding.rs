@@ -56,6 +56,8 @@ pub enum Finding {
     FailedCheck(FailedCheck),
     /// An invariant checked no state, for this reason.
     IdleInvariant(String),
+    /// A check of the states could not read one, for this reason.
+    UnreadableState(String),
     /// Clients performed no operation.
     NoOperation,
     /// A value arrived only after the final reads.
@@ -141,7 +143,7 @@ pub enum Kind {
     Stuck,
     /// An invariant checked no state.
     IdleInvariant,
-    /// The workload's checker cannot read the history.
+    /// The workload's checker cannot read the history, or a check cannot read a state.
     Unreadable,
     /// No operation of a function succeeded.
     NeverSucceeded,
@@ -190,7 +192,7 @@ impl Finding {
                 has_latency: true, ..
             } => Kind::SlowReplies,
             Finding::FailedCheck(_) | Finding::Stored(Validity::False) => Kind::FailedCheck,
-            Finding::Stored(_) => Kind::Unreadable,
+            Finding::Stored(_) | Finding::UnreadableState(_) => Kind::Unreadable,
             Finding::IdleInvariant(_) => Kind::IdleInvariant,
             Finding::NoOperation => Kind::NoOperation,
             Finding::UnusedOption(_) => Kind::UnusedOption,
@@ -216,7 +218,9 @@ impl Finding {
             Finding::Stuck { symptoms, .. } => Symptom::name_of_all(symptoms),
             Finding::Unsettled(_) => "eventually",
             Finding::FailedCheck(_) => "a check of the test",
-            Finding::IdleInvariant(_) => "an invariant checked no state",
+            Finding::IdleInvariant(_) | Finding::UnreadableState(_) => {
+                "an invariant checked no state"
+            }
             Finding::NoOperation => "no operation",
             Finding::Late(_) => "late",
             Finding::NoFailover { .. } => NO_FAILOVER,

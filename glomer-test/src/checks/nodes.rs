@@ -30,7 +30,11 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             .checked_states
             .iter()
             .find_map(|checked| checked.clone().err());
-        all.extend(idle.map(Finding::IdleInvariant));
+        if run.epilogue.has_unreadable_state {
+            all.extend(idle.map(Finding::UnreadableState));
+        } else {
+            all.extend(idle.map(Finding::IdleInvariant));
+        }
     }
     for warning in &run.node_errors.unused_functions {
         // A long computation wakes itself, too, so that warning is no caveat.

@@ -67,7 +67,7 @@ impl Finding {
                 )
             }
             Finding::FailedCheck(check) => failed_check(check),
-            Finding::IdleInvariant(why) => {
+            Finding::IdleInvariant(why) | Finding::UnreadableState(why) => {
                 Reason::new(self.name()).because(format!("{}.", why.trim_end_matches('.')), [])
             }
             Finding::NoOperation => {

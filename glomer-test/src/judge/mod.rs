@@ -64,6 +64,8 @@ pub enum Inconclusive {
     Refused,
     /// The checker could not decide.
     Undecided,
+    /// An invariant checked no state, for example because nodes show one only when they commit.
+    NoState,
 }
 
 /// What a finding does to a verdict, from least to most.
@@ -131,7 +133,13 @@ pub fn judge(findings: &[Kind], answers: &Answers, rules: Rules) -> Judgement {
         reasons: indices(reasons.iter()),
         failures: indices(early_ends.chain(heaviest)),
         caveats: indices(caveats),
-        inconclusive: (worst == Weight::Inconclusive).then(|| why_inconclusive(answers)),
+        inconclusive: (worst == Weight::Inconclusive).then(|| {
+            if has_idle_invariant {
+                Inconclusive::NoState
+            } else {
+                why_inconclusive(answers)
+            }
+        }),
     }
 }
 
@@ -207,6 +215,8 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
         | Kind::NoProgress
         | Kind::TooFewSucceeded
         | Kind::FailedCheck => Weight::Invalid,
+        // Another run of the search may have states.
+        Kind::IdleInvariant if rules.role == Role::Search => Weight::Inconclusive,
         Kind::CutShort | Kind::RefusedStart | Kind::IdleInvariant | Kind::Unreadable => {
             Weight::Unknown
         }

@@ -31,6 +31,8 @@ pub struct Tally {
     /// The smallest seed of an inconclusive run.
     inconclusive: Option<u64>,
     lacked_dependencies: bool,
+    /// Whether each invariant checked a state in some run.
+    has_states: bool,
     succeeded: BTreeSet<String>,
     /// The functions that never succeeded in some inconclusive run.
     failed: BTreeMap<String, FailedFunction>,
@@ -58,6 +60,8 @@ pub enum Shortfall {
         runs: u64,
         is_blamed: bool,
     },
+    /// In each run, an invariant checked no state.
+    NoState { seed: u64, runs: u64 },
     /// Each run was inconclusive.
     NothingJudged { seed: u64, runs: u64 },
     /// The run without deviations of an exhaustive search is inconclusive.
@@ -79,6 +83,7 @@ impl Tally {
         self.endings[judgement.ending as usize] += 1;
         self.rules = rules;
         self.has_failure |= judgement.has_failed;
+        self.has_states |= judgement.inconclusive != Some(Inconclusive::NoState);
         self.succeeded.extend(answers.succeeded.iter().cloned());
         let Some(why) = judgement.inconclusive else {
             self.worst = self.worst.max(Some(judgement.ending));
@@ -150,6 +155,11 @@ impl Tally {
         }
 
         let runs = self.endings.iter().sum();
+        if let Some(seed) = self.inconclusive
+            && !self.has_states
+        {
+            return Some(Shortfall::NoState { seed, runs });
+        }
         if let Some((function, failed)) = self.most_suspect_function() {
             return Some(Shortfall::NeverSucceeded {
                 function: function.clone(),
@@ -183,7 +193,9 @@ impl Tally {
     }
 
     fn tolerates_shortfall(&self) -> bool {
-        self.rules.tolerates_unknown || (self.is_independent() && self.empty_baseline.is_none())
+        self.has_states
+            && (self.rules.tolerates_unknown
+                || self.is_independent() && self.empty_baseline.is_none())
     }
 
     fn has_run(&self, ending: Ending) -> bool {
@@ -210,6 +222,7 @@ impl Shortfall {
     pub fn seed(&self) -> Option<u64> {
         match self {
             Shortfall::NeverSucceeded { seed, .. }
+            | Shortfall::NoState { seed, .. }
             | Shortfall::NothingJudged { seed, .. }
             | Shortfall::EmptyBaseline { seed } => Some(*seed),
             Shortfall::NoValidRun | Shortfall::Unreached(_) => None,
@@ -235,6 +248,7 @@ impl fmt::Display for Shortfall {
         };
         match self {
             Shortfall::NeverSucceeded { function, runs, .. } => write!(f, "no `{function}` succeeded in {}", any(runs)),
+            Shortfall::NoState { runs, .. } => write!(f, "an invariant checked no state in {}", any(runs)),
             Shortfall::NothingJudged { runs, .. } => write!(f, "the checks could not judge {}", any(runs)),
             Shortfall::EmptyBaseline { .. } => f.write_str(
                 "the run without deviations is inconclusive; if the nodes are right, choose another seed, or raise \

@@ -219,9 +219,10 @@ impl Summary {
         let plan = &tested.plan;
         let answers = &tested.judged.answers;
         let setting = match why {
-            Inconclusive::NoData | Inconclusive::NoDependencies | Inconclusive::Undecided => {
-                answers.operations as f64
-            }
+            Inconclusive::NoData
+            | Inconclusive::NoDependencies
+            | Inconclusive::Undecided
+            | Inconclusive::NoState => answers.operations as f64,
             Inconclusive::Outage | Inconclusive::NoReply | Inconclusive::Refused => {
                 plan.latency.mean().as_millis() as f64
             }
@@ -423,6 +424,7 @@ impl Summary {
             Inconclusive::Outage => format!(
                 "operations failed under faults, at a mean latency of {range} ms; set a lower latency, or {remedy}"
             ),
+            Inconclusive::NoState => commonest.reason.clone(),
             Inconclusive::Undecided => format!("the checker could not decide: {}", commonest.reason),
             Inconclusive::NoData | Inconclusive::NoDependencies => format!(
                 "too few operations ran ({range}): {}; raise the rate or the time limit",

@@ -106,6 +106,7 @@ impl Eventually {
         // A run that ended earlier has a problem that says why.
         if self.has_checked {
             let evidence = self.checker.evidence(closest);
+            run.epilogue.has_unreadable_state = self.unknown.is_some();
             run.checked_states.push(self.unknown.map_or(evidence, Err));
             run.unsettled = self.unsettled;
         }
