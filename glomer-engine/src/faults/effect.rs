@@ -6,6 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Health, Latency};
 
 use super::grudge::{self, Grudge};
+use super::plan::Plan;
 
 /// The nodes that a fault can target. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,6 +93,34 @@ impl Effect {
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,
             _ => Needs::Nothing,
         }
+    }
+
+    /// Returns the effect that ends this one, if it lasts.
+    pub(super) fn undo(&self, plan: &Plan) -> Option<Effect> {
+        Some(match *self {
+            Effect::Partition(_) => Effect::Heal,
+            Effect::Hold(_) => Effect::Hold(Grudge::new()),
+            Effect::Kill(node) | Effect::PowerLoss(node) | Effect::Wipe(node) => {
+                Effect::Start(node)
+            }
+            Effect::Pause(node) => Effect::Resume(node),
+            Effect::Loss(_) => Effect::Loss(0.0),
+            Effect::Duplicate(_) => Effect::Duplicate(0.0),
+            Effect::LateCopy(_) => Effect::LateCopy(0.0),
+            Effect::Latency(_) => Effect::Latency(plan.latency),
+            Effect::Slow(_) => Effect::Slow(1.0),
+            Effect::Rate(node, _) => Effect::Rate(node, 1.0),
+            Effect::WallClock(node, _) => Effect::WallClock(node, 0),
+            Effect::DiskHealth(node, _) => Effect::DiskHealth(node, Health::Well),
+            Effect::DiskLatency(node, _) => Effect::DiskLatency(node, plan.disk_latency),
+            Effect::DropNext(..) | Effect::DelayNext(..) | Effect::HoldNext(..) => Effect::Release,
+            Effect::Heal
+            | Effect::Start(_)
+            | Effect::Resume(_)
+            | Effect::Release
+            | Effect::Leap(..)
+            | Effect::AfterSteps(_) => return None,
+        })
     }
 
     /// Returns the effect that kills a node, with or without its unsynced writes.

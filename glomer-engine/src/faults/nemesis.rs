@@ -1,7 +1,6 @@
 //! Decides which fault begins or ends when.
 
 use std::collections::BTreeSet;
-use std::collections::VecDeque;
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,10 +11,9 @@ use glomer_runtime::sim::Host;
 
 use super::pace::Pace;
 use super::plan::Plan;
-use super::replay::TimedStrike;
+use super::replay::Replay;
 use super::rounds::Rounds;
 use super::{Effect, Fault, Faults, Strike, groups};
-use crate::faults::replay::ScheduleStrikes;
 
 /// An operation of the nemesis: the begin or the end of a fault.
 #[derive(Clone, Debug)]
@@ -80,8 +78,7 @@ pub struct Nemesis {
     rounds: Option<Rounds>,
     /// The mean time for which a fault lasts, in intervals. With the time until its next begin, it makes two.
     duration: f64,
-    /// The rest of the plan's schedule.
-    scheduled: Option<VecDeque<TimedStrike>>,
+    replay: Option<Replay>,
 }
 
 impl fmt::Debug for Nemesis {
@@ -154,15 +151,11 @@ impl Nemesis {
             }
             duration /= groups.len().max(1) as f64;
         }
-        let scheduled = plan.schedule.as_ref().map(|schedule| {
-            let strikes = schedule.strikes(plan);
-            strikes.expect("the schedule made the plan").into()
-        });
         Nemesis {
             groups,
             rounds,
             duration,
-            scheduled,
+            replay: Replay::new(plan),
         }
     }
 
@@ -205,8 +198,8 @@ impl Nemesis {
     /// Returns when the next operation is due, measured from the first one. Returns `None` without
     /// faults.
     pub fn next(&self) -> Option<Duration> {
-        if let Some(scheduled) = &self.scheduled {
-            return scheduled.front().map(|(at, ..)| *at);
+        if let Some(replay) = &self.replay {
+            return replay.next();
         }
         let timers = self.groups.iter().map(|group| group.pace.next());
         timers.chain(self.rounds.as_ref().map(Rounds::next)).min()
@@ -218,14 +211,8 @@ impl Nemesis {
     /// # Panics
     /// If no operation is due any more.
     pub fn strike(&mut self, plan: &Plan, at: Duration, now: Duration) -> NemesisOp {
-        if let Some(scheduled) = &mut self.scheduled {
-            let next = scheduled.pop_front();
-            let (_, fault, strike) =
-                next.expect("no operation is due after the end of the schedule");
-            return match strike {
-                Some(strike) => NemesisOp::begin(fault, strike),
-                None => NemesisOp::end(fault, plan),
-            };
+        if let Some(replay) = &mut self.replay {
+            return replay.strike(plan);
         }
         if let Some(rounds) = &mut self.rounds
             && rounds.next() <= at
@@ -266,7 +253,10 @@ impl Nemesis {
         let timed = self.groups.iter().flat_map(|group| &group.faults);
         let of_rounds = self.rounds.iter().flat_map(Rounds::faults);
         let faults = of_rounds.chain(timed.map(|(fault, _)| fault));
-        let ends = faults.map(|fault| NemesisOp::end(fault.clone(), plan));
+        let ends = faults.map(|fault| match &self.replay {
+            Some(replay) => replay.end(fault.clone(), plan),
+            None => NemesisOp::end(fault.clone(), plan),
+        });
         let mut ends: Vec<NemesisOp> = ends.collect();
         // Start nodes last, so that they find all others running.
         let starts = |effect: &Effect| matches!(effect, Effect::Start(_));

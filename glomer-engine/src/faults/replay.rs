@@ -1,5 +1,6 @@
 //! Converts the plan of a run into its schedule, and back.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use super::plan::{Fault, Plan, Strike};
 use super::schedule::crashes::planned_value;
 use super::schedule::{Meaning, NamedEffect, PlannedFault, Schedule};
 use super::schedule_check::ScheduleError;
-use super::{FailingDisk, Faults, LyingDisk, PowerLoss, SlowDisk};
+use super::{Effect, FailingDisk, Faults, LyingDisk, NemesisOp, PowerLoss, SlowDisk};
 
 impl Schedule {
     /// Creates the schedule of a run that starts. The run adds its operations and faults.
@@ -109,6 +110,62 @@ pub fn replayed(name: &str) -> Result<Arc<dyn Fault>, String> {
     }
 }
 
+/// Returns Glomer's own fault of this name, including those that only a `Test` can inject.
+fn built_in(name: &str) -> Result<Arc<dyn Fault>, String> {
+    match Faults::from((FailingDisk, LyingDisk, SlowDisk)).named(name) {
+        Some(fault) => Ok(fault.clone()),
+        None => replayed(name),
+    }
+}
+
+/// The faults that a replay has yet to begin or end.
+pub(super) struct Replay {
+    strikes: VecDeque<TimedStrike>,
+    /// For each active built-in fault, the effects that undo it. A custom fault may leave its effects on purpose.
+    undo: BTreeMap<String, Vec<Effect>>,
+}
+
+impl Replay {
+    /// Returns `None` unless the plan has a schedule.
+    pub(super) fn new(plan: &Plan) -> Option<Replay> {
+        let strikes = plan.schedule.as_ref()?.strikes(plan);
+        Some(Replay {
+            strikes: strikes.expect("the schedule made the plan").into(),
+            undo: BTreeMap::new(),
+        })
+    }
+
+    pub(super) fn next(&self) -> Option<Duration> {
+        self.strikes.front().map(|(at, ..)| *at)
+    }
+
+    pub(super) fn strike(&mut self, plan: &Plan) -> NemesisOp {
+        let next = self.strikes.pop_front();
+        let (_, fault, strike) = next.expect("no operation is due after the end of the schedule");
+        let Some(strike) = strike else {
+            let end = self.end(fault, plan);
+            self.undo.remove(end.fault.name());
+            return end;
+        };
+        if built_in(fault.name()).is_ok() {
+            let undo = self.undo.entry(fault.name().to_owned()).or_default();
+            undo.extend(strike.effects.iter().filter_map(|effect| effect.undo(plan)));
+        }
+        NemesisOp::begin(fault, strike)
+    }
+
+    /// Ends a fault. Its own end follows from the plan, so it may miss effects that another plan began.
+    pub(super) fn end(&self, fault: Arc<dyn Fault>, plan: &Plan) -> NemesisOp {
+        let mut end = NemesisOp::end(fault, plan);
+        for effect in self.undo.get(end.fault.name()).into_iter().flatten() {
+            if !end.strike.effects.contains(effect) {
+                end.strike.effects.push(effect.clone());
+            }
+        }
+        end
+    }
+}
+
 /// Lists when a [`Schedule`]'s faults start and end. This is not part of its API.
 pub trait ScheduleStrikes {
     /// Returns the begins and ends of all faults, ordered by time.
@@ -121,7 +178,6 @@ pub trait ScheduleStrikes {
 impl ScheduleStrikes for Schedule {
     fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
         let nodes = self.node_indices();
-        let disk_faults = Faults::from((FailingDisk, LyingDisk, SlowDisk));
         let mut strikes = Vec::new();
         for (index, planned) in self.faults.iter().enumerate() {
             if !planned.is_fault() {
@@ -129,9 +185,9 @@ impl ScheduleStrikes for Schedule {
             }
             let invalid = |problem| ScheduleError::at("faults", index, problem);
             let name = planned.fault.as_str();
-            let fault = match plan.faults.named(name).or(disk_faults.named(name)) {
+            let fault = match plan.faults.named(name) {
                 Some(fault) => fault.clone(),
-                None => replayed(name).map_err(|error| {
+                None => built_in(name).map_err(|error| {
                     invalid(format!(
                         "fault {name:?} {error}; pass an aimed or custom fault to `Test::nemesis`"
                     ))

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use glomer_workbench::faults::Duplicate;
+use glomer_engine::internal::Nemesis;
+use glomer_runtime::Rng;
+use glomer_workbench::faults::{Duplicate, Effect};
 use glomer_workbench::internal::Workloads;
 
 use super::draws::forgetful;
@@ -208,5 +210,37 @@ fn names_of_nodes_are_checked_in_every_schedule() {
     ] {
         let planned = schedule([name, "b"]).plan(&plan).unwrap();
         assert_eq!(planned.setting.nodes, [name, "b"]);
+    }
+}
+
+#[test]
+fn slow_ends_in_a_replay_with_another_latency() {
+    let latencies = [ms(0), ms(5)].map(Latency::constant);
+    for [recorded, replayed] in [latencies, [latencies[1], latencies[0]]] {
+        let mut plan = plan_of(&AnyWorkload::new(LinKv::default()), 3);
+        plan.setting.concurrency = 6;
+        plan.faults = Slow.into();
+        plan.latency = recorded;
+        let mut schedule = run(plan.clone(), &mut forgetful()).schedule;
+        schedule.operations.clear();
+        schedule.faults.truncate(1);
+        plan.latency = replayed;
+
+        // Without an end, the end of the main phase heals the fault.
+        for end in [Some(ms(100)), None] {
+            schedule.faults[0].end = end;
+            let plan = Arc::new(schedule.clone()).plan(&plan).unwrap();
+            let mut nemesis = Nemesis::new(&plan, Rng::seeded(0));
+            let began = nemesis.strike(&plan, ms(0), ms(0)).strike.effects;
+            let ended = match end {
+                Some(at) => nemesis.strike(&plan, at, at),
+                None => nemesis.heal(&plan).remove(0),
+            };
+            let undo = match began[..] {
+                [Effect::Slow(_)] => Effect::Slow(1.0),
+                _ => Effect::Latency(replayed),
+            };
+            assert!(ended.strike.effects.contains(&undo), "{began:?}: {ended:?}");
+        }
     }
 }
