@@ -10,6 +10,7 @@ mod histories;
 mod home;
 mod nodes;
 mod order;
+mod round_trip;
 mod runs;
 mod sandbox;
 mod support;

@@ -164,7 +164,7 @@ impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns whether another tool recorded this history. The verdicts on runs of the workbench
     /// are those of Maelstrom, which accepts more.
     pub(crate) fn is_foreign(&self) -> bool {
-        self.cast.threads == 0
+        self.cast.threads() == 0
     }
 
     /// Returns the node that a process belongs to, if known. Its client may also send requests to other

@@ -20,7 +20,7 @@ use super::foreign::foreign_kind;
 use super::{Engine, Phase, Step, wire};
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
-use crate::faults::schedule::crashes::FinalCrash;
+use crate::faults::script::FinalCrash;
 use crate::faults::{Effect, NemesisOp};
 
 /// The share of the kills that wait for steps.

@@ -75,9 +75,9 @@ impl Engine {
             let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if operation.begins {
-                self.schedule.begin_fault(name, at, &operation.strike);
+                self.script.begin_fault(name, at, &operation.strike);
             } else {
-                self.schedule.end_fault(name, at);
+                self.script.end_fault(name, at);
             }
         }
         if let Some(operation) = self.postpone(now, operation) {

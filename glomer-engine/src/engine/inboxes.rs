@@ -109,7 +109,7 @@ impl Engine {
         let mut due = self.end_of_delay(now, message.src, node);
         // Without latency, no message waits behind another one. Senders then race for the node, as their
         // threads do under Maelstrom, and only that race shows a read from a copy that lags behind.
-        let keeps_order = self.keeps_order && !self.network.latency().mean().is_zero();
+        let keeps_order = self.script.keeps_order && !self.network.latency().mean().is_zero();
         let inboxes = &mut self.inboxes;
         let last = &mut inboxes.nodes[node].last;
         *last = due.max(*last);

@@ -78,7 +78,9 @@ use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
+use crate::faults::replay::CHECKED;
 use crate::faults::schedule::Schedule;
+use crate::faults::script::{FinalCrash, Script};
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
 use crate::workloads::cast::SettingExt;
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
@@ -175,8 +177,6 @@ pub struct Engine {
     names: Vec<Arc<str>>,
     nodes: Vec<NodeState>,
     inboxes: Inboxes,
-    /// Whether a node handles its messages in the order of their arrival, if they have a latency.
-    keeps_order: bool,
     /// Nodes that have not replied to `init`, or are not set up yet.
     unready: BTreeSet<usize>,
     /// Type of the request that sets up each node; empty before and after the set-up.
@@ -200,9 +200,10 @@ pub struct Engine {
     /// The remaining operations of each thread with their times, if the plan has a schedule.
     scheduled: Option<Vec<VecDeque<(Duration, Notation)>>>,
     replay_clock: ReplayClock,
+    scheduled_crash: Option<FinalCrash>,
     reads_after_writes: VecDeque<ReadAfterWrite>,
     /// Faults of the run so far. Its operations are in the history.
-    schedule: Schedule,
+    script: Script,
     /// Number of entries in the history up to the last invocation of the main phase.
     main_entries: usize,
     op_seeds: Rng,
@@ -296,13 +297,13 @@ impl Engine {
         if plan.faults.named(Duplicate.name()).is_none() {
             network.set_duplicate(plan.p_duplicate.unwrap_or(0.0));
         }
-        // `Schedule::plan` refuses invalid changes.
-        let changes = plan
+        let mut followed = plan
             .schedule
-            .as_ref()
-            .and_then(|schedule| schedule.messages().ok());
-        for change in changes.into_iter().flatten() {
-            network.change(change);
+            .as_deref()
+            .map(|schedule| Script::decode(schedule).expect(CHECKED));
+        let script = Script::start(&plan, followed.as_ref());
+        for change in &script.message_changes {
+            network.change(change.clone());
         }
         let service_seed = seeds.next_u64();
         let op_seeds = seeds.fork();
@@ -311,8 +312,6 @@ impl Engine {
         let final_rng = seeds.fork();
         let count = plan.setting.nodes.len();
         let concurrency = plan.setting.concurrency;
-        let schedule = Schedule::from_plan(&plan);
-        let triggers = plan.schedule.as_deref().map(Schedule::triggers);
         Engine {
             phase: Phase::Starting,
             origin: None,
@@ -320,7 +319,6 @@ impl Engine {
             names,
             nodes: vec![NodeState::Down; count],
             inboxes: Inboxes::new(count),
-            keeps_order: schedule.keeps_order(),
             unready: BTreeSet::new(),
             set_up_with: vec![String::new(); count],
             set_up_deadlines: vec![Duration::ZERO; count],
@@ -337,10 +335,11 @@ impl Engine {
                 .interval
                 .map(|interval| Pace::new(interval, Duration::ZERO, pace_rng)),
             blocked: false,
-            scheduled: plan.schedule.as_ref().map(|schedule| schedule.queues()),
-            replay_clock: ReplayClock::new(triggers.unwrap_or_default()),
+            scheduled: followed.as_mut().map(Script::take_queues),
+            replay_clock: followed.as_ref().map(ReplayClock::new).unwrap_or_default(),
+            scheduled_crash: followed.and_then(|script| script.final_crash),
             reads_after_writes: VecDeque::new(),
-            schedule,
+            script,
             main_entries: 0,
             op_seeds,
             op_seed: None,
@@ -384,7 +383,7 @@ impl Engine {
     /// Changes the fate of single messages between nodes, before the run starts.
     pub(crate) fn change_messages(&mut self, changes: Vec<MessageChange>) {
         for change in changes {
-            self.schedule = std::mem::take(&mut self.schedule).with_message(&change);
+            self.script.message_changes.push(change.clone());
             self.network.change(change);
         }
     }
@@ -433,15 +432,15 @@ impl Engine {
 
     /// Returns the operations and faults of the run so far.
     pub fn schedule(&self) -> Schedule {
-        let mut schedule = self.schedule.clone();
-        schedule.add_invoked(&self.history.0[..self.main_entries]);
-        schedule
+        let mut script = self.script.clone();
+        script.add_invoked(&self.history.0[..self.main_entries]);
+        script.into()
     }
 
-    /// Takes the schedule of a run that is over. It lacks its operations, which are among the first
+    /// Takes the script of a run that is over. It lacks its operations, which are among the first
     /// entries of the history. Also returns the number of these entries.
-    pub(crate) fn take_schedule(&mut self) -> (Schedule, usize) {
-        (std::mem::take(&mut self.schedule), self.main_entries)
+    pub(crate) fn take_script(&mut self) -> (Script, usize) {
+        (std::mem::take(&mut self.script), self.main_entries)
     }
 
     /// Returns the plan of the run.

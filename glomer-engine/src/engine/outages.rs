@@ -12,9 +12,8 @@ use super::Engine;
 use super::clients::Owner;
 use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
-use crate::faults::schedule::POWER_LOSS;
-use crate::faults::schedule::crashes::FinalCrash;
-use crate::faults::{Effect, Strike};
+use crate::faults::script::FinalCrash;
+use crate::faults::{Effect, Fault, PowerLoss, Strike};
 
 const FAILOVER: &str = "failover";
 const KILL_OF_ALL: &str = "kill-of-all-nodes";
@@ -103,12 +102,12 @@ impl Engine {
     /// Returns how the run ends, if its faults may kill all nodes at once. In a replay, only the schedule
     /// counts, so that shrinking can remove the crash.
     pub(super) fn final_crash(&self) -> Option<FinalCrash> {
-        if let Some(schedule) = &self.plan.schedule {
-            let implied = self.schedule.kills_all().then_some(FinalCrash::AfterTurn);
-            return schedule.final_crash().or(implied);
+        if self.scheduled.is_some() {
+            let implied = self.script.kills_all().then_some(FinalCrash::AfterTurn);
+            return self.scheduled_crash.or(implied);
         }
         let mut faults = self.plan.faults.iter();
-        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.schedule.kills_all() {
+        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.script.kills_all() {
             return None;
         }
         Some(if self.plan.drops_unsynced() {
@@ -121,7 +120,7 @@ impl Engine {
     }
 
     pub(super) fn kill_all(&mut self, now: Duration) {
-        let drops_unsynced = self.schedule.final_crash() == Some(FinalCrash::PowerLoss);
+        let drops_unsynced = self.script.final_crash == Some(FinalCrash::PowerLoss);
         self.epilogue.power_loss = Some(self.history_time(now));
         self.epilogue.drops_unsynced = drops_unsynced;
         let strike = Strike::of_all_nodes(&self.plan, |node| Effect::crash(node, drops_unsynced));
@@ -135,7 +134,7 @@ impl Engine {
 
     fn name_of_final_crash(&self) -> &'static str {
         if self.epilogue.drops_unsynced {
-            POWER_LOSS
+            PowerLoss.name()
         } else {
             KILL_OF_ALL
         }

@@ -144,7 +144,7 @@ impl Engine {
         let Some(end) = self.end_of_main_phase(passed) else {
             return Some(progressed);
         };
-        self.schedule.time_limit = end;
+        self.script.time_limit = end;
         self.land_waiting_kill(now);
         None
     }

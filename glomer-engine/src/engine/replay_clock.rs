@@ -8,6 +8,8 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
+use crate::faults::script::Script;
+
 /// All times are measured from the start of the main phase.
 #[derive(Debug, Default)]
 pub(super) struct ReplayClock {
@@ -21,9 +23,13 @@ pub(super) struct ReplayClock {
 }
 
 impl ReplayClock {
-    pub(super) fn new(triggers: Vec<Range<Duration>>) -> ReplayClock {
+    pub(super) fn new(script: &Script) -> ReplayClock {
+        let triggers = script
+            .triggers
+            .iter()
+            .filter(|write| write.end < script.time_limit);
         ReplayClock {
-            triggers: triggers.into(),
+            triggers: triggers.cloned().collect(),
             ..ReplayClock::default()
         }
     }

@@ -13,7 +13,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::Engine;
 use super::clients::Expired;
 use super::epilogue::{FailedRequests, SentRequest};
-use crate::faults::schedule::edits::ScheduleExt;
 
 #[derive(Default)]
 pub(super) struct Replies {
@@ -67,7 +66,7 @@ impl Engine {
                 kind: expired.request.clone(),
             };
             let key = (expired.client, expired.msg_id);
-            if self.schedule.changes_messages()
+            if !self.script.message_changes.is_empty()
                 || self.impact.faults.iter().any(|fault| fault.disturbs())
             {
                 self.replies.excused.insert(key);

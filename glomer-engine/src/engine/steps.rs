@@ -25,7 +25,7 @@ use glomer_checkers_core::verdict::{Validity, Verdict};
 
 use super::probes::TICK;
 use super::{Engine, Phase};
-use crate::faults::schedule::crashes::FinalCrash;
+use crate::faults::script::FinalCrash;
 use crate::workloads::Asks;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -165,7 +165,7 @@ impl Engine {
                 self.stuck_in_failover = std::mem::take(&mut self.epilogue.stuck);
                 self.end_cut_off(now);
             }
-            Step::LastWrite { crash, .. } => self.schedule.add_final_crash(crash),
+            Step::LastWrite { crash, .. } => self.script.final_crash = Some(crash),
             Step::PowerOff => self.kill_all(now),
             Step::PowerOn => self.restart_all(now),
             _ => {}

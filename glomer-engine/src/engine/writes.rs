@@ -43,7 +43,7 @@ impl Engine {
             is_acknowledged && self.nemesis.note_write(&times)
         };
         if is_trigger && self.end_of_main_phase(end).is_none() {
-            self.schedule.add_trigger(times);
+            self.script.triggers.push(times);
         }
         if is_acknowledged
             && self.scheduled.is_none()

@@ -7,7 +7,6 @@ use glomer_runtime::sim::Host;
 
 use super::grudge::isolation;
 use super::plan::Plan;
-use super::schedule::HOLD_ONE;
 use super::{Effect, Fault, Hold, Kill, Needs, Partition, Pause, Strike};
 
 /// A fault that targets a node because of its state, such as the leader. It needs a `Test`.
@@ -45,6 +44,9 @@ enum Harm {
 }
 
 impl Aimed {
+    /// The value of [`hold`](Aimed::hold) in the history, on which schedules rely.
+    pub(super) const HOLD_TARGET: &str = "hold-one";
+
     /// Returns the fault `kill-ROLE`, which kills a node that has the role, and restarts it later.
     pub fn kill<S: 'static>(
         role: &str,
@@ -145,7 +147,7 @@ impl Fault for Aimed {
             Harm::Hold => Effect::Hold(isolation(node, plan.setting.nodes.len())),
         };
         let target = match self.harm {
-            Harm::Hold => HOLD_ONE,
+            Harm::Hold => Aimed::HOLD_TARGET,
             _ => "one",
         };
         Strike {

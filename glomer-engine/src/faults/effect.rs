@@ -123,6 +123,53 @@ impl Effect {
         })
     }
 
+    /// Returns the effect with new numbers. `number` has none for a node that is removed. Returns `None` if the
+    /// effect concerns only such nodes.
+    pub(super) fn renumber(&self, number: impl Fn(usize) -> Option<usize>) -> Option<Effect> {
+        let mut effect = self.clone();
+        match &mut effect {
+            Effect::Partition(grudge) | Effect::Hold(grudge) => {
+                let links = grudge.iter().filter_map(|(node, others)| {
+                    Some((
+                        number(*node)?,
+                        others.iter().copied().filter_map(&number).collect(),
+                    ))
+                });
+                *grudge = links.collect();
+                grudge.retain(|_, others| !others.is_empty());
+                if grudge.is_empty() {
+                    return None;
+                }
+            }
+            Effect::Kill(node)
+            | Effect::PowerLoss(node)
+            | Effect::Wipe(node)
+            | Effect::Start(node)
+            | Effect::Pause(node)
+            | Effect::Resume(node)
+            | Effect::Rate(node, _)
+            | Effect::Leap(node, _)
+            | Effect::WallClock(node, _)
+            | Effect::DiskHealth(node, _)
+            | Effect::DiskLatency(node, _) => *node = number(*node)?,
+            Effect::DropNext(from, to, _)
+            | Effect::DelayNext(from, to, ..)
+            | Effect::HoldNext(from, to, _) => {
+                *from = number(*from)?;
+                *to = number(*to)?;
+            }
+            Effect::Heal
+            | Effect::Loss(_)
+            | Effect::Duplicate(_)
+            | Effect::LateCopy(_)
+            | Effect::Latency(_)
+            | Effect::Slow(_)
+            | Effect::Release
+            | Effect::AfterSteps(_) => {}
+        }
+        Some(effect)
+    }
+
     /// Returns the effect that kills a node, with or without its unsynced writes.
     pub(crate) fn crash(node: usize, drops_unsynced: bool) -> Effect {
         if drops_unsynced {

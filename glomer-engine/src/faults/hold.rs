@@ -14,7 +14,7 @@ pub struct Hold;
 
 impl Fault for Hold {
     fn name(&self) -> &str {
-        super::schedule::HOLD
+        "hold"
     }
 
     fn about(&self) -> &str {

@@ -14,7 +14,7 @@ pub struct LateCopy;
 
 impl Fault for LateCopy {
     fn name(&self) -> &str {
-        super::schedule::LATE_COPY
+        "late-copy"
     }
 
     fn about(&self) -> &str {

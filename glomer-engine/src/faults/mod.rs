@@ -7,7 +7,6 @@
 //! applies.
 
 mod aimed;
-mod choices;
 mod duplicate;
 pub(crate) mod effect;
 mod failing_disk;
@@ -18,7 +17,6 @@ mod late_copy;
 pub(crate) mod limits;
 mod loss;
 mod lying_disk;
-mod message;
 pub(crate) mod nemesis;
 mod one_message;
 mod one_way_partition;
@@ -31,7 +29,7 @@ mod power_loss;
 pub(crate) mod replay;
 pub(crate) mod rounds;
 pub mod schedule;
-pub(crate) mod schedule_check;
+pub(crate) mod script;
 mod sets;
 mod skew;
 mod slow;

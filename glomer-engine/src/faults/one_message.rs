@@ -5,11 +5,8 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::Handling;
 
 use super::plan::Plan;
+use super::schedule::codec::one_message_value;
 use super::{Effect, Fault, Strike};
-
-const DROP: &str = "drop-next";
-const DELAY: &str = "delay-next";
-const HOLD: &str = "hold-next";
 
 /// Loses, delays or holds one message of a given type between two nodes. A held message arrives
 /// when the fault ends. The kind of a [`Foreign`](glomer_runtime::Foreign) message counts as a type, too.
@@ -55,41 +52,16 @@ impl OneMessage {
         }
     }
 
-    /// Returns the value in the history and in the schedule of a run, which describes the whole
-    /// fault.
-    fn value(&self, from: &str, to: &str) -> Edn {
-        let mut link = vec![Edn::from(from), Edn::from(to), Edn::from(&*self.kind)];
-        let how = match self.how {
-            Handling::Drop => DROP,
+    fn effect(&self, from: usize, to: usize) -> Effect {
+        let kind = self.kind.clone();
+        match self.how {
+            Handling::Drop => Effect::DropNext(from, to, kind),
+            // A schedule has whole milliseconds.
             Handling::Delay(by) => {
-                link.push(Edn::from(by.as_millis() as u64));
-                DELAY
-            }
-            _ => HOLD,
-        };
-        Edn::map([(how, Edn::vector(link))])
-    }
-
-    /// Reads the effect from such a value. `index` returns the index of a node by its name. Returns
-    /// `None` if a node is unknown.
-    pub(super) fn effect_of(value: &Edn, index: impl Fn(&str) -> Option<usize>) -> Option<Effect> {
-        let (how, link) = [DROP, DELAY, HOLD]
-            .into_iter()
-            .find_map(|how| Some((how, value.get(how)?.as_seq()?)))?;
-        let [from, to, kind, rest @ ..] = link else {
-            return None;
-        };
-        let from = index(from.name()?)?;
-        let to = index(to.name()?)?;
-        let kind = kind.name()?.to_owned();
-        Some(match how {
-            DROP => Effect::DropNext(from, to, kind),
-            DELAY => {
-                let by = rest.first()?.as_int()?.try_into().ok()?;
-                Effect::DelayNext(from, to, kind, Duration::from_millis(by))
+                Effect::DelayNext(from, to, kind, Duration::from_millis(by.as_millis() as u64))
             }
             _ => Effect::HoldNext(from, to, kind),
-        })
+        }
     }
 
     /// Returns the fault of this name for the replay of a schedule, which names the message.
@@ -133,14 +105,15 @@ impl Fault for OneMessage {
             nodes = [from, to].into_iter().filter_map(number).collect();
         }
         // The cluster may not have these nodes, or may have a single node.
-        let value = match nodes[..] {
-            [from, to, ..] => self.value(&names[from], &names[to]),
-            _ => Edn::Nil,
-        };
-        let index = |name: &str| names.iter().position(|node| node == name);
+        let effect = nodes
+            .first_chunk()
+            .map(|[from, to]| self.effect(*from, *to));
+        let value = effect
+            .as_ref()
+            .and_then(|effect| one_message_value(effect, names));
         Strike {
-            effects: OneMessage::effect_of(&value, index).into_iter().collect(),
-            value,
+            value: value.unwrap_or(Edn::Nil),
+            effects: effect.into_iter().collect(),
             done: None,
         }
     }

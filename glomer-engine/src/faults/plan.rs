@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Delivery, Host, Latency};
+use glomer_runtime::sim::{Chooser, Delivery, Host, Latency};
 
 use super::effect::{Effect, Needs};
 use super::rounds::CutKind;
@@ -135,6 +135,16 @@ impl Plan {
             log_net_recv: false,
             history_limits: HistoryLimits::default(),
             journal_limits: JournalLimits::default(),
+        }
+    }
+
+    /// Returns the source of the nodes' options. The values of the plan override those of its schedule.
+    pub fn chooser(&self) -> Chooser {
+        let scheduled = self.schedule.iter().flat_map(|schedule| schedule.choices());
+        let scheduled = scheduled.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        Chooser {
+            seed: (self.setting.draws_choices && self.schedule.is_none()).then_some(self.seed),
+            values: scheduled.chain(self.setting.choices.clone()).collect(),
         }
     }
 

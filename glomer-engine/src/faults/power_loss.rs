@@ -2,7 +2,6 @@ use glomer_runtime::Rng;
 
 use super::plan::Plan;
 use super::rounds::CutKind;
-use super::schedule::POWER_LOSS;
 use super::{Effect, Fault, Kill, Needs, Strike, Target};
 
 /// Kills nodes like [`Kill`], and drops what they had not synced in their disk folders.
@@ -14,7 +13,7 @@ pub struct PowerLoss;
 
 impl Fault for PowerLoss {
     fn name(&self) -> &str {
-        POWER_LOSS
+        "power-loss"
     }
 
     fn about(&self) -> &str {

@@ -1,53 +1,33 @@
-//! Converts the plan of a run into its schedule, and back.
+//! Replays a schedule: its plan, and the beginnings and ends of its faults.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_runtime::sim::Delivery;
-
 use super::plan::{Fault, Plan, Strike};
-use super::schedule::crashes::planned_value;
-use super::schedule::{Meaning, NamedEffect, PlannedFault, Schedule};
-use super::schedule_check::ScheduleError;
+use super::schedule::Schedule;
+use super::schedule::check::ScheduleError;
+use super::script::Script;
 use super::{Effect, FailingDisk, Faults, LyingDisk, NemesisOp, PowerLoss, SlowDisk};
 
-impl Schedule {
-    /// Creates the schedule of a run that starts. The run adds its operations and faults.
-    pub(crate) fn from_plan(plan: &Plan) -> Schedule {
-        let followed = plan.schedule.iter().flat_map(|schedule| &schedule.faults);
-        let messages = followed.filter(|fault| fault.meaning() == Meaning::Message);
-        let mut schedule = Schedule {
-            workload: plan.workload.name().to_owned(),
-            seed: plan.seed,
-            nodes: plan.setting.nodes.clone(),
-            concurrency: plan.setting.concurrency,
-            time_limit: plan.time_limit,
-            arguments: Vec::new(),
-            operations: Vec::new(),
-            // Other faults are added when they begin.
-            faults: messages.cloned().collect(),
-        };
-        let may_keep_order = plan.schedule.as_deref().is_none_or(Schedule::keeps_order);
-        if plan.delivery == Delivery::InTurn && may_keep_order {
-            schedule.keep_order();
+pub(crate) const CHECKED: &str = "the schedule made the plan";
+
+impl Script {
+    /// Returns the plan of a run that follows this script. Everything else comes from `plan`.
+    ///
+    /// # Errors
+    /// As [`Schedule::plan`].
+    pub fn plan(self, plan: &Plan) -> Result<Plan, String> {
+        let mut plan = plan.clone();
+        if let Some(names) = &mut plan.setting.named_client_nodes {
+            let nodes = self.cast.client_nodes().iter();
+            *names = nodes.map(|node| self.cast.nodes()[*node].clone()).collect();
         }
-        schedule
+        Arc::new(Schedule::from(self)).plan(&plan)
     }
+}
 
-    pub(crate) fn begin_fault(&mut self, fault: &str, at: Duration, strike: &Strike) {
-        let effects = strike.effects.iter();
-        self.faults.push(PlannedFault {
-            fault: fault.to_owned(),
-            value: planned_value(strike),
-            begin: at,
-            end: None,
-            effects: effects
-                .filter_map(|effect| NamedEffect::from_effect(effect, &self.nodes))
-                .collect(),
-        });
-    }
-
+impl Schedule {
     /// Returns the plan of a run that follows this schedule. Everything else comes from `plan`.
     ///
     /// # Errors
@@ -66,7 +46,7 @@ impl Schedule {
             );
             return Err(ScheduleError::new("workload", problem));
         }
-        self.check()?;
+        let script = self.check()?;
         let mut plan = Plan {
             seed: self.seed,
             time_limit: self.time_limit,
@@ -83,10 +63,24 @@ impl Schedule {
             let can_read = plan.workload.can_read(&op.notation());
             can_read.map_err(|problem| ScheduleError::at("operations", index, problem))?;
         }
-        let strikes = self.strikes(&plan)?;
-        let named = strikes.into_iter().map(|(_, fault, _)| fault);
+
+        let mut named = Vec::new();
+        for (index, entry) in self
+            .faults
+            .iter()
+            .enumerate()
+            .filter(|(_, entry)| entry.is_fault())
+        {
+            let fault = fault_in(&plan, &entry.fault);
+            named.push((
+                entry.begin,
+                fault.map_err(|problem| ScheduleError::at("faults", index, problem))?,
+            ));
+        }
+        named.sort_by_key(|(begin, _)| *begin);
+        let named = named.into_iter().map(|(_, fault)| fault);
         // Only with this fault do drivers note what is durable.
-        let power_loss = self
+        let power_loss = script
             .drops_unsynced()
             .then(|| Arc::new(PowerLoss) as Arc<dyn Fault>);
         let faults = plan.faults.iter().cloned().chain(named).chain(power_loss);
@@ -94,9 +88,6 @@ impl Schedule {
         Ok(plan)
     }
 }
-
-/// The start or end of a fault: its time, the fault, and the [`Strike`] if it starts.
-pub(crate) type TimedStrike = (Duration, Arc<dyn Fault>, Option<Strike>);
 
 /// Returns the fault of this name for the replay of a schedule: one of [`named`](super::named), or a
 /// [`OneMessage`](super::OneMessage).
@@ -118,9 +109,26 @@ fn built_in(name: &str) -> Result<Arc<dyn Fault>, String> {
     }
 }
 
+fn fault_in(plan: &Plan, name: &str) -> Result<Arc<dyn Fault>, String> {
+    match plan.faults.named(name) {
+        Some(fault) => Ok(fault.clone()),
+        None => built_in(name).map_err(|error| {
+            format!("fault {name:?} {error}; pass an aimed or custom fault to `Test::nemesis`")
+        }),
+    }
+}
+
+/// The beginning or the end of a fault.
+struct Due {
+    at: Duration,
+    fault: Arc<dyn Fault>,
+    /// `None` for the end.
+    strike: Option<Strike>,
+}
+
 /// The faults that a replay has yet to begin or end.
 pub(super) struct Replay {
-    strikes: VecDeque<TimedStrike>,
+    strikes: VecDeque<Due>,
     /// For each active built-in fault, the effects that undo it. A custom fault may leave its effects on purpose.
     undo: BTreeMap<String, Vec<Effect>>,
 }
@@ -128,20 +136,38 @@ pub(super) struct Replay {
 impl Replay {
     /// Returns `None` unless the plan has a schedule.
     pub(super) fn new(plan: &Plan) -> Option<Replay> {
-        let strikes = plan.schedule.as_ref()?.strikes(plan);
+        let script = Script::decode_faults(plan.schedule.as_ref()?).expect(CHECKED);
+        let mut strikes = Vec::new();
+        for episode in script.faults {
+            let fault = fault_in(plan, &episode.name).expect(CHECKED);
+            let strike = Strike {
+                value: episode.target,
+                effects: episode.effects,
+                done: None,
+            };
+            let due = |at, strike| Due {
+                at,
+                fault: fault.clone(),
+                strike,
+            };
+            strikes.push(due(episode.begin, Some(strike)));
+            strikes.extend(episode.end.map(|end| due(end, None)));
+        }
+        strikes.sort_by_key(|due| due.at);
         Some(Replay {
-            strikes: strikes.expect("the schedule made the plan").into(),
+            strikes: strikes.into(),
             undo: BTreeMap::new(),
         })
     }
 
     pub(super) fn next(&self) -> Option<Duration> {
-        self.strikes.front().map(|(at, ..)| *at)
+        self.strikes.front().map(|due| due.at)
     }
 
     pub(super) fn strike(&mut self, plan: &Plan) -> NemesisOp {
         let next = self.strikes.pop_front();
-        let (_, fault, strike) = next.expect("no operation is due after the end of the schedule");
+        let Due { fault, strike, .. } =
+            next.expect("no operation is due after the end of the schedule");
         let Some(strike) = strike else {
             let end = self.end(fault, plan);
             self.undo.remove(end.fault.name());
@@ -163,41 +189,5 @@ impl Replay {
             }
         }
         end
-    }
-}
-
-/// Lists when a [`Schedule`]'s faults start and end. This is not part of its API.
-pub trait ScheduleStrikes {
-    /// Returns the begins and ends of all faults, ordered by time.
-    ///
-    /// # Errors
-    /// If a fault is unknown or invalid.
-    fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError>;
-}
-
-impl ScheduleStrikes for Schedule {
-    fn strikes(&self, plan: &Plan) -> Result<Vec<TimedStrike>, ScheduleError> {
-        let nodes = self.node_indices();
-        let mut strikes = Vec::new();
-        for (index, planned) in self.faults.iter().enumerate() {
-            if !planned.is_fault() {
-                continue;
-            }
-            let invalid = |problem| ScheduleError::at("faults", index, problem);
-            let name = planned.fault.as_str();
-            let fault = match plan.faults.named(name) {
-                Some(fault) => fault.clone(),
-                None => built_in(name).map_err(|error| {
-                    invalid(format!(
-                        "fault {name:?} {error}; pass an aimed or custom fault to `Test::nemesis`"
-                    ))
-                })?,
-            };
-            let strike = planned.strike(&nodes).map_err(invalid)?;
-            strikes.push((planned.begin, fault.clone(), Some(strike)));
-            strikes.extend(planned.end.map(|end| (end, fault, None)));
-        }
-        strikes.sort_by_key(|(at, ..)| *at);
-        Ok(strikes)
     }
 }

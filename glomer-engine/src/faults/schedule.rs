@@ -24,11 +24,11 @@
 //!
 //! Times are in seconds since the first operation was due. An operation starts at its time, or when
 //! its thread has completed the one before it. Thread `t` belongs to node `t` modulo the number of
-//! nodes. `f`, `value` and, for further keys, `extra` are those of `history.edn`, with values in
+//! nodes that serve clients. `f`, `value` and, for further keys, `extra` are those of `history.edn`, with values in
 //! EDN.
 //!
-//! The effects of a fault apply when it begins. A fault without an `end` lasts until the end of the
-//! run, which ends all faults. Everything else, such as latencies and the random numbers of nodes,
+//! The effects of a fault apply when it begins, and its end undoes them. A fault without an `end` lasts until the
+//! end of the run, which ends all faults. Everything else, such as latencies and the random numbers of nodes,
 //! follows from the seed. The schedule does not contain the final phase, which follows from the
 //! workload. The file of a smallest run also has `"shrunk": true`.
 //!
@@ -60,63 +60,19 @@
 //! may have the value `[:after-probes :kill]` or `[:after-probes :power-loss]`, and then ends the nodes at the
 //! acknowledgement of the last write, and not after its turn.
 
-pub(crate) mod crashes;
-pub(crate) mod edits;
-mod triggers;
+pub(crate) mod check;
+pub(crate) mod codec;
+pub(crate) mod file;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io::{self, Write};
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::{Op, OpType, Process};
-use glomer_checkers_core::internal::counted;
 use glomer_runtime::sim::{Health, Latency};
 use serde::{Deserialize, Serialize};
 
-use self::crashes::{CRASH, Details, FinalCrash};
-use super::effect::Effect;
-use super::grudge::Grudge;
-use super::limits::{self, MAX_SLOW};
-use super::{OneMessage, Strike};
-use crate::faults::schedule::edits::ScheduleExt;
-use crate::version;
-use crate::workloads::{AnyWorkload, Notation};
-
-/// Newest version of the format.
-pub(super) const VERSION: u64 = 7;
-
-/// The last of the arguments of a schedule that [keeps the order](Schedule::keeps_order). A file has its
-/// version or a key instead. Programs may name all fields of a schedule, so this cannot be a field.
-const KEEPS_ORDER: &str = "--keeps-order";
-
-/// Name of the faults that set an option of the nodes.
-pub(super) const CHOICE: &str = "choice";
-
-/// Name of the faults that change a single message.
-pub(super) const MESSAGE: &str = "message";
-
-/// The name of the fault that drops unsynced writes, and of the entry for any crash after the probes. A custom
-/// fault may have the same name.
-pub(crate) const POWER_LOSS: &str = "power-loss";
-
-/// The name and the value of a trigger.
-const TRIGGER: &str = "trigger";
-const ACKNOWLEDGED_WRITE: &str = "acknowledged-write";
-
-/// The name and the value of the fault that steps wall clocks. A custom fault may have the same name.
-pub(super) const TIME_JUMP: &str = "time-jump";
-pub(super) const WALL_CLOCK: &str = "wall-clock";
-
-/// The faults whose effects keep messages until the fault ends.
-pub(super) const HOLD: &str = "hold";
-/// The target of an aimed fault whose links hold their messages. The user chooses the name of that fault.
-pub(super) const HOLD_ONE: &str = "hold-one";
-pub(super) const LATE_COPY: &str = "late-copy";
-
-/// The indices of nodes by their names.
-pub(super) type NodeIndices<'a> = BTreeMap<&'a str, usize>;
+use self::file::ScheduleFile;
+use crate::workloads::Notation;
 
 /// The operations and faults of a run, with its seed. See the [module](self).
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -140,47 +96,6 @@ pub struct Schedule {
     pub operations: Vec<Planned>,
     /// Faults, ordered by the times at which they begin.
     pub faults: Vec<PlannedFault>,
-}
-
-/// The content of a file: a schedule and the version of its format.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(super) struct ScheduleFile {
-    #[serde(default, deserialize_with = "version::known::<_, VERSION>")]
-    version: u64,
-    workload: String,
-    #[serde(deserialize_with = "integer::deserialize")]
-    seed: u64,
-    nodes: Vec<String>,
-    #[serde(deserialize_with = "integer::deserialize")]
-    concurrency: usize,
-    #[serde(with = "seconds")]
-    time_limit: Duration,
-    #[serde(default)]
-    arguments: Vec<String>,
-    pub(super) shrunk: Option<bool>,
-    keeps_order: Option<bool>,
-    operations: Vec<Planned>,
-    faults: Vec<PlannedFault>,
-}
-
-impl From<ScheduleFile> for Schedule {
-    fn from(file: ScheduleFile) -> Schedule {
-        let mut schedule = Schedule {
-            workload: file.workload,
-            seed: file.seed,
-            nodes: file.nodes,
-            concurrency: file.concurrency,
-            time_limit: file.time_limit,
-            arguments: file.arguments,
-            operations: file.operations,
-            faults: file.faults,
-        };
-        if file.keeps_order.unwrap_or(file.version >= 4) {
-            schedule.keep_order();
-        }
-        schedule
-    }
 }
 
 /// An operation of a [`Schedule`].
@@ -226,7 +141,7 @@ pub struct PlannedFault {
     pub effects: Vec<NamedEffect>,
 }
 
-/// An [`Effect`] with the names of nodes.
+/// An [`Effect`](super::Effect) with the names of nodes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NamedEffect {
@@ -260,375 +175,6 @@ pub enum NamedEffect {
     DiskHealth(String, Health),
     /// Sets how long a node's disk takes to make writes durable.
     DiskLatency(String, Latency),
-}
-
-impl NamedEffect {
-    /// Returns the effect with the names of nodes. Returns `None` for effects on single messages.
-    pub(super) fn from_effect(effect: &Effect, nodes: &[String]) -> Option<NamedEffect> {
-        let name = |node: usize| nodes[node].clone();
-        let named = |grudge: &Grudge| {
-            let grudge = grudge.iter().map(|(node, others)| {
-                let others = others.iter().map(|other| name(*other));
-                (name(*node), others.collect())
-            });
-            grudge.collect()
-        };
-        Some(match effect {
-            // Programs may match all variants, so the name of the fault tells `Hold`, `LateCopy` and
-            // `WallClock` apart.
-            Effect::Partition(grudge) | Effect::Hold(grudge) => {
-                NamedEffect::Partition(named(grudge))
-            }
-            Effect::Heal => NamedEffect::Heal,
-            Effect::Kill(node) | Effect::PowerLoss(node) => NamedEffect::Kill(name(*node)),
-            Effect::Start(node) => NamedEffect::Start(name(*node)),
-            Effect::Wipe(node) => NamedEffect::Wipe(name(*node)),
-            Effect::Pause(node) => NamedEffect::Pause(name(*node)),
-            Effect::Resume(node) => NamedEffect::Resume(name(*node)),
-            Effect::Loss(p) => NamedEffect::Loss(*p),
-            Effect::Duplicate(p) | Effect::LateCopy(p) => NamedEffect::Duplicate(*p),
-            Effect::Latency(latency) => NamedEffect::Latency(*latency),
-            Effect::Slow(factor) => NamedEffect::Slow(*factor),
-            Effect::Rate(node, rate) => NamedEffect::Rate(name(*node), *rate),
-            Effect::Leap(node, ahead) => NamedEffect::Leap(name(*node), ahead.as_secs_f64()),
-            Effect::WallClock(node, ms) => NamedEffect::Leap(name(*node), *ms as f64 / 1e3),
-            Effect::DiskHealth(node, health) => NamedEffect::DiskHealth(name(*node), *health),
-            Effect::DiskLatency(node, latency) => NamedEffect::DiskLatency(name(*node), *latency),
-            // The value of the fault describes these.
-            Effect::DropNext(..)
-            | Effect::DelayNext(..)
-            | Effect::HoldNext(..)
-            | Effect::Release
-            | Effect::AfterSteps(_) => return None,
-        })
-    }
-
-    /// Returns the effect with the numbers of nodes.
-    pub(super) fn effect(&self, nodes: &NodeIndices<'_>) -> Result<Effect, String> {
-        let number = |name: &String| node_index(name, nodes);
-        let latency = |latency: &Latency| limits::time(latency.mean()).map(|_| *latency);
-        let numbered = |grudge: &BTreeMap<String, BTreeSet<String>>| {
-            let mut numbers = Grudge::new();
-            for (node, others) in grudge {
-                let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
-                numbers.insert(number(node)?, others?.into_iter().collect());
-            }
-            Ok::<Grudge, String>(numbers)
-        };
-        Ok(match self {
-            NamedEffect::Partition(grudge) => Effect::Partition(numbered(grudge)?),
-            NamedEffect::Heal => Effect::Heal,
-            NamedEffect::Kill(node) => Effect::Kill(number(node)?),
-            NamedEffect::Start(node) => Effect::Start(number(node)?),
-            NamedEffect::Wipe(node) => Effect::Wipe(number(node)?),
-            NamedEffect::Pause(node) => Effect::Pause(number(node)?),
-            NamedEffect::Resume(node) => Effect::Resume(number(node)?),
-            NamedEffect::Loss(p) => Effect::Loss(probability(*p)?),
-            NamedEffect::Duplicate(p) => Effect::Duplicate(probability(*p)?),
-            NamedEffect::Latency(mean) => Effect::Latency(latency(mean)?),
-            NamedEffect::Slow(factor) if (0.0..=MAX_SLOW).contains(factor) => Effect::Slow(*factor),
-            NamedEffect::Slow(factor) => {
-                return Err(format!(
-                    "{factor:?} is not a factor for latencies; use a number from 0 to {MAX_SLOW}"
-                ));
-            }
-            NamedEffect::Rate(node, rate) if (0.001..=1_000.0).contains(rate) => {
-                Effect::Rate(number(node)?, *rate)
-            }
-            NamedEffect::Rate(_, rate) => {
-                return Err(format!(
-                    "{rate:?} is not a speed for clocks; use a number from 0.001 to 1000"
-                ));
-            }
-            NamedEffect::Leap(node, ahead) => {
-                Effect::Leap(number(node)?, limits::time(time(*ahead)?)?)
-            }
-            NamedEffect::DiskHealth(node, health) => Effect::DiskHealth(number(node)?, *health),
-            NamedEffect::DiskLatency(node, mean) => {
-                Effect::DiskLatency(number(node)?, latency(mean)?)
-            }
-        })
-    }
-
-    /// Returns the effect with new names. `name` returns `None` for a node that is removed. Returns
-    /// `None` if no node is left.
-    fn renamed(&self, name: impl Fn(&str) -> Option<String>) -> Option<NamedEffect> {
-        let mut effect = self.clone();
-        match &mut effect {
-            NamedEffect::Partition(grudge) => {
-                let renamed = grudge.iter().filter_map(|(node, others)| {
-                    let others: BTreeSet<String> =
-                        others.iter().filter_map(|other| name(other)).collect();
-                    Some((name(node)?, others)).filter(|(_, others)| !others.is_empty())
-                });
-                *grudge = renamed.collect();
-                if grudge.is_empty() {
-                    return None;
-                }
-            }
-            NamedEffect::Kill(node)
-            | NamedEffect::Start(node)
-            | NamedEffect::Wipe(node)
-            | NamedEffect::Pause(node)
-            | NamedEffect::Resume(node)
-            | NamedEffect::Rate(node, _)
-            | NamedEffect::Leap(node, _)
-            | NamedEffect::DiskHealth(node, _)
-            | NamedEffect::DiskLatency(node, _) => *node = name(node)?,
-            NamedEffect::Heal
-            | NamedEffect::Loss(_)
-            | NamedEffect::Duplicate(_)
-            | NamedEffect::Latency(_)
-            | NamedEffect::Slow(_) => {}
-        }
-        Some(effect)
-    }
-}
-
-fn node_index(name: &str, nodes: &NodeIndices<'_>) -> Result<usize, String> {
-    let found = nodes.get(name).copied();
-    found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
-}
-
-fn probability(p: f64) -> Result<f64, String> {
-    let fits = (0.0..=1.0).contains(&p);
-    fits.then_some(p)
-        .ok_or_else(|| format!("{p:?} is not a probability; use a number from 0 to 1"))
-}
-
-impl Schedule {
-    /// Returns the indices of the nodes by their names.
-    pub(super) fn node_indices(&self) -> NodeIndices<'_> {
-        let nodes = self.nodes.iter().enumerate();
-        nodes.map(|(index, name)| (name.as_str(), index)).collect()
-    }
-
-    /// Returns whether the turn latency keeps the order of all messages to a node, if they have a latency.
-    pub(crate) fn keeps_order(&self) -> bool {
-        self.arguments
-            .last()
-            .is_some_and(|word| word == KEEPS_ORDER)
-    }
-
-    /// Makes the replay [keep the order](Schedule::keeps_order).
-    pub(super) fn keep_order(&mut self) {
-        if !self.keeps_order() {
-            self.arguments.push(KEEPS_ORDER.to_owned());
-        }
-    }
-
-    /// Adds the operations that clients invoked in these entries of a history.
-    pub(crate) fn add_invoked(&mut self, entries: &[Op]) {
-        let invocations = entries.iter().filter(|op| op.kind == OpType::Invoke);
-        self.operations.extend(invocations.filter_map(|op| {
-            let Process::Client(process) = op.process else {
-                return None;
-            };
-            Some(Planned {
-                // Process `p` belongs to thread `p` modulo the number of threads.
-                thread: usize::try_from(process)
-                    .ok()?
-                    .checked_rem(self.concurrency)?,
-                at: Duration::from_nanos(op.time.unsigned_abs()),
-                f: op.f.clone(),
-                value: op.value.clone(),
-                extra: op.extra.clone(),
-            })
-        }));
-    }
-
-    pub(crate) fn end_fault(&mut self, fault: &str, at: Duration) {
-        let mut planned = self.faults.iter_mut().rev();
-        if let Some(active) =
-            planned.find(|planned| planned.fault == fault && planned.end.is_none())
-        {
-            active.end = Some(at);
-        }
-    }
-
-    /// Returns the operations of each thread with their times, in order.
-    pub(crate) fn queues(&self) -> Vec<VecDeque<(Duration, Notation)>> {
-        let mut operations: Vec<&Planned> = self.operations.iter().collect();
-        operations.sort_by_key(|op| op.at);
-        let mut queues = vec![VecDeque::new(); self.concurrency];
-        for op in operations {
-            queues[op.thread].push_back((op.at, op.notation()));
-        }
-        queues
-    }
-
-    /// Describes the size: `412 operations, 14 faults`.
-    pub fn size(&self) -> String {
-        let changes = self
-            .faults
-            .iter()
-            .filter(|fault| fault.meaning() == Meaning::Message);
-        let changes = changes.count();
-        let mut size = format!(
-            "{}, {}",
-            counted(self.operations.len(), "operation"),
-            counted(
-                self.faults
-                    .iter()
-                    .filter(|planned| planned.is_fault())
-                    .count(),
-                "fault"
-            )
-        );
-        if changes > 0 {
-            size += &format!(", {}", counted(changes, "changed message"));
-        }
-        size += match self.final_crash() {
-            Some(FinalCrash::PowerLoss) => ", a power loss of all nodes",
-            Some(_) => ", a kill of all nodes",
-            None => "",
-        };
-        for (name, value) in self.choices() {
-            size += &format!(", {name} = {value}");
-        }
-        size
-    }
-
-    /// Returns the JSON of the schedule, with a line for each operation and each fault.
-    ///
-    /// # Errors
-    /// If a number is not finite.
-    pub fn to_json(&self) -> serde_json::Result<String> {
-        let mut text = Vec::new();
-        self.write_json(self.command(), false, &mut text)
-            .map_err(serde_json::Error::io)?;
-        Ok(String::from_utf8_lossy(&text).into_owned())
-    }
-}
-
-/// Writes a JSON array with a line for each item.
-fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<()> {
-    for (number, item) in items.iter().enumerate() {
-        write!(output, "{}\n    ", if number == 0 { "[" } else { "," })?;
-        serde_json::to_writer(&mut *output, item)?;
-    }
-    write!(output, "{}", if items.is_empty() { "[]" } else { "\n  ]" })
-}
-
-/// The kinds of entries in [`Schedule::faults`]. Files and programs have only the fields of [`PlannedFault`],
-/// so some names of faults are reserved.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Meaning {
-    /// A fault that applies its effects unchanged.
-    Plain,
-    /// A fault whose partition holds messages.
-    Hold,
-    /// A fault whose duplicates come late.
-    LateCopy,
-    /// An option of the nodes.
-    Choice,
-    /// A change to a single message.
-    Message,
-    /// The crash of all nodes after the probes.
-    FinalCrash(FinalCrash),
-    /// A fault whose kills land inside a turn, or drop unsynced writes.
-    Crash,
-    /// A write that the rest of the schedule follows.
-    Trigger,
-    /// A fault whose leaps set wall clocks.
-    TimeJump,
-}
-
-impl PlannedFault {
-    /// Returns what this entry of a schedule is. No other code reads that from its name.
-    pub(super) fn meaning(&self) -> Meaning {
-        if self.fault == POWER_LOSS
-            && let Some(crash) = FinalCrash::from_value(&self.value)
-        {
-            return Meaning::FinalCrash(crash);
-        }
-        match (self.fault.as_str(), &self.value) {
-            (CHOICE, _) => Meaning::Choice,
-            (MESSAGE, _) => Meaning::Message,
-            (_, Edn::Tagged(tag, _)) if tag == CRASH => Meaning::Crash,
-            (TRIGGER, Edn::Keyword(event)) if event == ACKNOWLEDGED_WRITE => Meaning::Trigger,
-            (TIME_JUMP, Edn::Keyword(clock)) if clock == WALL_CLOCK => Meaning::TimeJump,
-            (LATE_COPY, _) => Meaning::LateCopy,
-            (HOLD, _) => Meaning::Hold,
-            (_, Edn::Keyword(target)) if target == HOLD_ONE => Meaning::Hold,
-            _ => Meaning::Plain,
-        }
-    }
-
-    /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
-    /// change to a message, a trigger or the crash after the probes.
-    pub fn is_fault(&self) -> bool {
-        !matches!(
-            self.meaning(),
-            Meaning::Choice | Meaning::Message | Meaning::FinalCrash(_) | Meaning::Trigger
-        )
-    }
-
-    /// Returns the effects with the numbers of nodes.
-    ///
-    /// # Errors
-    /// If a node is unknown, or a number exceeds its limits.
-    pub(super) fn effects(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
-        let effects = self.effects.iter().map(|effect| {
-            if let (Meaning::TimeJump, NamedEffect::Leap(node, offset)) = (self.meaning(), effect) {
-                limits::time(time(offset.abs())?)?;
-                let millis = (offset * 1e3).round() as i64;
-                return Ok(Effect::WallClock(node_index(node, nodes)?, millis));
-            }
-            Ok(match (self.meaning(), effect.effect(nodes)?) {
-                (Meaning::Hold, Effect::Partition(grudge)) => Effect::Hold(grudge),
-                (Meaning::LateCopy, Effect::Duplicate(p)) => Effect::LateCopy(p),
-                (_, effect) => effect,
-            })
-        });
-        let mut effects = effects.collect::<Result<Vec<Effect>, String>>()?;
-        let one_message = OneMessage::effect_of(&self.value, |name| nodes.get(name).copied());
-        if let Some(Effect::DelayNext(.., by)) = &one_message {
-            limits::time(*by)?;
-        }
-        effects.extend(one_message);
-        if let Some(details) = Details::from_value(&self.value)? {
-            details.apply(&mut effects);
-        }
-        Ok(effects)
-    }
-
-    /// Returns the beginning of the fault.
-    ///
-    /// # Errors
-    /// As [`effects`](Self::effects).
-    pub(super) fn strike(&self, nodes: &NodeIndices<'_>) -> Result<Strike, String> {
-        let details = Details::from_value(&self.value)?;
-        Ok(Strike {
-            value: details.map_or_else(|| self.value.clone(), |details| details.target),
-            effects: self.effects(nodes)?,
-            done: None,
-        })
-    }
-
-    /// Checks times, names and numbers, and returns the effects.
-    ///
-    /// # Errors
-    /// If one of them is invalid.
-    pub(super) fn checked(&self, nodes: &NodeIndices<'_>) -> Result<Vec<Effect>, String> {
-        limits::time(self.begin)?;
-        limits::time(self.end.unwrap_or_default())?;
-        if self.meaning() == Meaning::Message {
-            self.message(nodes)?;
-        }
-        if self.meaning() == Meaning::Trigger && self.trigger().is_none() {
-            return Err(
-                "a trigger needs an \"end\" that is not before its \"begin\", and no effects"
-                    .to_owned(),
-            );
-        }
-        if self.meaning() == Meaning::Choice && self.choice().is_none() {
-            return Err(
-                r#"a choice needs a name and a value, such as ["pre_vote" "true"]"#.to_owned(),
-            );
-        }
-        self.effects(nodes)
-    }
 }
 
 impl Planned {

@@ -2,7 +2,6 @@ use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 
 use super::plan::Plan;
-use super::schedule::{TIME_JUMP, WALL_CLOCK};
 use super::{Effect, Fault, Needs, Strike, Target};
 
 /// A wall clock is wrong by at least this many milliseconds, doubled up to `DOUBLINGS` times.
@@ -17,9 +16,14 @@ const DOUBLINGS: f64 = 12.0;
 #[derive(Clone, Copy, Debug)]
 pub struct TimeJump;
 
+impl TimeJump {
+    /// Its value in the history, on which schedules rely.
+    pub(super) const TARGET: &str = "wall-clock";
+}
+
 impl Fault for TimeJump {
     fn name(&self) -> &str {
-        TIME_JUMP
+        "time-jump"
     }
 
     fn about(&self) -> &str {
@@ -41,7 +45,7 @@ impl Fault for TimeJump {
             Effect::WallClock(node, if rng.chance(0.5) { millis } else { -millis })
         };
         Strike {
-            value: Edn::kw(WALL_CLOCK),
+            value: Edn::kw(TimeJump::TARGET),
             ..Strike::of_nodes(target, plan, rng, step)
         }
     }

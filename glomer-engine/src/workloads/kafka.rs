@@ -104,7 +104,6 @@ pub struct Kafka {
     unseen: Unseen,
     finale: Option<FinalPolls>,
     probes: ProbeKeys<Access>,
-    concurrency: usize,
     cast: Cast,
     latency: Duration,
 }
@@ -124,7 +123,6 @@ impl Workload for Kafka {
             generator: Generator::new(setting, 1),
             crash_interval: CRASH_INTERVAL / setting.concurrency.max(1) as u32,
             assigned_at: vec![Duration::ZERO; setting.concurrency],
-            concurrency: setting.concurrency,
             cast: setting.cast(),
             latency: setting.latency,
             probes: ProbeKeys::new(setting),
@@ -243,7 +241,7 @@ impl Workload for Kafka {
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         let finale = self.finale.get_or_insert_with(|| FinalPolls {
-            threads: vec![FinalReader::new(&self.highest); self.concurrency],
+            threads: vec![FinalReader::new(&self.highest); self.cast.threads()],
             middles: middles(&self.acknowledged),
             cast: self.cast.clone(),
             latency: self.latency,

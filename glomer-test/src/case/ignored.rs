@@ -165,11 +165,19 @@ impl Case {
                 .filter(|entry| entry.in_replay == kind && !same.contains(entry));
             own.map(|entry| entry.name).collect()
         };
-        let client_nodes = self
-            .client_nodes
-            .as_ref()
-            .or(recorded.client_nodes.as_ref());
-        let rules: [Rule; 9] = [
+        let client_nodes = match &self.client_nodes {
+            Some(given) if !self.has_other_cluster(schedule, recorded) => Some(given),
+            _ => recorded.client_nodes.as_ref(),
+        };
+        let rules: [Rule; 10] = [
+            (
+                given!(self: client_nodes),
+                client_nodes != self.client_nodes.as_ref(),
+                has(&format!(
+                    "its clients at {}",
+                    client_nodes.unwrap_or(&schedule.nodes).join(", ")
+                )),
+            ),
             (
                 given!(self: nodes, node_count),
                 setting.nodes != schedule.nodes,

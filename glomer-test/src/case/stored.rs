@@ -74,6 +74,17 @@ impl Case {
         Ok(case.without_size())
     }
 
+    /// Returns whether the given client nodes belong to another cluster than that of a schedule with its own.
+    /// Shrinking renames nodes, so their names may mean other nodes there.
+    pub(super) fn has_other_cluster(&self, schedule: &Schedule, recorded: &Case) -> bool {
+        let count = self.node_count.or(self.nodes.as_ref().map(Vec::len));
+        let mut given = self.client_nodes.iter().flatten();
+        recorded.client_nodes.is_some()
+            && (self.rules.is_shrunk
+                || count.is_some_and(|count| count != schedule.nodes.len())
+                || given.any(|name| !schedule.nodes.contains(name)))
+    }
+
     /// Returns the case that replays a schedule. It has the `recorded` value of each setting that the user did not
     /// give, but no recorded program, because the schedule may come from another person.
     #[must_use]
@@ -82,6 +93,9 @@ impl Case {
         if self.swarm && !schedule.command().is_empty() {
             self.latency = None;
             self.latency_dist = None;
+        }
+        if self.has_other_cluster(&schedule, &recorded) {
+            self.client_nodes = None;
         }
         // Leave out what the given settings rule out.
         self.clock = self.clock.or(recorded.clock);

@@ -11,6 +11,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::{Script, SettingExt};
 use glomer_runtime::internal::quoted;
 
 use super::judged::Judged;
@@ -192,6 +193,13 @@ impl Tested {
             .copied()
             .max()
             .unwrap_or(0)
+    }
+
+    /// Returns the script that replays the run, or `None` if the effect of a custom fault exceeds the limits of one.
+    pub(crate) fn script(&self) -> Option<Script> {
+        let script = Script::decode(&self.run.schedule).ok()?;
+        let cast = self.plan.setting.cast();
+        Some(Script { cast, ..script })
     }
 
     /// Returns the rules by which the run was judged.

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::Arc;
 
-use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::Script;
 
 use super::what_if::cited_operations;
 use super::{Nodes, Purpose, run_unless_check_crashes};
@@ -24,11 +22,11 @@ pub(super) fn routine_errors(
     if suspects.is_empty() {
         return Ok(routine);
     }
-    for schedule in similar_schedules(tested) {
+    for script in similar_scripts(tested) {
         if suspects.is_empty() || nodes.is_interrupted() {
             break;
         }
-        let Ok(plan) = Arc::new(schedule).plan(&tested.plan) else {
+        let Ok(plan) = script.plan(&tested.plan) else {
             continue;
         };
         let mut case = tested.case.clone();
@@ -43,21 +41,23 @@ pub(super) fn routine_errors(
     Ok(routine)
 }
 
-/// Returns the schedule without its faults, without the cited operations, halved, and with another seed.
-fn similar_schedules(tested: &Tested) -> Vec<Schedule> {
-    let schedule = &tested.run.schedule;
+/// Returns the script without its faults, without the cited operations, halved, and with another seed.
+fn similar_scripts(tested: &Tested) -> Vec<Script> {
+    let Some(script) = tested.script() else {
+        return Vec::new();
+    };
     let cited = cited_operations(tested);
     let operations = tested.run.history.pairs().into_iter().enumerate();
     let others = operations.filter(|(_, (begun, _))| !cited.contains(&begun.index));
     let mut similar = vec![
-        schedule.without_faults(0..schedule.removable_faults()),
-        schedule.with_operations(&others.map(|(index, _)| index).collect()),
-        schedule.until(schedule.time_limit / 2),
-        Schedule {
-            seed: schedule.seed.wrapping_add(1),
-            ..schedule.clone()
+        script.without_faults(0..script.removable_faults()),
+        script.with_operations(&others.map(|(index, _)| index).collect()),
+        script.until(script.time_limit / 2),
+        Script {
+            seed: script.seed.wrapping_add(1),
+            ..script.clone()
         },
     ];
-    similar.retain(|other| other != schedule);
+    similar.retain(|other| *other != script);
     similar
 }

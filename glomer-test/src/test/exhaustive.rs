@@ -16,14 +16,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::counted;
-use glomer_engine::faults::schedule::{NamedEffect, PlannedFault, Schedule};
-use glomer_engine::faults::{ChangedFate, Fault, Kill, MessageChange};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::{ChangedFate, Effect, Fault, Kill, MessageChange};
 use glomer_engine::internal::engine::journal::EventKind;
+use glomer_engine::internal::{Episode, Script};
 use glomer_runtime::sim::Latency;
 
 use super::nodes::{InProcess, cores};
@@ -174,7 +175,7 @@ impl Test {
                 chosen.value
             )
         }));
-        let requests = &first.run.schedule;
+        let requests = first.script().expect("the first run has no faults");
         let search = Search {
             nodes,
             threads: Threads::New(cores()),
@@ -186,11 +187,11 @@ impl Test {
         let mut last = None;
         for left in (0..=deviations).rev() {
             let inputs = |index: u64| {
-                let deviations = level[index as usize].iter();
-                let schedule = deviations.fold(requests.clone(), |schedule, deviation| {
-                    deviation.add_to(schedule)
-                });
-                Ok((case.clone(), Arc::new(schedule).plan(&plan)?))
+                let mut script = requests.clone();
+                for deviation in &level[index as usize] {
+                    deviation.add_to(&mut script);
+                }
+                Ok((case.clone(), script.plan(&plan)?))
             };
             let mut next = NextLevel {
                 level: &level,
@@ -210,7 +211,7 @@ impl Test {
         // As a run of a search, the run without deviations explains what it lacks.
         case.rules.role = Role::Search;
         let mut tests = self.conclude(nodes, summary, last, |_| Ok((case, plan)))?;
-        tests.coverage = Some(coverage(deviations, requests));
+        tests.coverage = Some(coverage(deviations, &first.run.schedule));
         tests.warnings.splice(0..0, warnings);
         Ok(tests)
     }
@@ -327,22 +328,21 @@ impl Deviation {
         }
     }
 
-    fn add_to(&self, mut schedule: Schedule) -> Schedule {
+    fn add_to(&self, script: &mut Script) {
         match &self.kind {
             DeviationKind::Message((src, dest, number), delay) => {
                 let fate = delay.map_or(ChangedFate::Drop, ChangedFate::Delay);
-                schedule.with_message(&MessageChange::new(src, dest, *number, fate))
+                script
+                    .message_changes
+                    .push(MessageChange::new(src, dest, *number, fate));
             }
-            DeviationKind::Crash(node) => {
-                schedule.faults.push(PlannedFault {
-                    fault: Kill.name().to_owned(),
-                    value: Edn::kw("one"),
-                    begin: self.time,
-                    end: Some(self.time + DOWN),
-                    effects: vec![NamedEffect::Kill(node.clone())],
-                });
-                schedule
-            }
+            DeviationKind::Crash(node) => script.faults.push(Episode {
+                name: Kill.name().to_owned(),
+                target: Edn::kw("one"),
+                begin: self.time,
+                end: Some(self.time + DOWN),
+                effects: Vec::from_iter(script.cast.index(node).map(Effect::Kill)),
+            }),
         }
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::Script;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind};
@@ -253,7 +254,8 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);
     // Of two equal runs, the new one has the better page, unless its search was interrupted.
     let wins_tie = is_nested || job.is_interrupted();
-    match earlier.filter(|earlier| {
+    let parts = |schedule| Script::decode(schedule).map_or(usize::MAX, |script| parts(&script));
+    match earlier.as_ref().filter(|earlier| {
         parts(earlier) < parts(reached) || parts(earlier) == parts(reached) && wins_tie
     }) {
         None => {

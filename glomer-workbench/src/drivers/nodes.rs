@@ -5,7 +5,7 @@ use std::{fmt, io};
 
 use glomer_engine::faults::Needs;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::ScheduleStrikes;
+use glomer_engine::internal::Script;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::Case;
@@ -64,15 +64,17 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
         let text = format!("--nemesis {}: {}", fault.name(), fault.about());
         (fault.needs(), text)
     });
-    let schedule = plan.schedule.as_ref();
-    let injections = schedule.map(|schedule| schedule.strikes(plan)).transpose();
-    let injections = injections.map_err(io::Error::other)?.unwrap_or_default();
-    let scheduled = injections.iter().flat_map(|(_, fault, injection)| {
-        let effects = injection.iter().flat_map(|injection| &injection.effects);
-        effects.map(|effect| {
+    let script = plan
+        .schedule
+        .as_deref()
+        .map(Script::decode_faults)
+        .transpose();
+    let script = script.map_err(io::Error::other)?.unwrap_or_default();
+    let scheduled = script.faults.iter().flat_map(|fault| {
+        fault.effects.iter().map(|effect| {
             let text = format!(
                 "fault {} of the schedule has the effect {effect:?}",
-                fault.name()
+                fault.name
             );
             (effect.needs(), text)
         })

@@ -19,7 +19,7 @@ pub struct Cast {
     nodes: Vec<String>,
     /// The indices of the nodes that serve clients.
     client_nodes: Vec<usize>,
-    pub(super) threads: usize,
+    threads: usize,
     /// The processes that asked another node than their own, with that node if they asked only one.
     roaming: BTreeMap<u64, Option<Box<str>>>,
 }
@@ -39,10 +39,51 @@ impl Cast {
     #[must_use]
     pub fn serving(mut self, names: Option<&[String]>) -> Cast {
         if let Some(names) = names {
-            let index = |name| self.nodes.iter().position(|node| node == name);
-            self.client_nodes = names.iter().filter_map(index).collect();
+            self.client_nodes = names.iter().filter_map(|name| self.index(name)).collect();
         }
         self
+    }
+
+    /// Returns the cast without a node and its threads. Each later node takes the name of the one before it, since
+    /// programs may count on names without gaps. Another node must serve clients.
+    #[must_use]
+    pub fn without_node(&self, removed: usize) -> Cast {
+        let others = self.client_nodes.iter().filter(|node| **node != removed);
+        let threads = (0..self.threads).filter(|thread| self.node_index(*thread) != removed);
+        Cast {
+            nodes: self.nodes[..self.nodes.len() - 1].to_vec(),
+            client_nodes: others
+                .map(|node| node - usize::from(*node > removed))
+                .collect(),
+            threads: threads.count().max(1),
+            roaming: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the number that a thread has [without a node](Cast::without_node), unless it uses that node.
+    pub fn thread_without_node(&self, thread: usize, removed: usize) -> Option<usize> {
+        let Some(first) = self.client_nodes.iter().position(|node| *node == removed) else {
+            return Some(thread);
+        };
+        let earlier = thread
+            .saturating_sub(first)
+            .div_ceil(self.client_nodes.len());
+        (self.node_index(thread) != removed).then_some(thread - earlier)
+    }
+
+    /// Returns the names of all nodes.
+    pub fn nodes(&self) -> &[String] {
+        &self.nodes
+    }
+
+    /// Returns the index of the node with this name.
+    pub fn index(&self, name: &str) -> Option<usize> {
+        self.nodes.iter().position(|node| node == name)
+    }
+
+    /// Returns the number of threads.
+    pub fn threads(&self) -> usize {
+        self.threads
     }
 
     /// Returns the indices of the nodes that serve clients.

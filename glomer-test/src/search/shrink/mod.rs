@@ -1,5 +1,5 @@
 //! Shrinks a failing run to the smallest one that fails in the same way, by delta debugging over
-//! schedules (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
+//! scripts (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //!
 //! 1. Large reductions come first, each with one run of the same seed. They remove all but the probes, the operations
 //!    that the reason does not cite, the time after the failure, other keys and other clients. Then they remove all faults
@@ -14,7 +14,7 @@
 //! The smaller runs have probes only if the failure needs them, or if the probes alone show it and the cited
 //! operations alone do not.
 //!
-//! Invariant: a candidate replaces the best schedule only after it has run and failed in the same
+//! Invariant: a candidate replaces the best script only after it has run and failed in the same
 //! way, with the same ending and the same [`Identity`](crate::checks::finding::Identity). So
 //! shrinking can stop at any time and still return a counterexample to the same check. The result
 //! is at best a local minimum: no single removal failed with the seeds that were tried.
@@ -36,7 +36,7 @@ use std::time::{Duration, Instant};
 use std::{mem, thread};
 
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::{AnyWorkload, ScheduleExt};
+use glomer_engine::internal::{AnyWorkload, Script};
 use glomer_runtime::Rng;
 
 use self::race::Race;
@@ -55,9 +55,9 @@ pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 const PATIENCE: Duration = Duration::from_secs(300);
 /// Number of parts into which the first steps split the operations and the faults.
 const LARGE_PARTS: usize = 8;
-/// Number of seeds with which a smaller schedule must pass before it counts as passing.
+/// Number of seeds with which a smaller script must pass before it counts as passing.
 const REDRAWS: usize = 8;
-/// A failure is rare unless two of this many other seeds show it with the same schedule.
+/// A failure is rare unless two of this many other seeds show it with the same script.
 const OTHER_SEEDS: usize = 6;
 /// Number of runs without fewer operations or faults, after which the search for stretches of time ends.
 const STRETCH_RUNS: u64 = 1_000;
@@ -68,7 +68,7 @@ const FEWEST_PARTS: usize = 3;
 /// Time for which a smaller run continues after its last operation or fault.
 const REMAINING_TIME: Duration = Duration::from_millis(1);
 
-/// The result of a run with a smaller schedule.
+/// The result of a run with a smaller script.
 #[derive(Debug)]
 struct Tried<T> {
     /// Number of turns that its nodes had.
@@ -101,22 +101,22 @@ impl Limits {
     }
 }
 
-/// Shrinks a failing schedule. It leaves out operations, faults, clients, nodes, and the time after
+/// Shrinks a failing script. It leaves out operations, faults, clients, nodes, and the time after
 /// the last of them. For a rare failure, it also leaves out stretches of time. The end of faults, the
 /// recovery time and the final phase stay, since correct nodes fail without them.
 ///
-/// `attempt` runs a schedule; its first argument is the number of the thread.
+/// `attempt` runs a script; its first argument is the number of the thread.
 fn shrink<T: Send>(
-    schedule: &Schedule,
+    script: &Script,
     suspects: &Suspects,
     workload: &AnyWorkload,
     limits: Limits,
     is_interrupted: impl Fn() -> bool + Sync,
-    attempt: impl Fn(usize, &Schedule) -> Tried<T> + Sync,
+    attempt: impl Fn(usize, &Script) -> Tried<T> + Sync,
 ) -> Result<Shrunk<T>, NotShrunk> {
     let began = Instant::now();
     let mut shrinker = Shrinker {
-        smallest: schedule.clone(),
+        smallest: script.clone(),
         outcome: None,
         workload,
         keeps_seed: true,
@@ -126,7 +126,7 @@ fn shrink<T: Send>(
         is_over: false,
         runs: 0,
     };
-    // Each smaller schedule first gets one run, since slow nodes have time for only a few dozen.
+    // Each smaller script first gets one run, since slow nodes have time for only a few dozen.
     shrinker.leave_out_large_parts(suspects);
     if parts(&shrinker.smallest) > FEW_PARTS && shrinker.check_if_rare() {
         shrinker.shrink_rare_failure();
@@ -137,14 +137,15 @@ fn shrink<T: Send>(
     shrinker.leave_out_all();
     let is_smallest = !shrinker.is_over;
     if is_smallest && parts(&shrinker.smallest) > FEWEST_PARTS {
-        shrinker.start_again(schedule);
+        shrinker.start_again(script);
     }
+    let whole = Schedule::from(script.clone());
     Ok(Shrunk {
-        schedule: shrinker.smallest,
+        schedule: shrinker.smallest.into(),
         outcome: shrinker
             .outcome
-            .ok_or_else(|| NotShrunk::new(schedule, is_smallest))?,
-        before: schedule.size(),
+            .ok_or_else(|| NotShrunk::new(&whole, is_smallest))?,
+        before: whole.size(),
         runs: shrinker.runs,
         took: began.elapsed(),
         is_smallest,
@@ -155,16 +156,16 @@ fn shrink<T: Send>(
 }
 
 /// Returns the number of operations and faults.
-pub fn parts(schedule: &Schedule) -> usize {
-    schedule.operations.len() + schedule.removable_faults()
+pub fn parts(script: &Script) -> usize {
+    script.operations.len() + script.removable_faults()
 }
 
 struct Shrinker<'a, T, A, I> {
-    /// The smallest failing schedule so far, and the result of its run.
-    smallest: Schedule,
+    /// The smallest failing script so far, and the result of its run.
+    smallest: Script,
     outcome: Option<T>,
     workload: &'a AnyWorkload,
-    /// Whether a smaller schedule gets one run, instead of one for each of [`REDRAWS`] seeds.
+    /// Whether a smaller script gets one run, instead of one for each of [`REDRAWS`] seeds.
     keeps_seed: bool,
     attempt: A,
     is_interrupted: I,
@@ -177,14 +178,14 @@ struct Shrinker<'a, T, A, I> {
 impl<T, A, I> Shrinker<'_, T, A, I>
 where
     T: Send,
-    A: Fn(usize, &Schedule) -> Tried<T> + Sync,
+    A: Fn(usize, &Script) -> Tried<T> + Sync,
     I: Fn() -> bool + Sync,
 {
     /// Leaves out what the reason does not point to, and then large parts of the faults and the operations.
     fn leave_out_large_parts(&mut self, suspects: &Suspects) {
         for reduction in Reduction::ALL {
             let smaller = suspects.reduce(reduction, &self.smallest, self.workload);
-            if let Some(smaller) = smaller.filter(|schedule| *schedule != self.smallest) {
+            if let Some(smaller) = smaller.filter(|script| *script != self.smallest) {
                 self.fails(&smaller);
             }
         }
@@ -199,11 +200,11 @@ where
         }
     }
 
-    /// Shrinks the whole schedule once more, with several seeds for each step, and keeps the
+    /// Shrinks the whole script once more, with several seeds for each step, and keeps the
     /// smaller result. Steps with one seed may have kept operations only because they decide the
     /// latencies of others: for the planted bug `counter-loses-adds`, they leave 4 operations, and
     /// this search leaves 2.
-    fn start_again(&mut self, whole: &Schedule) {
+    fn start_again(&mut self, whole: &Script) {
         let first = (
             mem::replace(&mut self.smallest, whole.clone()),
             self.outcome.take(),
@@ -276,19 +277,19 @@ where
         loop {
             let before = self.smallest.clone();
             self.leave_out_faults(usize::MAX);
-            let threads = |schedule: &Schedule| schedule.used_threads().len();
-            self.leave_out(usize::MAX, threads, Schedule::without_threads);
+            let threads = |script: &Script| script.used_threads().len();
+            self.leave_out(usize::MAX, threads, Script::without_threads);
             self.leave_out_operations(usize::MAX);
             self.leave_out_nodes();
             let end = self.smallest.last() + REMAINING_TIME;
             if end < self.smallest.time_limit {
-                let shorter = Schedule {
+                let shorter = Script {
                     time_limit: end,
                     ..self.smallest.clone()
                 };
                 self.fails(&shorter);
             }
-            let stays = Schedule {
+            let stays = Script {
                 seed: before.seed,
                 ..self.smallest.clone()
             };
@@ -298,29 +299,29 @@ where
         }
     }
 
-    /// Runs a smaller schedule. If it fails, it becomes the smallest so far.
-    fn fails(&mut self, candidate: &Schedule) -> bool {
+    /// Runs a smaller script. If it fails, it becomes the smallest so far.
+    fn fails(&mut self, candidate: &Script) -> bool {
         let one = |index| (index == 0).then(|| candidate.clone());
         self.first(one).is_some()
     }
 
-    /// Runs several schedules and returns the index of the first that fails, which becomes the
+    /// Runs several scripts and returns the index of the first that fails, which becomes the
     /// smallest so far.
-    fn first(&mut self, candidate: impl Fn(usize) -> Option<Schedule> + Sync) -> Option<usize> {
+    fn first(&mut self, candidate: impl Fn(usize) -> Option<Script> + Sync) -> Option<usize> {
         let seeds = if self.keeps_seed { 1 } else { REDRAWS };
-        let (index, schedule, outcome) =
+        let (index, script, outcome) =
             self.race(|index| Some(redrawn(candidate(index / seeds)?, index % seeds)))?;
-        self.smallest = schedule;
+        self.smallest = script;
         self.outcome = Some(outcome);
         Some(index / seeds)
     }
 
-    /// Runs each schedule once, and returns the first that fails, with its index and its result. The runs are
+    /// Runs each script once, and returns the first that fails, with its index and its result. The runs are
     /// parallel, but the result is the same as for one run after the other.
     fn race(
         &mut self,
-        candidate: impl Fn(usize) -> Option<Schedule> + Sync,
-    ) -> Option<(usize, Schedule, T)> {
+        candidate: impl Fn(usize) -> Option<Script> + Sync,
+    ) -> Option<(usize, Script, T)> {
         if self.is_over {
             return None;
         }
@@ -331,16 +332,16 @@ where
             loop {
                 // This line holds the lock only while it takes the next run.
                 let next = locked(&race).next();
-                let schedule = next.and_then(&candidate);
-                let (Some(index), Some(schedule)) = (next, schedule) else {
+                let script = next.and_then(&candidate);
+                let (Some(index), Some(script)) = (next, script) else {
                     return;
                 };
                 if is_interrupted() {
                     locked(&race).is_interrupted = true;
                     return;
                 }
-                let Tried { turns, outcome } = attempt(thread, &schedule);
-                let found = outcome.map(|outcome| (index, schedule, outcome));
+                let Tried { turns, outcome } = attempt(thread, &script);
+                let found = outcome.map(|outcome| (index, script, outcome));
                 locked(&race).end(index, turns, found);
             }
         };
@@ -362,13 +363,13 @@ where
     }
 
     fn leave_out_faults(&mut self, parts: usize) {
-        self.leave_out(parts, Schedule::removable_faults, Schedule::without_faults);
+        self.leave_out(parts, Script::removable_faults, Script::without_faults);
     }
 
     fn leave_out_operations(&mut self, parts: usize) {
         let workload = self.workload;
-        let without = |schedule: &Schedule, removed| schedule.without_operations(removed, workload);
-        self.leave_out(parts, |schedule| schedule.operations.len(), without);
+        let without = |script: &Script, removed| script.without_operations(removed, workload);
+        self.leave_out(parts, |script| script.operations.len(), without);
     }
 
     /// Leaves out as many parts as possible: first all, then halves, quarters and so on, down to this number
@@ -376,8 +377,8 @@ where
     fn leave_out(
         &mut self,
         parts: usize,
-        count: impl Fn(&Schedule) -> usize,
-        without: impl Fn(&Schedule, Range<usize>) -> Schedule + Sync,
+        count: impl Fn(&Script) -> usize,
+        without: impl Fn(&Script, Range<usize>) -> Script + Sync,
     ) {
         let mut size = count(&self.smallest);
         let least = (size / parts).max(1);
@@ -430,26 +431,22 @@ where
 
     /// Leaves out as many nodes as possible, starting with the last.
     fn leave_out_nodes(&mut self) {
-        let mut untried = self.smallest.nodes.len();
+        let mut untried = self.smallest.cast.nodes().len();
         loop {
             let whole = self.smallest.clone();
-            if whole.nodes.len() == 1 {
-                return;
-            }
-            let found = self.first(|index| {
-                let node = untried.checked_sub(index + 1)?;
-                Some(whole.without_node(node))
-            });
+            let is_removable = |node: &usize| whole.cast.client_nodes() != [*node];
+            let nodes: Vec<usize> = (0..untried).rev().filter(is_removable).collect();
+            let found = self.first(|index| Some(whole.without_node(*nodes.get(index)?)));
             let Some(index) = found else { return };
-            untried -= index + 1;
+            untried = nodes[index];
         }
     }
 }
 
-/// Returns a schedule with a later seed.
-fn redrawn(mut schedule: Schedule, later_by: usize) -> Schedule {
-    schedule.seed = schedule.seed.wrapping_add(later_by as u64);
-    schedule
+/// Returns a script with a later seed.
+fn redrawn(mut script: Script, later_by: usize) -> Script {
+    script.seed = script.seed.wrapping_add(later_by as u64);
+    script
 }
 
 fn locked<T>(race: &Mutex<Race<T>>) -> MutexGuard<'_, Race<T>> {

@@ -1,6 +1,6 @@
 //! Runs candidates in parallel, with the same result as running them in order.
 
-use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::Script;
 
 /// Parallel runs, and the first of them that fails.
 pub(super) struct Race<T> {
@@ -11,7 +11,7 @@ pub(super) struct Race<T> {
     /// Number of runs that are over, up to the first that is not, and their turns.
     over: usize,
     spent: u64,
-    first: Option<(usize, Schedule, T)>,
+    first: Option<(usize, Script, T)>,
     pub(super) is_interrupted: bool,
 }
 
@@ -36,7 +36,7 @@ impl<T> Race<T> {
         Some(self.turns.len() - 1)
     }
 
-    pub(super) fn end(&mut self, index: usize, turns: u64, found: Option<(usize, Schedule, T)>) {
+    pub(super) fn end(&mut self, index: usize, turns: u64, found: Option<(usize, Script, T)>) {
         // Count a run without turns, too, since it takes time.
         self.turns[index] = Some(turns.max(1));
         while let Some(Some(turns)) = self.turns.get(self.over) {
@@ -51,7 +51,7 @@ impl<T> Race<T> {
 
     /// Returns the number of runs that counted, the remaining turns, and the first failed run
     /// within the limit.
-    pub(super) fn result(self) -> (u64, u64, Option<(usize, Schedule, T)>) {
+    pub(super) fn result(self) -> (u64, u64, Option<(usize, Script, T)>) {
         let last = self.first.as_ref().map_or(usize::MAX, |first| first.0);
         let mut runs = 0;
         let mut left = self.limit;

@@ -2,15 +2,16 @@
 //! message without which it would be valid.
 
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 use std::time::Instant;
 
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::{ScheduleExt, Script, SettingExt};
 use glomer_engine::workloads::Asks;
 
 use super::suspects::{Reduction, Suspects};
-use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, shrink};
+use super::{Limits, NotShrunk, Shrunk, Smallest, Tried, frequency, parts, shrink};
+use crate::case::Case;
 use crate::checks::finding::Finding;
 use crate::results::Ending;
 use crate::results::tested::Tested;
@@ -26,6 +27,7 @@ const PARTS: u32 = 10;
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
 pub struct Replays<'a> {
     whole: &'a Tested,
+    script: Script,
     failure: &'a Finding,
     nodes: &'a dyn Nodes,
     limits: Limits,
@@ -36,14 +38,15 @@ impl<'a> Replays<'a> {
     pub fn new(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
         let run = &whole.run;
         let failure = whole.failure()?;
-        let never_began =
-            run.schedule.is_empty() && run.problem.is_some() && run.violation.is_none();
+        let script = whole.script()?;
+        let never_began = parts(&script) == 0 && run.problem.is_some() && run.violation.is_none();
         if whole.ending() < Ending::Invalid || !whole.can_run_again() || never_began {
             return None;
         }
         let limits = nodes.limits()?;
         Some(Replays {
             whole,
+            script,
             failure,
             nodes,
             limits,
@@ -66,10 +69,19 @@ impl<'a> Replays<'a> {
         Ok(Ok(found))
     }
 
-    /// Returns whether a schedule fails in the same way.
+    /// Returns whether a stored schedule fails in the same way.
     pub fn fails(&self, schedule: &Schedule) -> io::Result<bool> {
-        let (_, failed) = self.failing(schedule, Purpose::Verdict(0), self.asks())?;
-        Ok(failed.is_some())
+        Ok(self.failing_again(schedule, Purpose::Verdict(0))?.is_some())
+    }
+
+    /// Returns the replay of a stored schedule, if it fails in the same way. Its settings name its client nodes.
+    fn failing_again(&self, schedule: &Schedule, purpose: Purpose) -> io::Result<Option<Tested>> {
+        let (Ok(mut script), Ok(case)) = (Script::decode(schedule), Case::recorded_in(schedule))
+        else {
+            return Ok(None);
+        };
+        script.cast = script.cast.serving(case.client_nodes.as_deref());
+        Ok(self.failing(&script, purpose, self.asks())?.1)
     }
 
     fn remember_or_search(&self) -> io::Result<Smallest> {
@@ -112,8 +124,8 @@ impl<'a> Replays<'a> {
         let mut suspects = Suspects::new(self.whole);
         let asks = self.least_to_ask(&suspects)?;
         suspects.has_probes = asks == Asks::Probes;
-        let attempt = |thread, schedule: &Schedule| {
-            let once = || self.failing(schedule, Purpose::Verdict(thread), asks);
+        let attempt = |thread, script: &Script| {
+            let once = || self.failing(script, Purpose::Verdict(thread), asks);
             let tried = if self.runs_differ() {
                 frequency::mostly_fails(once)
             } else {
@@ -127,7 +139,7 @@ impl<'a> Replays<'a> {
         };
         let ends = || failed.get().is_some() || self.nodes.is_interrupted();
         let found = shrink(
-            &run.schedule,
+            &self.script,
             &suspects,
             &plan.workload,
             limits,
@@ -141,9 +153,24 @@ impl<'a> Replays<'a> {
             Ok(found) => found,
             not_shrunk => return Ok(not_shrunk),
         };
-        // The run keeps the options that the user set, although the search removed them from its schedule.
-        found.schedule = found.schedule.with_choices_of(&found.outcome.run.schedule);
-        let for_page = || self.failing(&found.schedule, Purpose::Page, self.asks());
+        // The run keeps the options that the user set, although the search removed them from its script.
+        let mut script = Script::decode(&found.schedule).map_err(io::Error::other)?;
+        let Tested {
+            run: smallest,
+            plan,
+            ..
+        } = &found.outcome;
+        let choices = smallest.schedule.choices();
+        script.choices = choices
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .collect();
+        script.cast = plan.setting.cast();
+        found.schedule = script.clone().into();
+        found
+            .schedule
+            .set_command(smallest.schedule.command().to_vec());
+
+        let for_page = || self.failing(&script, Purpose::Page, self.asks());
         if self.runs_differ() {
             let Some((outcome, frequency)) = frequency::count(for_page)? else {
                 return Ok(Err(NotShrunk::new(&run.schedule, found.is_smallest)));
@@ -166,7 +193,7 @@ impl<'a> Replays<'a> {
         is_smallest: bool,
     ) -> io::Result<Option<Shrunk<Tested>>> {
         let began = Instant::now();
-        let (_, outcome) = self.failing(&schedule, Purpose::Page, self.asks())?;
+        let outcome = self.failing_again(&schedule, Purpose::Page)?;
         Ok(outcome.map(|outcome| Shrunk {
             outcome,
             schedule,
@@ -191,19 +218,18 @@ impl<'a> Replays<'a> {
         if self.runs_differ() || found.outcome.run.explains_itself() {
             return Ok(None);
         }
+        // The user replays the recorded schedule. It has the times at which operations really began.
+        let Some(recorded) = found.outcome.script() else {
+            return Ok(None);
+        };
         // A fixed number of turns gives the same message for a remembered run.
         let mut turns = self.limits.turns / u64::from(PARTS);
         for saving in what_if::candidates(&found.outcome) {
             if turns == 0 || began.elapsed() >= self.limits.time || self.nodes.is_interrupted() {
                 break;
             }
-            // The user replays the recorded schedule. It has the times at which operations really began.
-            let changed = found
-                .outcome
-                .run
-                .schedule
-                .clone()
-                .with_message(&saving.change);
+            let mut changed = recorded.clone();
+            changed.message_changes.push(saving.change.clone());
             let Some(tried) = self.replay(changed, Purpose::Verdict(0), self.asks(), false)? else {
                 continue;
             };
@@ -229,14 +255,14 @@ impl<'a> Replays<'a> {
         if !run.epilogue.has_probed {
             return Ok(Asks::Reads);
         }
-        let reduced = |reduction| suspects.reduce(reduction, &run.schedule, &plan.workload);
-        for (schedule, asks) in [
+        let reduced = |reduction| suspects.reduce(reduction, &self.script, &plan.workload);
+        for (script, asks) in [
             (reduced(Reduction::OtherOperations), Asks::Reads),
             (reduced(Reduction::Everything), Asks::Probes),
-            (Some(run.schedule.clone()), Asks::Reads),
+            (Some(self.script.clone()), Asks::Reads),
         ] {
-            if let Some(schedule) = schedule
-                && let (_, Some(_)) = self.failing(&schedule, Purpose::Verdict(0), asks)?
+            if let Some(script) = script
+                && let (_, Some(_)) = self.failing(&script, Purpose::Verdict(0), asks)?
             {
                 return Ok(asks);
             }
@@ -251,7 +277,7 @@ impl<'a> Replays<'a> {
     /// Returns the number of turns of a replay, and the replay if it fails in the same way.
     fn failing(
         &self,
-        schedule: &Schedule,
+        script: &Script,
         purpose: Purpose,
         asks: Asks,
     ) -> io::Result<(u64, Option<Tested>)> {
@@ -260,11 +286,11 @@ impl<'a> Replays<'a> {
         let keeps_nodes = whole.unsettled.is_some()
             || self.whole.plan.setting.requires_failover
             || matches!(self.failure, Finding::Stuck { .. } | Finding::Endless(_));
-        if keeps_nodes && schedule.nodes != whole.schedule.nodes {
+        if keeps_nodes && script.cast.nodes() != self.script.cast.nodes() {
             return Ok((0, None));
         }
         let skips_checker = purpose != Purpose::Page && self.failure.outranks_checker();
-        let Some(tested) = self.replay(schedule.clone(), purpose, asks, skips_checker)? else {
+        let Some(tested) = self.replay(script.clone(), purpose, asks, skips_checker)? else {
             return Ok((0, None));
         };
         // A smaller run whose main failure is another one would explain the wrong bug.
@@ -275,22 +301,24 @@ impl<'a> Replays<'a> {
         Ok((tested.run.timing.turns(), fails.then_some(tested)))
     }
 
-    /// Runs a schedule. Returns `None` if it has too few nodes or clients for the workload, or if
+    /// Runs a script. Returns `None` if it has too few nodes or clients for the workload, or if
     /// its check crashes.
     fn replay(
         &self,
-        schedule: Schedule,
+        script: Script,
         purpose: Purpose,
         asks: Asks,
         skips_checker: bool,
     ) -> io::Result<Option<Tested>> {
-        let Ok(mut plan) = Arc::new(schedule).plan(&self.whole.plan) else {
+        let Ok(mut plan) = script.plan(&self.whole.plan) else {
             return Ok(None);
         };
         plan.setting.asks = asks;
         plan.setting.skips_checker = skips_checker;
         let mut case = self.whole.case.clone();
         case.schedule.clone_from(&plan.schedule);
+        case.client_nodes
+            .clone_from(&plan.setting.named_client_nodes);
         case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
         run_unless_check_crashes(self.nodes, case, plan, purpose)
     }

@@ -1,10 +1,9 @@
-//! Removes a stretch of time from a schedule.
+//! Removes a stretch of time from a script.
 
 use std::ops::Range;
 use std::time::Duration;
 
-use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::{AnyWorkload, ScheduleExt};
+use glomer_engine::internal::{AnyWorkload, Script};
 use glomer_runtime::Rng;
 
 /// Draws a stretch of a run of this length, in whole milliseconds.
@@ -21,17 +20,17 @@ pub(super) fn draw_stretch(length: Duration, rng: &Rng) -> Range<Duration> {
     start..start + part(share)
 }
 
-/// Returns a schedule without a stretch of time, and without the operations and faults within it. Later ones
+/// Returns a script without a stretch of time, and without the operations and faults within it. Later ones
 /// take place earlier, and faults that overlap the stretch become shorter.
 pub(super) fn without_stretch(
-    schedule: &Schedule,
+    script: &Script,
     stretch: Range<Duration>,
     workload: &AnyWorkload,
-) -> Schedule {
+) -> Script {
     let Range { start, end } = stretch;
     let moved = |time: Duration| time - (time.clamp(start, end) - start);
-    let before = |time| schedule.operations.partition_point(|op| op.at < time);
-    let mut shorter = schedule.without_operations(before(start)..before(end), workload);
+    let before = |time| script.operations.partition_point(|op| op.at < time);
+    let mut shorter = script.without_operations(before(start)..before(end), workload);
     for op in &mut shorter.operations {
         op.at = moved(op.at);
     }
@@ -41,6 +40,12 @@ pub(super) fn without_stretch(
     for fault in &mut shorter.faults {
         fault.begin = moved(fault.begin);
         fault.end = fault.end.map(moved);
+    }
+    shorter
+        .triggers
+        .retain(|write| write.start < start || write.end > end);
+    for write in &mut shorter.triggers {
+        *write = moved(write.start)..moved(write.end);
     }
     shorter.time_limit = moved(shorter.time_limit);
     shorter

@@ -1,20 +1,20 @@
-//! The parts of a schedule that the reason of its failure points to, and the large reductions that
+//! The parts of a script that the reason of its failure points to, and the large reductions that
 //! keep only them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::faults::schedule::{Planned, Schedule};
-use glomer_engine::internal::{AnyWorkload, ScheduleExt};
+use glomer_engine::faults::schedule::Planned;
+use glomer_engine::internal::{AnyWorkload, Script};
 
 use super::REMAINING_TIME;
 use crate::results::tested::Tested;
 
-/// What the first reason of a run says about its schedule.
+/// What the first reason of a run says about its script.
 #[derive(Debug, Default)]
 pub(super) struct Suspects {
-    /// The operations of the schedule that the reason cites.
+    /// The operations of the script that the reason cites.
     pub(super) operations: Vec<Planned>,
     /// The time of the turn that failed, or at which the last of these operations ended.
     pub(super) end: Option<Duration>,
@@ -22,7 +22,7 @@ pub(super) struct Suspects {
     pub(super) has_probes: bool,
 }
 
-/// A way to leave out much of a schedule at once.
+/// A way to leave out much of a script at once.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Reduction {
     /// Only the final phase and the probes remain.
@@ -69,31 +69,30 @@ impl Suspects {
         }
     }
 
-    /// Returns the reduced schedule, or `None` if the reason does not say what to keep.
+    /// Returns the reduced script, or `None` if the reason does not say what to keep.
     pub(super) fn reduce(
         &self,
         reduction: Reduction,
-        schedule: &Schedule,
+        script: &Script,
         workload: &AnyWorkload,
-    ) -> Option<Schedule> {
+    ) -> Option<Script> {
         let only = |keep: &dyn Fn(&Planned) -> bool| {
-            let indexed = schedule.operations.iter().enumerate();
+            let indexed = script.operations.iter().enumerate();
             let kept: BTreeSet<usize> = indexed
                 .filter(|(_, op)| keep(op))
                 .map(|(index, _)| index)
                 .collect();
-            (!kept.is_empty()).then(|| schedule.with_operations(&kept))
+            (!kept.is_empty()).then(|| script.with_operations(&kept))
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
         match reduction {
-            Reduction::Everything => self.has_probes.then(|| Schedule {
-                time_limit: REMAINING_TIME.min(schedule.time_limit),
+            Reduction::Everything => self.has_probes.then(|| Script {
+                time_limit: REMAINING_TIME.min(script.time_limit),
                 operations: Vec::new(),
-                faults: Vec::new(),
-                ..schedule.clone()
+                ..script.without_faults(0..script.removable_faults())
             }),
             Reduction::OtherOperations => only(&|op| self.operations.contains(op)),
-            Reduction::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
+            Reduction::LaterTime => Some(script.until(end?.min(script.time_limit))),
             Reduction::LaterOperations => only(&|op| Some(op.at) < end),
             Reduction::OtherKeys => {
                 let keys = |op: &Planned| workload.keys(&op.notation());

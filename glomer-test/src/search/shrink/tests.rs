@@ -1,8 +1,10 @@
 use std::collections::BTreeSet;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_engine::faults::schedule::{NamedEffect, Planned, PlannedFault};
-use glomer_engine::internal::ScheduleExt;
+use glomer_checkers_core::internal::Cast;
+use glomer_engine::faults::Effect;
+use glomer_engine::faults::schedule::Planned;
+use glomer_engine::internal::Episode;
 use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
 
 use super::*;
@@ -12,7 +14,7 @@ fn second(number: u64) -> Duration {
     Duration::from_secs(number)
 }
 
-fn schedule() -> Schedule {
+fn script() -> Script {
     let operation = |number: usize| Planned {
         thread: number % 6,
         at: second(number as u64),
@@ -20,22 +22,21 @@ fn schedule() -> Schedule {
         value: number.into(),
         extra: Vec::new(),
     };
-    let fault = |number: u64| PlannedFault {
-        fault: "kill".to_owned(),
-        value: Edn::Nil,
+    let fault = |number: u64| Episode {
+        name: "kill".to_owned(),
+        target: Edn::Nil,
         begin: second(10 * number),
         end: Some(second(10 * number + 5)),
-        effects: vec![NamedEffect::Kill(format!("n{}", number % 3))],
+        effects: vec![Effect::Kill(number as usize % 3)],
     };
-    Schedule {
+    Script {
         workload: "broadcast".to_owned(),
         seed: 1,
-        nodes: ["n0", "n1", "n2"].map(str::to_owned).to_vec(),
-        concurrency: 6,
+        cast: Cast::new(["n0", "n1", "n2"].map(str::to_owned).to_vec(), 6),
         time_limit: second(500),
-        arguments: Vec::new(),
         operations: (0..400).map(operation).collect(),
         faults: (0..14).map(fault).collect(),
+        ..Script::default()
     }
 }
 
@@ -45,18 +46,18 @@ const LIMITS: Limits = Limits {
     threads: 2,
 };
 
-fn shrunk(fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
+fn shrunk(fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
     shrunk_within(LIMITS, fails)
 }
 
 /// In these tests, each operation takes one turn.
-fn shrunk_within(limits: Limits, fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
+fn shrunk_within(limits: Limits, fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
     let workload = AnyWorkload::new(Broadcast::default());
-    let attempt = |_, schedule: &Schedule| Tried {
-        turns: schedule.operations.len() as u64,
-        outcome: fails(schedule).then_some(()),
+    let attempt = |_, script: &Script| Tried {
+        turns: script.operations.len() as u64,
+        outcome: fails(script).then_some(()),
     };
-    let whole = schedule();
+    let whole = script();
     shrink(
         &whole,
         &Suspects::default(),
@@ -119,19 +120,19 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
             extra,
         }
     });
-    let schedule = Schedule {
+    let script = Script {
         operations: operations.collect(),
-        ..schedule()
+        ..script()
     };
-    let operations_of = |schedule: &Schedule| -> Vec<Op> {
-        let operations = schedule.operations.iter();
+    let operations_of = |operations: &[Planned]| -> Vec<Op> {
+        let operations = operations.iter();
         operations
             .map(|op| Op::read(&op.notation()).unwrap())
             .collect()
     };
     // The run fails only if every lock that was taken is returned, and the reverse.
-    let fails = |schedule: &Schedule| {
-        let operations = operations_of(schedule);
+    let fails = |script: &Script| {
+        let operations = operations_of(&script.operations);
         let is_whole = operations.iter().all(|op| match op {
             Op::Take(lock) => operations.contains(&Op::Give(*lock)),
             Op::Give(lock) => operations.contains(&Op::Take(*lock)),
@@ -139,18 +140,18 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
         is_whole && operations.contains(&Op::Take(17))
     };
     let workload = AnyWorkload::new(Locks);
-    let attempt = |_, schedule: &Schedule| Tried {
+    let attempt = |_, script: &Script| Tried {
         turns: 1,
-        outcome: fails(schedule).then_some(()),
+        outcome: fails(script).then_some(()),
     };
     let none = Suspects::default();
-    let shrunk = shrink(&schedule, &none, &workload, LIMITS, || false, attempt);
-    let smallest = operations_of(&shrunk.unwrap().schedule);
+    let shrunk = shrink(&script, &none, &workload, LIMITS, || false, attempt);
+    let smallest = operations_of(&shrunk.unwrap().schedule.operations);
     assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
 }
 
-fn has(schedule: &Schedule, value: i64) -> bool {
-    schedule
+fn has(script: &Script, value: i64) -> bool {
+    script
         .operations
         .iter()
         .any(|op| op.value == Edn::Int(value))
@@ -158,13 +159,13 @@ fn has(schedule: &Schedule, value: i64) -> bool {
 
 #[test]
 fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
-    let shrunk = shrunk(|schedule| {
-        let kills = |name: &str| {
-            let kill = NamedEffect::Kill(name.to_owned());
-            let mut faults = schedule.faults.iter();
+    let shrunk = shrunk(|script| {
+        let kills = |node: usize| {
+            let kill = Effect::Kill(node);
+            let mut faults = script.faults.iter();
             faults.any(|fault| fault.effects.contains(&kill))
         };
-        has(schedule, 17) && has(schedule, 300) && kills("n1")
+        has(script, 17) && has(script, 300) && kills(1)
     });
     let shrunk = shrunk.unwrap();
     let Schedule {
@@ -190,11 +191,10 @@ fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
 
 #[test]
 fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
-    let shrunk = shrunk(|schedule| {
-        has(schedule, 5) && (schedule.operations.len() == 400 || schedule.seed == 4)
-    });
-    let schedule = shrunk.unwrap().schedule;
-    assert_eq!((schedule.operations.len(), schedule.seed), (1, 4));
+    let shrunk =
+        shrunk(|script| has(script, 5) && (script.operations.len() == 400 || script.seed == 4));
+    let script = shrunk.unwrap().schedule;
+    assert_eq!((script.operations.len(), script.seed), (1, 4));
 }
 
 #[test]
@@ -204,8 +204,8 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
         turns: 15_000,
         ..LIMITS
     };
-    let shrunk = shrunk_within(limits, |schedule| {
-        schedule.seed == 1 && needed.iter().all(|value| has(schedule, *value))
+    let shrunk = shrunk_within(limits, |script| {
+        script.seed == 1 && needed.iter().all(|value| has(script, *value))
     });
     let shrunk = shrunk.unwrap();
     assert_eq!(shrunk.schedule.size(), "4 operations, 0 faults");
@@ -215,9 +215,9 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
 #[test]
 fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
     // The operation needs one before it in each second, as if they decided the fates of its messages.
-    let fails = |schedule: &Schedule| {
-        let mut operations = schedule.operations.iter().enumerate();
-        schedule.seed == 1
+    let fails = |script: &Script| {
+        let mut operations = script.operations.iter().enumerate();
+        script.seed == 1
             && operations
                 .any(|(before, op)| op.value == Edn::Int(40) && op.at <= second(before as u64))
     };
@@ -232,7 +232,7 @@ fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
 #[test]
 fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
     let workload = AnyWorkload::new(Broadcast::default());
-    let shorter = without_stretch(&schedule(), second(12)..second(33), &workload);
+    let shorter = without_stretch(&script(), second(12)..second(33), &workload);
     assert_eq!(shorter.time_limit, second(479));
     let next = &shorter.operations[12];
     assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
@@ -246,10 +246,10 @@ fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
 
 #[test]
 fn shrinking_finds_nothing_without_removable_parts_or_time() {
-    let whole = schedule();
-    assert!(shrunk(|schedule| *schedule == whole).is_none());
+    let whole = script();
+    assert!(shrunk(|script| *script == whole).is_none());
     let workload = AnyWorkload::new(Broadcast::default());
-    let attempt = |_, _: &Schedule| Tried {
+    let attempt = |_, _: &Script| Tried {
         turns: 1,
         outcome: Some(()),
     };
@@ -270,10 +270,10 @@ fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
             threads,
             ..LIMITS
         };
-        let fails = |schedule: &Schedule| {
+        let fails = |script: &Script| {
             // Some runs take longer than others.
-            (0..schedule.seed % 3 * 9).for_each(|_| thread::yield_now());
-            has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 2
+            (0..script.seed % 3 * 9).for_each(|_| thread::yield_now());
+            has(script, 17) && has(script, 300) && script.seed % 3 != 2
         };
         let found = shrunk_within(limits, fails);
         found.map(|found| (found.schedule, found.runs, found.is_smallest))
@@ -282,10 +282,10 @@ fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
     for turns in [500, 1_000, 1_500, 2_000, 4_000, TURNS] {
         let alone = within(turns, 1);
         assert_eq!(alone, within(turns, 4), "{turns} turns");
-        let Some((schedule, _, is_smallest)) = alone else {
+        let Some((script, _, is_smallest)) = alone else {
             continue;
         };
-        let size = schedule.operations.len();
+        let size = script.operations.len();
         assert!(size == 2 || !is_smallest, "{size} with {turns} turns");
         assert!(is_smallest || turns < TURNS);
         sizes.insert(size);
@@ -295,7 +295,7 @@ fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
 
 #[test]
 fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
-    let mut whole = schedule();
+    let mut whole = script();
     for (number, op) in whole.operations.iter_mut().enumerate() {
         op.f = "write".to_owned();
         op.value = Edn::vector([number % 5, number]);
@@ -308,10 +308,10 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
         has_probes: true,
     };
     let tried = Mutex::new(Vec::new());
-    let attempt = |_, schedule: &Schedule| {
-        let Schedule {
+    let attempt = |_, script: &Script| {
+        let Script {
             operations, faults, ..
-        } = schedule;
+        } = script;
         tried.lock().unwrap().push((operations.len(), faults.len()));
         let fails = operations.contains(&needed) && operations.contains(&cited);
         Tried {
@@ -333,14 +333,14 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
 #[test]
 fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
     let changes = ["drop:n2:n0:3", "drop:n1:n0:4"].map(|text| text.parse().unwrap());
-    let whole = changes.iter().fold(schedule(), Schedule::with_message);
+    let whole = Script {
+        message_changes: changes.into(),
+        ..script()
+    };
     let without = whole.without_node(1);
-    assert_eq!(without.nodes, ["n0", "n1"]);
-    assert_eq!(
-        without.messages().unwrap(),
-        ["drop:n1:n0:3".parse().unwrap()]
-    );
-    assert_eq!(without.concurrency, 4);
+    assert_eq!(without.cast.nodes(), ["n0", "n1"]);
+    assert_eq!(without.message_changes, ["drop:n1:n0:3".parse().unwrap()]);
+    assert_eq!(without.cast.threads(), 4);
     for op in &without.operations {
         let Edn::Int(number) = op.value else {
             panic!("{op:?}")
@@ -348,11 +348,40 @@ fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
         assert_eq!(op.thread % 2, [0, 9, 1][number as usize % 3]);
     }
     // These were the kills of n2.
-    let killed = [NamedEffect::Kill("n1".to_owned())];
+    let killed = [Effect::Kill(1)];
     let kills = without
         .faults
         .iter()
         .filter(|fault| fault.effects == killed);
     let times: Vec<u64> = kills.map(|fault| fault.begin.as_secs()).collect();
     assert_eq!(times, [20, 50, 80, 110]);
+}
+
+#[test]
+fn threads_stay_with_their_client_nodes_when_another_node_is_removed() {
+    let mut whole = script();
+    let names = ["n2", "n0"].map(str::to_owned);
+    whole.cast = whole.cast.serving(Some(&names));
+    let homes = |script: &Script| {
+        let operations = script.operations.iter().take(4);
+        Vec::from_iter(operations.map(|op| {
+            (
+                op.value.as_int().unwrap(),
+                op.thread,
+                script.cast.node_index(op.thread),
+            )
+        }))
+    };
+    assert_eq!(
+        homes(&whole.without_node(1)),
+        [(0, 0, 1), (1, 1, 0), (2, 2, 1), (3, 3, 0)]
+    );
+    assert_eq!(
+        homes(&whole.without_node(0)),
+        [(0, 0, 1), (2, 1, 1), (4, 2, 1), (6, 0, 1)]
+    );
+    assert_eq!(
+        homes(&whole.without_node(2)),
+        [(1, 0, 0), (3, 1, 0), (5, 2, 0), (7, 0, 0)]
+    );
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use glomer_engine::internal::ScheduleExt;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Turn, ms};
 use glomer_test::faults::Kill;
@@ -64,7 +63,9 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
             .schedule(schedule)
             .run::<Configured>()
     };
-    replay(smallest.without_faults(0..1)).assert_valid();
+    let mut without_option = smallest.clone();
+    without_option.faults.remove(0);
+    replay(without_option).assert_valid();
     assert!(replay(smallest).refused().is_some());
 }
 

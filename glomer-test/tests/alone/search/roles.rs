@@ -250,3 +250,22 @@ fn the_node_that_refuses_is_stuck_and_only_its_role_is_compared() {
         "{text}"
     );
 }
+
+#[test]
+fn shrinking_removes_the_nodes_without_clients_and_renames_the_others() {
+    let program = |_| {
+        Program::with(|_| Counter {
+            name_that_makes_the_state_long_enough_to_compare: String::new(),
+            is_broken: false,
+        })
+    };
+    for names in [["n0", "n1"], ["n3", "n4"], ["n2", "n1"]] {
+        let test = small(Counts::Unique).nodes(5).client_nodes(names);
+        let tests = test.clone().run_programs(program);
+        let smallest = tests.smallest().unwrap().schedule.clone();
+        assert!(smallest.nodes.len() <= 2, "{names:?}: {smallest:?}");
+        let seed = smallest.seed;
+        let replay = test.seeds([seed]).schedule(smallest).run_programs(program);
+        assert!(replay.refused().is_some(), "{names:?}");
+    }
+}

@@ -124,13 +124,10 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let workload = workloads
         .get(name.map_or(DEFAULT_WORKLOAD, |name| name))
         .map_err(in_file)?;
+    given.rules.is_shrunk = stored.as_ref().is_some_and(|stored| stored.is_shrunk);
     let mut case = given.clone();
     let mut notes = Vec::<String>::new();
-    if let Some(StoredSchedule {
-        schedule,
-        is_shrunk,
-    }) = stored
-    {
+    if let Some(StoredSchedule { schedule, .. }) = stored {
         let recorded = Case::recorded_in(&schedule).map_err(in_file)?;
         notes = given.replaced(
             &given.unchecked_plan(workload, 0),
@@ -140,7 +137,6 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         );
         notes.extend(options.unknown_in(schedule.command()).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
-        case.rules.is_shrunk = is_shrunk;
         notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
         let checks = recorded.state_checks().map(|(name, _)| name);
         case.omitted_checks = checks

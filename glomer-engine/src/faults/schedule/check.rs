@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 use std::io;
 use std::path::Path;
-use std::time::Duration;
 
 use glomer_checkers_core::input::read_within;
 use glomer_runtime::driver::NodeName;
 use serde::de::Error as _;
 use serde_json::value::RawValue;
 
-use super::effect::Effect;
-use super::limits::{self, MAX_CLIENTS, MAX_FILE_BYTES, MAX_NODES};
-use super::schedule::{Schedule, ScheduleFile, VERSION};
+use super::Schedule;
+use super::codec::VERSION;
+use super::file::ScheduleFile;
+use crate::faults::limits::{self, MAX_CLIENTS, MAX_FILE_BYTES, MAX_NODES};
+use crate::faults::script::Script;
 use crate::version;
 
 /// What is wrong with a schedule, and in which part of it.
@@ -26,7 +27,7 @@ pub struct ScheduleError {
 }
 
 impl ScheduleError {
-    pub(super) fn new(key: &'static str, problem: impl Into<String>) -> ScheduleError {
+    pub(in crate::faults) fn new(key: &'static str, problem: impl Into<String>) -> ScheduleError {
         ScheduleError {
             key,
             index: None,
@@ -34,7 +35,11 @@ impl ScheduleError {
         }
     }
 
-    pub(super) fn at(key: &'static str, index: usize, problem: impl Into<String>) -> ScheduleError {
+    pub(in crate::faults) fn at(
+        key: &'static str,
+        index: usize,
+        problem: impl Into<String>,
+    ) -> ScheduleError {
         ScheduleError {
             index: Some(index),
             ..ScheduleError::new(key, problem)
@@ -118,11 +123,11 @@ impl Schedule {
         read(text).map(|(schedule, _)| schedule)
     }
 
-    /// Checks everything that does not depend on the workload.
+    /// Checks everything that does not depend on the workload. Returns the script, without its operations.
     ///
     /// # Errors
     /// If a name is invalid, a number exceeds its limits, or a part refers to a missing one.
-    pub(super) fn check(&self) -> Result<(), ScheduleError> {
+    pub(in crate::faults) fn check(&self) -> Result<Script, ScheduleError> {
         self.check_sizes()?;
         NodeName::of_test(&self.nodes)
             .map_err(|(index, error)| ScheduleError::at("nodes", index, error.to_string()))?;
@@ -138,25 +143,7 @@ impl Schedule {
                 )));
             }
         }
-        let nodes = self.node_indices();
-        let mut ahead = Duration::ZERO;
-        for (index, fault) in self.faults.iter().enumerate() {
-            let invalid = |problem| ScheduleError::at("faults", index, problem);
-            let effects = fault.checked(&nodes).map_err(invalid)?;
-            for effect in effects {
-                if let Effect::Leap(_, by) = effect {
-                    ahead = limits::time(ahead + by).map_err(invalid)?;
-                }
-            }
-        }
-        match self.overlapping_trigger() {
-            Some(index) => Err(ScheduleError::at(
-                "faults",
-                index,
-                "the trigger ends after the next one has begun; lower its \"end\"",
-            )),
-            None => Ok(()),
-        }
+        Script::decode_faults(self)
     }
 
     fn check_sizes(&self) -> Result<(), ScheduleError> {

@@ -1,0 +1,402 @@
+//! Converts between a [`Script`] and its [`Schedule`].
+//!
+//! Files and programs have only the fields of [`PlannedFault`]. So everything but the operations poses as a fault,
+//! under a reserved name or with a tagged value. No other code knows these names and tags. A script is never
+//! stored, so it may change in any way that this module can encode.
+
+mod effects;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::{Cast, counted};
+use glomer_runtime::sim::{Chosen, MessageChange};
+
+use self::effects::CRASH;
+pub(in crate::faults) use self::effects::one_message_value;
+use super::check::ScheduleError;
+use super::{PlannedFault, Schedule};
+use crate::faults::script::{FinalCrash, Script};
+use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
+
+/// Newest version of the format.
+pub(super) const VERSION: u64 = 7;
+
+/// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
+/// a key instead.
+pub(super) const KEEPS_ORDER: &str = "--keeps-order";
+
+const CHOICE: &str = "choice";
+const MESSAGE: &str = "message";
+const TRIGGER: &str = "trigger";
+const ACKNOWLEDGED_WRITE: &str = "acknowledged-write";
+const AFTER_PROBES: &str = "after-probes";
+
+/// Maximum number of nodes that an error lists.
+const MAX_LISTED: usize = 20;
+
+/// The indices of nodes by their names.
+type NodeIndices<'a> = BTreeMap<&'a str, usize>;
+
+/// The kinds of entries in [`Schedule::faults`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Meaning {
+    /// A fault that applies its effects unchanged.
+    Plain,
+    /// A fault whose partition holds messages.
+    Hold,
+    /// A fault whose duplicates come late.
+    LateCopy,
+    /// An option of the nodes.
+    Choice,
+    /// A change to a single message.
+    Message,
+    /// The crash of all nodes after the probes.
+    FinalCrash(FinalCrash),
+    /// A fault whose kills land inside a turn, or drop unsynced writes.
+    Crash,
+    /// A write that the rest of the schedule follows.
+    Trigger,
+    /// A fault whose leaps set wall clocks.
+    TimeJump,
+}
+
+impl Script {
+    /// Reads a schedule. All its nodes serve clients, because only its settings can say otherwise.
+    ///
+    /// # Errors
+    /// If an entry of its faults is invalid.
+    pub fn decode(schedule: &Schedule) -> Result<Script, ScheduleError> {
+        Ok(Script {
+            operations: schedule.operations.clone(),
+            ..Script::decode_faults(schedule)?
+        })
+    }
+
+    /// Like [`decode`](Script::decode), without a copy of the operations.
+    ///
+    /// # Errors
+    /// As `decode`.
+    pub fn decode_faults(schedule: &Schedule) -> Result<Script, ScheduleError> {
+        let mut script = Script {
+            workload: schedule.workload.clone(),
+            seed: schedule.seed,
+            cast: Cast::new(schedule.nodes.clone(), schedule.concurrency),
+            time_limit: schedule.time_limit,
+            keeps_order: schedule.keeps_order(),
+            ..Script::default()
+        };
+        let nodes = schedule.node_indices();
+        let mut ahead = Duration::ZERO;
+        for (index, entry) in schedule.faults.iter().enumerate() {
+            let added = script.add_entry(entry, &nodes, &mut ahead);
+            added.map_err(|problem| ScheduleError::at("faults", index, problem))?;
+        }
+
+        script
+            .triggers
+            .sort_by_key(|write| (write.start, write.end));
+        if let Some(pair) = script
+            .triggers
+            .windows(2)
+            .find(|pair| pair[1].start < pair[0].end)
+        {
+            let is_first = |entry: &PlannedFault| entry.trigger().as_ref() == Some(&pair[0]);
+            let index = schedule.faults.iter().position(is_first).unwrap_or(0);
+            let problem = "the trigger ends after the next one has begun; lower its \"end\"";
+            return Err(ScheduleError::at("faults", index, problem));
+        }
+        Ok(script)
+    }
+
+    /// `ahead` is the sum of all leaps of clocks so far.
+    fn add_entry(
+        &mut self,
+        entry: &PlannedFault,
+        nodes: &NodeIndices<'_>,
+        ahead: &mut Duration,
+    ) -> Result<(), String> {
+        limits::time(entry.begin)?;
+        limits::time(entry.end.unwrap_or_default())?;
+        match entry.meaning() {
+            Meaning::Choice => {
+                let (name, value) = entry
+                    .choice()
+                    .ok_or(r#"a choice needs a name and a value, such as ["pre_vote" "true"]"#)?;
+                self.choices.insert(name.to_owned(), value.to_owned());
+            }
+            Meaning::Message => self.message_changes.push(entry.message(nodes)?),
+            Meaning::FinalCrash(crash) => self.final_crash = self.final_crash.or(Some(crash)),
+            Meaning::Trigger => self.triggers.push(entry.trigger().ok_or(
+                "a trigger needs an \"end\" that is not before its \"begin\", and no effects",
+            )?),
+            Meaning::Plain
+            | Meaning::Hold
+            | Meaning::LateCopy
+            | Meaning::Crash
+            | Meaning::TimeJump => {
+                let fault = effects::decode(entry, nodes)?;
+                for effect in &fault.effects {
+                    if let Effect::Leap(_, by) = effect {
+                        *ahead = limits::time(*ahead + *by)?;
+                    }
+                }
+                self.faults.push(fault);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The schedule has no settings, and so does not name the nodes that serve clients.
+impl From<Script> for Schedule {
+    fn from(script: Script) -> Schedule {
+        let choices = script
+            .choices
+            .iter()
+            .map(|(name, value)| choice(name, value));
+        let crash = script
+            .final_crash
+            .map(|crash| entry(PowerLoss.name(), final_crash_value(crash)));
+        let changes = script.message_changes.iter().map(message);
+        let mut faults: Vec<PlannedFault> = choices.chain(crash).chain(changes).collect();
+
+        // Each trigger comes before the faults that follow it.
+        let trigger = |write: Range<Duration>| PlannedFault {
+            begin: write.start,
+            end: Some(write.end),
+            ..entry(TRIGGER, Edn::kw(ACKNOWLEDGED_WRITE))
+        };
+        let mut triggers = script.triggers.into_iter().peekable();
+        for fault in script.faults {
+            while let Some(write) = triggers.next_if(|write| write.end < fault.begin) {
+                faults.push(trigger(write));
+            }
+            faults.push(effects::encode(fault, script.cast.nodes()));
+        }
+        faults.extend(triggers.map(trigger));
+
+        Schedule {
+            workload: script.workload,
+            seed: script.seed,
+            nodes: script.cast.nodes().to_vec(),
+            concurrency: script.cast.threads(),
+            time_limit: script.time_limit,
+            arguments: Vec::from_iter(script.keeps_order.then(|| KEEPS_ORDER.to_owned())),
+            operations: script.operations,
+            faults,
+        }
+    }
+}
+
+fn entry(name: &str, value: Edn) -> PlannedFault {
+    PlannedFault {
+        fault: name.to_owned(),
+        value,
+        begin: Duration::ZERO,
+        end: None,
+        effects: Vec::new(),
+    }
+}
+
+fn choice(name: &str, value: &str) -> PlannedFault {
+    entry(CHOICE, Edn::vector([name, value]))
+}
+
+fn message(change: &MessageChange) -> PlannedFault {
+    entry(MESSAGE, change.to_string().into())
+}
+
+fn final_crash_value(crash: FinalCrash) -> Edn {
+    let when = Edn::kw(AFTER_PROBES);
+    match crash {
+        FinalCrash::AfterTurn => when,
+        FinalCrash::Kill => Edn::vector([when, Edn::kw("kill")]),
+        FinalCrash::PowerLoss => Edn::vector([when, Edn::kw(PowerLoss.name())]),
+    }
+}
+
+impl PlannedFault {
+    /// A custom fault may have the name of a later built-in one, so the value counts, too.
+    fn meaning(&self) -> Meaning {
+        let crashes = [
+            FinalCrash::AfterTurn,
+            FinalCrash::Kill,
+            FinalCrash::PowerLoss,
+        ];
+        if self.fault == PowerLoss.name()
+            && let Some(crash) = crashes
+                .into_iter()
+                .find(|crash| final_crash_value(*crash) == self.value)
+        {
+            return Meaning::FinalCrash(crash);
+        }
+        match (self.fault.as_str(), &self.value) {
+            (CHOICE, _) => Meaning::Choice,
+            (MESSAGE, _) => Meaning::Message,
+            (_, Edn::Tagged(tag, _)) if tag == CRASH => Meaning::Crash,
+            (TRIGGER, Edn::Keyword(event)) if event == ACKNOWLEDGED_WRITE => Meaning::Trigger,
+            (name, Edn::Keyword(clock)) if name == TimeJump.name() && clock == TimeJump::TARGET => {
+                Meaning::TimeJump
+            }
+            (name, _) if name == LateCopy.name() => Meaning::LateCopy,
+            (name, _) if name == Hold.name() => Meaning::Hold,
+            (_, Edn::Keyword(target)) if target == Aimed::HOLD_TARGET => Meaning::Hold,
+            _ => Meaning::Plain,
+        }
+    }
+
+    /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
+    /// change to a message, a trigger or the crash after the probes.
+    pub fn is_fault(&self) -> bool {
+        !matches!(
+            self.meaning(),
+            Meaning::Choice | Meaning::Message | Meaning::FinalCrash(_) | Meaning::Trigger
+        )
+    }
+
+    /// Returns the times of a write, if this entry of a schedule is a trigger.
+    #[doc(hidden)]
+    pub fn trigger(&self) -> Option<Range<Duration>> {
+        let end = self.end?;
+        (self.meaning() == Meaning::Trigger && self.begin <= end && self.effects.is_empty())
+            .then_some(self.begin..end)
+    }
+
+    fn choice(&self) -> Option<(&str, &str)> {
+        match (self.meaning(), self.value.as_seq()?) {
+            (Meaning::Choice, [name, value]) => name.name().zip(value.name()),
+            _ => None,
+        }
+    }
+
+    fn message(&self, nodes: &NodeIndices<'_>) -> Result<MessageChange, String> {
+        let text = self.value.name().unwrap_or_default();
+        let change: MessageChange = text.parse()?;
+        let names = [&change.from, &change.to];
+        if let Some(unknown) = names.iter().find(|name| !nodes.contains_key(name.as_str())) {
+            let mut known: Vec<&str> = nodes.keys().copied().collect();
+            known.sort_by_key(|name| nodes[name]);
+            let more = if known.len() > MAX_LISTED {
+                ", …"
+            } else {
+                ""
+            };
+            known.truncate(MAX_LISTED);
+            return Err(format!(
+                "{text}: unknown node {unknown}. The nodes are {}{more}",
+                known.join(", ")
+            ));
+        }
+        Ok(change)
+    }
+}
+
+// These methods also serve a schedule that is not valid, so they do not decode it.
+impl Schedule {
+    /// Returns the names and values of the nodes' options. Options with their first values are missing.
+    pub fn choices(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.faults.iter().filter_map(PlannedFault::choice)
+    }
+
+    /// Adds the options of a run, which its driver knows only after the end.
+    pub(crate) fn add_choices(&mut self, choices: &BTreeMap<String, Chosen>) {
+        let others = choices.iter().filter(|(_, chosen)| !chosen.is_first);
+        self.faults.splice(
+            0..0,
+            others.map(|(name, chosen)| choice(name, &chosen.value)),
+        );
+    }
+
+    /// Adds a change to the fate of one message.
+    #[must_use]
+    pub fn with_message(mut self, change: &MessageChange) -> Schedule {
+        self.faults.push(message(change));
+        self
+    }
+
+    /// Returns the changes to single messages.
+    ///
+    /// # Errors
+    /// If a change is invalid, or names an unknown node.
+    pub fn messages(&self) -> Result<Vec<MessageChange>, String> {
+        let nodes = self.node_indices();
+        self.message_entries()
+            .map(|entry| entry.message(&nodes))
+            .collect()
+    }
+
+    pub(super) fn message_entries(&self) -> impl Iterator<Item = &PlannedFault> {
+        self.faults
+            .iter()
+            .filter(|entry| entry.meaning() == Meaning::Message)
+    }
+
+    /// Returns whether the schedule has the entry for a crash of all nodes after the probes.
+    #[doc(hidden)]
+    pub fn has_power_loss(&self) -> bool {
+        self.final_crash().is_some()
+    }
+
+    fn final_crash(&self) -> Option<FinalCrash> {
+        self.faults.iter().find_map(|entry| match entry.meaning() {
+            Meaning::FinalCrash(crash) => Some(crash),
+            _ => None,
+        })
+    }
+
+    /// Returns whether a node may end inside a turn, or lose power.
+    #[doc(hidden)]
+    pub fn has_crashes(&self) -> bool {
+        self.faults.iter().any(|fault| match fault.meaning() {
+            Meaning::FinalCrash(crash) => crash != FinalCrash::AfterTurn,
+            meaning => meaning == Meaning::Crash,
+        })
+    }
+
+    /// Describes the size: `412 operations, 14 faults`.
+    pub fn size(&self) -> String {
+        let faults = self.faults.iter().filter(|entry| entry.is_fault()).count();
+        let operations = counted(self.operations.len(), "operation");
+        let mut size = format!("{operations}, {}", counted(faults, "fault"));
+        let changes = self.message_entries().count();
+        if changes > 0 {
+            size += &format!(", {}", counted(changes, "changed message"));
+        }
+        size += match self.final_crash() {
+            Some(FinalCrash::PowerLoss) => ", a power loss of all nodes",
+            Some(_) => ", a kill of all nodes",
+            None => "",
+        };
+        for (name, value) in self.choices() {
+            size += &format!(", {name} = {value}");
+        }
+        size
+    }
+
+    pub(super) fn keeps_order(&self) -> bool {
+        self.arguments
+            .last()
+            .is_some_and(|word| word == KEEPS_ORDER)
+    }
+
+    /// Returns the lowest version that has all entries, so that older versions of Glomer can read the file.
+    pub(super) fn version(&self) -> u64 {
+        let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            Meaning::Trigger | Meaning::TimeJump => 6,
+            Meaning::FinalCrash(FinalCrash::AfterTurn) => 5,
+            Meaning::FinalCrash(_) | Meaning::Crash => 7,
+            Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
+            Meaning::Message => 2,
+            Meaning::Plain => 1,
+        });
+        versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max)
+    }
+
+    fn node_indices(&self) -> NodeIndices<'_> {
+        let nodes = self.nodes.iter().enumerate();
+        nodes.map(|(index, name)| (name.as_str(), index)).collect()
+    }
+}

@@ -1,0 +1,260 @@
+//! Converts between an [`Episode`] and its entry. Programs may match all variants of [`NamedEffect`], so the name
+//! and the value of the entry have what those cannot say.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_runtime::sim::Latency;
+
+use super::{Meaning, NodeIndices};
+use crate::faults::Effect;
+use crate::faults::grudge::Grudge;
+use crate::faults::limits::{self, MAX_SLOW};
+use crate::faults::schedule::{NamedEffect, PlannedFault, time};
+use crate::faults::script::Episode;
+
+/// The tag of a value with the details of a crash, and its keys.
+pub(super) const CRASH: &str = "glomer/crash";
+const TARGET: &str = "target";
+const AFTER_STEPS: &str = "after-steps";
+const DROPS_UNSYNCED: &str = "drops-unsynced?";
+
+/// The keys of a value that describes an effect on the next message of a type.
+const DROP: &str = "drop-next";
+const DELAY: &str = "delay-next";
+const HOLD: &str = "hold-next";
+
+pub(super) fn encode(fault: Episode, nodes: &[String]) -> PlannedFault {
+    let effects = || fault.effects.iter();
+    let one_message = effects().find_map(|effect| one_message_value(effect, nodes));
+    PlannedFault {
+        fault: fault.name,
+        value: with_crash_details(one_message.unwrap_or(fault.target), &fault.effects),
+        begin: fault.begin,
+        end: fault.end,
+        effects: effects()
+            .filter_map(|effect| NamedEffect::from_effect(effect, nodes))
+            .collect(),
+    }
+}
+
+/// Fails if a node is unknown, or a number exceeds its limits.
+pub(super) fn decode(entry: &PlannedFault, nodes: &NodeIndices<'_>) -> Result<Episode, String> {
+    let meaning = entry.meaning();
+    let effects = entry.effects.iter().map(|effect| {
+        if let (Meaning::TimeJump, NamedEffect::Leap(node, offset)) = (meaning, effect) {
+            limits::time(time(offset.abs())?)?;
+            let millis = (offset * 1e3).round() as i64;
+            return Ok(Effect::WallClock(node_index(node, nodes)?, millis));
+        }
+        Ok(match (meaning, effect.effect(nodes)?) {
+            (Meaning::Hold, Effect::Partition(grudge)) => Effect::Hold(grudge),
+            (Meaning::LateCopy, Effect::Duplicate(p)) => Effect::LateCopy(p),
+            (_, effect) => effect,
+        })
+    });
+    let mut effects = effects.collect::<Result<Vec<Effect>, String>>()?;
+
+    let one_message = one_message_effect(&entry.value, nodes);
+    if let Some(Effect::DelayNext(.., by)) = &one_message {
+        limits::time(*by)?;
+    }
+    effects.extend(one_message);
+    Ok(Episode {
+        name: entry.fault.clone(),
+        target: apply_crash_details(&entry.value, &mut effects)?,
+        begin: entry.begin,
+        end: entry.end,
+        effects,
+    })
+}
+
+/// Returns the value that describes an effect on the next message of a type, in a schedule and in the history.
+pub(in crate::faults) fn one_message_value(effect: &Effect, nodes: &[String]) -> Option<Edn> {
+    let (how, from, to, kind, by) = match effect {
+        Effect::DropNext(from, to, kind) => (DROP, from, to, kind, None),
+        Effect::DelayNext(from, to, kind, by) => (DELAY, from, to, kind, Some(by)),
+        Effect::HoldNext(from, to, kind) => (HOLD, from, to, kind, None),
+        _ => return None,
+    };
+    let link = [&nodes[*from], &nodes[*to], kind].map(|word| Edn::from(word.as_str()));
+    let by = by.map(|by| Edn::from(by.as_millis() as u64));
+    Some(Edn::map([(how, Edn::vector(link.into_iter().chain(by)))]))
+}
+
+/// Returns `None` for another value, or an unknown node.
+fn one_message_effect(value: &Edn, nodes: &NodeIndices<'_>) -> Option<Effect> {
+    let (how, link) = [DROP, DELAY, HOLD]
+        .into_iter()
+        .find_map(|how| Some((how, value.get(how)?.as_seq()?)))?;
+    let [from, to, kind, rest @ ..] = link else {
+        return None;
+    };
+    let from = *nodes.get(from.name()?)?;
+    let to = *nodes.get(to.name()?)?;
+    let kind = kind.name()?.to_owned();
+    Some(match how {
+        DROP => Effect::DropNext(from, to, kind),
+        DELAY => {
+            let by = rest.first()?.as_int()?.try_into().ok()?;
+            Effect::DelayNext(from, to, kind, Duration::from_millis(by))
+        }
+        _ => Effect::HoldNext(from, to, kind),
+    })
+}
+
+fn with_crash_details(target: Edn, effects: &[Effect]) -> Edn {
+    let mut details = Vec::new();
+    for effect in effects {
+        match effect {
+            Effect::AfterSteps(steps) => details.push((AFTER_STEPS, Edn::from(*steps))),
+            Effect::PowerLoss(_) => details.push((DROPS_UNSYNCED, Edn::Bool(true))),
+            _ => {}
+        }
+    }
+    if details.is_empty() {
+        return target;
+    }
+    details.dedup();
+    details.insert(0, (TARGET, target));
+    Edn::Tagged(CRASH.to_owned(), Box::new(Edn::map(details)))
+}
+
+/// Adds the details in the value of a crash to its effects. Returns the value for the history.
+fn apply_crash_details(value: &Edn, effects: &mut Vec<Effect>) -> Result<Edn, String> {
+    let entries = match value {
+        Edn::Tagged(tag, entries) if tag == CRASH => &**entries,
+        Edn::Tagged(tag, _) if tag.starts_with("glomer/") => {
+            return Err(format!("the tag #{tag} is unknown; use #{CRASH}"));
+        }
+        _ => return Ok(value.clone()),
+    };
+    let invalid = || {
+        format!(
+            "{value} is not a crash; use a map with :{TARGET}, :{AFTER_STEPS} and a number from 1 upwards, \
+                 or :{DROPS_UNSYNCED} and true"
+        )
+    };
+    let Edn::Map(entries) = entries else {
+        return Err(invalid());
+    };
+
+    let mut target = Edn::Nil;
+    for (key, value) in entries {
+        match (key.name(), value) {
+            (Some(TARGET), _) => target = value.clone(),
+            (Some(AFTER_STEPS), Edn::Int(steps @ 1..)) => {
+                effects.push(Effect::AfterSteps(*steps as u64))
+            }
+            (Some(DROPS_UNSYNCED), Edn::Bool(drops)) => {
+                for effect in effects.iter_mut() {
+                    if let Some(node) = effect.victim() {
+                        *effect = Effect::crash(node, *drops);
+                    }
+                }
+            }
+            _ => return Err(invalid()),
+        }
+    }
+    Ok(target)
+}
+
+impl NamedEffect {
+    /// Returns the effect with the names of nodes. Returns `None` for effects on single messages.
+    fn from_effect(effect: &Effect, nodes: &[String]) -> Option<NamedEffect> {
+        let name = |node: usize| nodes[node].clone();
+        let named = |grudge: &Grudge| {
+            let grudge = grudge.iter().map(|(node, others)| {
+                let others = others.iter().map(|other| name(*other));
+                (name(*node), others.collect())
+            });
+            grudge.collect()
+        };
+        Some(match effect {
+            // The meaning of the entry tells `Hold`, `LateCopy` and `WallClock` apart.
+            Effect::Partition(grudge) | Effect::Hold(grudge) => {
+                NamedEffect::Partition(named(grudge))
+            }
+            Effect::Heal => NamedEffect::Heal,
+            Effect::Kill(node) | Effect::PowerLoss(node) => NamedEffect::Kill(name(*node)),
+            Effect::Start(node) => NamedEffect::Start(name(*node)),
+            Effect::Wipe(node) => NamedEffect::Wipe(name(*node)),
+            Effect::Pause(node) => NamedEffect::Pause(name(*node)),
+            Effect::Resume(node) => NamedEffect::Resume(name(*node)),
+            Effect::Loss(p) => NamedEffect::Loss(*p),
+            Effect::Duplicate(p) | Effect::LateCopy(p) => NamedEffect::Duplicate(*p),
+            Effect::Latency(latency) => NamedEffect::Latency(*latency),
+            Effect::Slow(factor) => NamedEffect::Slow(*factor),
+            Effect::Rate(node, rate) => NamedEffect::Rate(name(*node), *rate),
+            Effect::Leap(node, ahead) => NamedEffect::Leap(name(*node), ahead.as_secs_f64()),
+            Effect::WallClock(node, ms) => NamedEffect::Leap(name(*node), *ms as f64 / 1e3),
+            Effect::DiskHealth(node, health) => NamedEffect::DiskHealth(name(*node), *health),
+            Effect::DiskLatency(node, latency) => NamedEffect::DiskLatency(name(*node), *latency),
+            // The value of the fault describes these.
+            Effect::DropNext(..)
+            | Effect::DelayNext(..)
+            | Effect::HoldNext(..)
+            | Effect::Release
+            | Effect::AfterSteps(_) => return None,
+        })
+    }
+
+    /// Returns the effect with the numbers of nodes.
+    fn effect(&self, nodes: &NodeIndices<'_>) -> Result<Effect, String> {
+        let number = |name: &String| node_index(name, nodes);
+        let latency = |latency: &Latency| limits::time(latency.mean()).map(|_| *latency);
+        let numbered = |grudge: &BTreeMap<String, BTreeSet<String>>| {
+            let mut numbers = Grudge::new();
+            for (node, others) in grudge {
+                let others: Result<Vec<usize>, String> = others.iter().map(number).collect();
+                numbers.insert(number(node)?, others?.into_iter().collect());
+            }
+            Ok::<Grudge, String>(numbers)
+        };
+        Ok(match self {
+            NamedEffect::Partition(grudge) => Effect::Partition(numbered(grudge)?),
+            NamedEffect::Heal => Effect::Heal,
+            NamedEffect::Kill(node) => Effect::Kill(number(node)?),
+            NamedEffect::Start(node) => Effect::Start(number(node)?),
+            NamedEffect::Wipe(node) => Effect::Wipe(number(node)?),
+            NamedEffect::Pause(node) => Effect::Pause(number(node)?),
+            NamedEffect::Resume(node) => Effect::Resume(number(node)?),
+            NamedEffect::Loss(p) => Effect::Loss(probability(*p)?),
+            NamedEffect::Duplicate(p) => Effect::Duplicate(probability(*p)?),
+            NamedEffect::Latency(mean) => Effect::Latency(latency(mean)?),
+            NamedEffect::Slow(factor) if (0.0..=MAX_SLOW).contains(factor) => Effect::Slow(*factor),
+            NamedEffect::Slow(factor) => {
+                return Err(format!(
+                    "{factor:?} is not a factor for latencies; use a number from 0 to {MAX_SLOW}"
+                ));
+            }
+            NamedEffect::Rate(node, rate) if (0.001..=1_000.0).contains(rate) => {
+                Effect::Rate(number(node)?, *rate)
+            }
+            NamedEffect::Rate(_, rate) => {
+                return Err(format!(
+                    "{rate:?} is not a speed for clocks; use a number from 0.001 to 1000"
+                ));
+            }
+            NamedEffect::Leap(node, ahead) => {
+                Effect::Leap(number(node)?, limits::time(time(*ahead)?)?)
+            }
+            NamedEffect::DiskHealth(node, health) => Effect::DiskHealth(number(node)?, *health),
+            NamedEffect::DiskLatency(node, mean) => {
+                Effect::DiskLatency(number(node)?, latency(mean)?)
+            }
+        })
+    }
+}
+
+fn node_index(name: &str, nodes: &NodeIndices<'_>) -> Result<usize, String> {
+    let found = nodes.get(name).copied();
+    found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
+}
+
+fn probability(p: f64) -> Result<f64, String> {
+    let fits = (0.0..=1.0).contains(&p);
+    fits.then_some(p)
+        .ok_or_else(|| format!("{p:?} is not a probability; use a number from 0 to 1"))
+}

@@ -1,0 +1,147 @@
+//! Smaller versions of a script, which shrinking and experiments try.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use glomer_runtime::sim::MessageChange;
+
+use super::Script;
+use crate::faults::Effect;
+use crate::workloads::{AnyWorkload, Notation};
+
+impl Script {
+    /// Returns the script without these operations, and without the operations that depend on them.
+    pub fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Script {
+        let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
+        let operations: Vec<(usize, Notation)> = operations.collect();
+        let mut kept = BTreeSet::new();
+        for (index, needed) in workload.dependencies(&operations).into_iter().enumerate() {
+            let has_needed = needed.is_none_or(|needed| kept.contains(&needed));
+            if has_needed && !removed.contains(&index) {
+                kept.insert(index);
+            }
+        }
+        self.with_operations(&kept)
+    }
+
+    /// Returns the script with these operations only.
+    pub fn with_operations(&self, kept: &BTreeSet<usize>) -> Script {
+        let mut smaller = self.clone();
+        let mut indices = 0..;
+        smaller
+            .operations
+            .retain(|_| indices.next().is_some_and(|index| kept.contains(&index)));
+        smaller.without_idle_triggers()
+    }
+
+    /// Returns the script up to a time.
+    pub fn until(&self, end: Duration) -> Script {
+        let mut shorter = self.clone();
+        shorter.time_limit = end;
+        shorter.operations.retain(|op| op.at < end);
+        shorter.faults.retain(|fault| fault.begin < end);
+        shorter.without_idle_triggers()
+    }
+
+    /// Returns the number of options, final crashes, changed messages and faults. Triggers do not count, because
+    /// they leave with their writes.
+    pub fn removable_faults(&self) -> usize {
+        self.choices.len()
+            + usize::from(self.final_crash.is_some())
+            + self.message_changes.len()
+            + self.faults.len()
+    }
+
+    /// Returns the script without some of its [removable](Script::removable_faults) faults.
+    pub fn without_faults(&self, removed: Range<usize>) -> Script {
+        let mut smaller = self.clone();
+        let mut indices = 0..;
+        let mut stays = || {
+            indices
+                .next()
+                .is_some_and(|index| !removed.contains(&index))
+        };
+        smaller.choices.retain(|_, _| stays());
+        smaller.final_crash.take_if(|_| !stays());
+        smaller.message_changes.retain(|_| stays());
+        smaller.faults.retain(|_| stays());
+        smaller.without_idle_triggers()
+    }
+
+    /// Returns the threads that have operations.
+    pub fn used_threads(&self) -> Vec<usize> {
+        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
+        threads.into_iter().collect()
+    }
+
+    /// Returns the script without the operations of some [used](Script::used_threads) threads.
+    pub fn without_threads(&self, removed: Range<usize>) -> Script {
+        let removed = &self.used_threads()[removed];
+        let mut smaller = self.clone();
+        smaller
+            .operations
+            .retain(|op| !removed.contains(&op.thread));
+        smaller.without_idle_triggers()
+    }
+
+    /// Returns the script [without a node](glomer_checkers_core::internal::Cast::without_node), its clients, and
+    /// the effects on it.
+    pub fn without_node(&self, removed: usize) -> Script {
+        let mut smaller = self.clone();
+        smaller.cast = self.cast.without_node(removed);
+        smaller.operations.retain_mut(|op| {
+            let thread = self.cast.thread_without_node(op.thread, removed);
+            thread.inspect(|thread| op.thread = *thread).is_some()
+        });
+
+        let renumber = |node: usize| (node != removed).then(|| node - usize::from(node > removed));
+        smaller.faults.retain_mut(|fault| {
+            let effects = fault.effects.iter();
+            fault.effects = effects
+                .filter_map(|effect| effect.renumber(renumber))
+                .collect();
+            !matches!(fault.effects[..], [] | [Effect::AfterSteps(_)])
+        });
+
+        let names = self.cast.nodes();
+        let rename = |name: &str| Some(&names[renumber(self.cast.index(name)?)?]);
+        let changes = self.message_changes.iter().filter_map(|change| {
+            let [from, to] = [rename(&change.from)?, rename(&change.to)?];
+            Some(MessageChange::new(from, to, change.number, change.fate))
+        });
+        smaller.message_changes = changes.collect();
+        smaller.without_idle_triggers()
+    }
+
+    /// Returns the time at which the last operation, fault or trigger starts or ends.
+    pub fn last(&self) -> Duration {
+        let operations = self.operations.iter().map(|op| op.at);
+        let faults = self
+            .faults
+            .iter()
+            .map(|fault| fault.begin.max(fault.end.unwrap_or_default()));
+        let triggers = self.triggers.iter().map(|write| write.end);
+        operations
+            .chain(faults)
+            .chain(triggers)
+            .max()
+            .unwrap_or_default()
+    }
+
+    /// Removes the triggers whose write is gone, or that no fault follows.
+    fn without_idle_triggers(mut self) -> Script {
+        let invocations: BTreeSet<Duration> = self.operations.iter().map(|op| op.at).collect();
+        let last_change = self
+            .faults
+            .iter()
+            .map(|fault| fault.end.unwrap_or(fault.begin))
+            .max();
+        self.triggers.retain(|write| {
+            invocations.contains(&write.start)
+                && write.end < self.time_limit
+                && Some(write.end) < last_change
+        });
+        self
+    }
+}
