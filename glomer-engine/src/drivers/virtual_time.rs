@@ -8,7 +8,7 @@ use glomer_runtime::sim::{Health, Latency, NodeStep};
 
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::sightings::{Lookout, Seen};
-use crate::engine::{Action, CrashDetails, Engine, wire};
+use crate::engine::{Action, CrashDetails, Engine, Work, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
 const ROUNDS_AT_ONCE: u32 = 10_000;
@@ -201,21 +201,17 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         let now = *now;
         let halted = engine.halted_node();
         engine.perform_due(now, with_timeouts);
-        for action in engine.actions() {
-            // A node may restart at the moment of its crash.
-            if matches!(action, Action::Spawn(_)) {
-                complete_crashes(engine, *nodes, now);
+        for work in engine.take_work() {
+            match work {
+                Work::Action(action) => perform(engine, *nodes, now, action),
+                Work::SetWallClock(node, offset) => nodes.set_wall_clock(node, offset),
+                Work::CompleteCrash(details) => nodes.complete_crash(now, details),
             }
-            perform(engine, *nodes, now, action);
         }
-        complete_crashes(engine, *nodes, now);
         if let Some(node) = halted
             && engine.halted_node() != halted
         {
             nodes.continue_turn(node);
-        }
-        for (node, offset) in engine.take_wall_clock_steps() {
-            nodes.set_wall_clock(node, offset);
         }
         nodes.number_messages_from(engine.next_message_id());
         let mut outlet = Outlet {
@@ -257,12 +253,6 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }
-    }
-}
-
-fn complete_crashes(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration) {
-    for details in engine.take_crash_details() {
-        nodes.complete_crash(now, details);
     }
 }
 

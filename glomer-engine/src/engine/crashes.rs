@@ -50,7 +50,6 @@ pub(super) struct Crashes {
     rng: Rng,
     waiting: Option<WaitingKill>,
     halt: Option<Halt>,
-    details: Vec<CrashDetails>,
 }
 
 struct WaitingKill {
@@ -82,7 +81,6 @@ impl Crashes {
             rng: Rng::named(plan.seed, &["crashes"]),
             waiting: None,
             halt: None,
-            details: Vec::new(),
         }
     }
 
@@ -115,8 +113,8 @@ impl Crashes {
         }
     }
 
-    /// Drops the rest of a node's turn, because the node ends.
-    pub(super) fn end_node(&mut self, node: usize, drops_unsynced: bool) {
+    /// Drops the rest of a node's turn, because the node ends. Returns what its driver must know beside the kill.
+    pub(super) fn end_node(&mut self, node: usize, drops_unsynced: bool) -> Option<CrashDetails> {
         let mut details = CrashDetails {
             node,
             after: None,
@@ -135,9 +133,7 @@ impl Crashes {
             details.unsent = halt.withheld.iter().filter_map(describe).collect();
             details.after = Some(halt.after);
         }
-        if details.after.is_some() || drops_unsynced {
-            self.details.push(details);
-        }
+        (details.after.is_some() || drops_unsynced).then_some(details)
     }
 
     /// Drops the rest of a node's output, although the node keeps its memory.
@@ -155,12 +151,6 @@ impl Engine {
     /// Returns the node that must not continue its turn.
     pub fn halted_node(&self) -> Option<usize> {
         self.crashes.halt.as_ref().map(|halt| halt.node)
-    }
-
-    /// Takes the details of the latest kills. Their [`Action::Kill`](super::Action::Kill) comes first. They are
-    /// no actions, because programs may match all variants of that type.
-    pub(crate) fn take_crash_details(&mut self) -> Vec<CrashDetails> {
-        std::mem::take(&mut self.crashes.details)
     }
 
     /// Lets some of the kills that a run draws wait for steps.

@@ -6,7 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
-use super::{Action, Engine, NodeState, Phase};
+use super::{Action, Engine, NodeState, Phase, Work};
 use crate::faults::effect::noted_value;
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
@@ -55,12 +55,6 @@ impl Engine {
             Some((at, nemesis.strike(&plan, at, at)))
         });
         strikes.collect()
-    }
-
-    /// Takes the nodes whose wall clocks have stepped, with their new offsets in ms. These are no
-    /// [`Action`]s, because programs may match all variants of that type.
-    pub(crate) fn take_wall_clock_steps(&mut self) -> Vec<(usize, i64)> {
-        std::mem::take(&mut self.wall_clock_steps)
     }
 
     /// Notes the targets of aimed faults, after the states of nodes may have changed.
@@ -220,7 +214,7 @@ impl Engine {
 
     fn kill(&mut self, now: Duration, node: usize) {
         self.mark_down(now, node);
-        self.actions.push(Action::Kill(node));
+        self.act(Action::Kill(node));
         self.hits.killed += 1;
         self.hits.killed_at_work += u64::from(self.clients.wait_for(node));
     }
@@ -259,20 +253,24 @@ impl Engine {
                 }
             }
             Effect::Kill(node) | Effect::PowerLoss(node) => {
+                let condition = if self.nodes[node] == NodeState::Down {
+                    Condition::AlreadyDead
+                } else {
+                    self.kill(now, node);
+                    Condition::Killed
+                };
                 // A node that is dead already can still lose its unsynced writes.
-                self.crashes
+                let details = self
+                    .crashes
                     .end_node(node, matches!(effect, Effect::PowerLoss(_)));
-                if self.nodes[node] == NodeState::Down {
-                    return Some((node, Condition::AlreadyDead));
-                }
-                self.kill(now, node);
-                return Some((node, Condition::Killed));
+                self.work.extend(details.map(Work::CompleteCrash));
+                return Some((node, condition));
             }
             Effect::Wipe(node) => {
                 if self.nodes[node] != NodeState::Down {
                     self.kill(now, node);
                 }
-                self.actions.push(Action::Wipe(node));
+                self.act(Action::Wipe(node));
                 self.hits.wiped += 1;
                 return Some((node, Condition::Wiped));
             }
@@ -288,7 +286,7 @@ impl Engine {
                     return Some((node, Condition::AlreadyDead));
                 }
                 self.nodes[node] = NodeState::Paused;
-                self.actions.push(Action::Pause(node));
+                self.act(Action::Pause(node));
                 self.hits.paused += 1;
                 return Some((node, Condition::Paused));
             }
@@ -297,7 +295,7 @@ impl Engine {
                     return Some((node, Condition::NotPaused));
                 }
                 self.nodes[node] = NodeState::Up;
-                self.actions.push(Action::Resume(node));
+                self.act(Action::Resume(node));
                 self.inboxes.resume(node);
                 return Some((node, Condition::Resumed));
             }
@@ -317,18 +315,18 @@ impl Engine {
             Effect::Slow(factor) => self.network.slow(factor),
             Effect::Rate(node, rate) => {
                 self.hits.skewed += u64::from(rate != 1.0);
-                self.actions.push(Action::Rate(node, rate));
+                self.act(Action::Rate(node, rate));
             }
             Effect::Leap(node, ahead) => {
                 self.hits.skewed += 1;
-                self.actions.push(Action::Leap(node, ahead));
+                self.act(Action::Leap(node, ahead));
             }
             Effect::WallClock(node, offset) => {
                 self.hits.skewed += u64::from(offset != 0);
-                self.wall_clock_steps.push((node, offset));
+                self.work.push(Work::SetWallClock(node, offset));
             }
             Effect::DiskHealth(node, health) => {
-                self.actions.push(Action::DiskHealth(node, health));
+                self.act(Action::DiskHealth(node, health));
                 let state = match health {
                     Health::Failing => Condition::Failing,
                     Health::Lying => Condition::Lying,
@@ -355,7 +353,7 @@ impl Engine {
             Effect::AfterSteps(_) => {}
             Effect::DiskLatency(node, latency) => {
                 self.hits.disks += u64::from(latency != self.plan.disk_latency);
-                self.actions.push(Action::DiskLatency(node, latency));
+                self.act(Action::DiskLatency(node, latency));
             }
         }
         None

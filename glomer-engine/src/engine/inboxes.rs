@@ -201,7 +201,7 @@ impl Engine {
         if let Some(count) = &mut self.message_count {
             count.add_delivery(now, message.sent, message.message.len());
         }
-        self.actions.push(Action::Deliver {
+        self.act(Action::Deliver {
             node: message.dest.index(),
             id: message.id,
             src: self.names[message.src.index()].clone(),

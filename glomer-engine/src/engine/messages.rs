@@ -13,7 +13,7 @@ use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
 use super::problem::{NonReply, ProblemKind};
-use super::{Action, Engine, NodeState, Phase, nanos, wire};
+use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
 use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
 use crate::workloads::received::{ReceivedReply, is_error};
 use crate::workloads::run::SetUp;
@@ -25,7 +25,7 @@ impl Engine {
         self.unready.insert(node);
         self.set_up_with[node].clear();
         self.network.bring_up(self.address(node));
-        self.actions.push(Action::Spawn(node));
+        self.act(Action::Spawn(node));
         let client = self.open(Owner::Init(node));
         self.inboxes.wait_for_init(node, client);
         let init = json!({
@@ -201,8 +201,8 @@ impl Engine {
             let mut line = Vec::new();
             wire::write(&mut line, id, src, dest, body);
             let line = String::from_utf8_lossy(&line);
-            self.actions
-                .push(Action::Log(format!("{label} {}", line.trim_end())));
+            let log = Action::Log(format!("{label} {}", line.trim_end()));
+            self.work.push(Work::Action(log));
         }
         let time = nanos(now) - nanos(self.origin.unwrap_or_default());
         self.journal.record(time, kind, id, src, dest, body);

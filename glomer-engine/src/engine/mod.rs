@@ -42,6 +42,7 @@ pub use faults::LinkState;
 pub use faults::Links;
 pub use foreign::{foreign_kind, readable};
 pub use healing::CALM_LATENCY;
+pub(crate) use output::Work;
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
 
@@ -223,8 +224,6 @@ pub struct Engine {
     faults: Vec<String>,
     /// Active partitions, with the names of their faults.
     grudges: Vec<(String, Grudge)>,
-    /// Nodes with the new offsets of their wall clocks, for the driver.
-    wall_clock_steps: Vec<(usize, i64)>,
     crashes: Crashes,
 
     history: History,
@@ -260,7 +259,7 @@ pub struct Engine {
     impact: Impact,
     problem: Option<Problem>,
     lacks_final_phase: bool,
-    actions: Vec<Action>,
+    work: Vec<Work>,
 }
 
 impl fmt::Debug for Engine {
@@ -350,7 +349,6 @@ impl Engine {
             last_nemesis_op: Duration::ZERO,
             faults: Vec::new(),
             grudges: Vec::new(),
-            wall_clock_steps: Vec::new(),
             crashes: Crashes::new(&plan),
             history: History::default(),
             epilogue: Epilogue::default(),
@@ -375,7 +373,7 @@ impl Engine {
             impact: Impact::new(&plan),
             problem: None,
             lacks_final_phase: false,
-            actions: Vec::new(),
+            work: Vec::new(),
             plan,
         }
     }
@@ -412,7 +410,20 @@ impl Engine {
 
     /// Returns the next actions, in order. The engine has no further ones until the next input.
     pub fn actions(&mut self) -> Vec<Action> {
-        std::mem::take(&mut self.actions)
+        let actions = self.take_work().into_iter().filter_map(|work| match work {
+            Work::Action(action) => Some(action),
+            Work::SetWallClock(..) | Work::CompleteCrash(_) => None,
+        });
+        actions.collect()
+    }
+
+    /// Like [`actions`](Engine::actions), including the work that only virtual time has.
+    pub(crate) fn take_work(&mut self) -> Vec<Work> {
+        std::mem::take(&mut self.work)
+    }
+
+    fn act(&mut self, action: Action) {
+        self.work.push(Work::Action(action));
     }
 
     /// Returns whether the run is over.
@@ -628,7 +639,7 @@ impl Engine {
 
     /// Adds a warning to the run.
     pub fn warn(&mut self, text: String) {
-        self.actions.push(Action::Warn(text.clone()));
+        self.act(Action::Warn(text.clone()));
         self.warnings.push(text);
     }
 

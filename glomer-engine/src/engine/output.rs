@@ -7,6 +7,8 @@ use glomer_runtime::sim::{Health, Latency};
 
 use glomer_checkers_core::internal::counted;
 
+use super::CrashDetails;
+
 /// An action for the driver. A number stands for a node.
 #[derive(Debug)]
 pub enum Action {
@@ -48,6 +50,16 @@ pub enum Action {
     Log(String),
     /// Show a warning.
     Warn(String),
+}
+
+/// An entry in the driver's queue. Programs may match all variants of [`Action`], so new work goes here.
+#[derive(Debug)]
+pub(crate) enum Work {
+    Action(Action),
+    /// Set the offset of a node's wall clock, in ms.
+    SetWallClock(usize, i64),
+    /// Complete the kill of a node.
+    CompleteCrash(CrashDetails),
 }
 
 /// Counts what the faults affected. A run in which they affected nothing proves little.

@@ -104,7 +104,7 @@ impl Engine {
             return Phase::Over;
         }
         for warning in self.unused_changes() {
-            self.actions.push(super::Action::Warn(warning));
+            self.act(super::Action::Warn(warning));
         }
         self.network.drop_unused_changes();
         let time = self.history_time(now);
