@@ -114,6 +114,7 @@ impl Engine {
         }
         let mut conditions: Vec<(usize, Condition)> = Vec::new();
         let mut changes: Vec<Change> = Vec::new();
+        let mut amounts = Vec::new();
         for effect in strike.effects {
             let effect = self.effect_in_experiment(now, effect);
             let before = self.hits;
@@ -123,7 +124,11 @@ impl Engine {
                     conditions.retain(|(other, _)| *other != node);
                     conditions.push((node, condition));
                 }
-                None => changes.extend(Change::from_effect(&effect, &self.plan.setting.nodes)),
+                None => {
+                    let (changed, amount) = effect.describe(&self.plan.setting.nodes);
+                    changes.extend(changed);
+                    amounts.extend(amount);
+                }
             }
             match credited {
                 Some(fault) => self.count_effect(now, fault, effect, before),
@@ -156,6 +161,7 @@ impl Engine {
                 kind: name,
                 start: time,
                 changes,
+                amounts,
                 detail: Some(value.clone()).filter(|detail| !detail.is_nil()),
                 ..FaultPeriod::default()
             });

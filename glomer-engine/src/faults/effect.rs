@@ -6,6 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Health, Latency};
 
 use super::grudge::{self, Grudge};
+use super::period::{Amount, Change};
 use super::plan::Plan;
 
 /// The nodes that a fault can target. Each variant includes the ones before it.
@@ -168,6 +169,37 @@ impl Effect {
             | Effect::AfterSteps(_) => {}
         }
         Some(effect)
+    }
+
+    /// Describes the changes of an effect that gives no node a [condition](super::period::Condition), and their size.
+    pub(crate) fn describe(&self, names: &[String]) -> (Vec<Change>, Option<Amount>) {
+        let name = |node: &usize| names[*node].clone();
+        let ms = |time: Duration| time.as_millis() as i64;
+        let links = |grudge: &Grudge, change: fn(String, Vec<String>) -> Change| {
+            let links = grudge.iter().filter(|(_, others)| !others.is_empty());
+            let links =
+                links.map(|(node, others)| change(name(node), others.iter().map(name).collect()));
+            (links.collect(), None)
+        };
+        let speed = |node, amount| (vec![Change::Speed(name(node))], Some(amount));
+        let network = |amount| (vec![Change::Network], Some(amount));
+        match self {
+            Effect::Partition(grudge) => links(grudge, Change::Cut),
+            Effect::Hold(grudge) => links(grudge, Change::Hold),
+            Effect::Rate(node, rate) => speed(node, Amount::Rate(name(node), *rate)),
+            Effect::Leap(node, ahead) => speed(node, Amount::LeapMs(name(node), ms(*ahead))),
+            Effect::WallClock(node, offset) => speed(node, Amount::OffsetMs(name(node), *offset)),
+            Effect::DiskLatency(node, latency) => {
+                speed(node, Amount::DiskLatencyMs(name(node), ms(latency.mean())))
+            }
+            Effect::Loss(p) if *p > 0.0 => (vec![Change::Loss], Some(Amount::Probability(*p))),
+            Effect::Loss(p) | Effect::Duplicate(p) | Effect::LateCopy(p) => {
+                network(Amount::Probability(*p))
+            }
+            Effect::Latency(latency) => network(Amount::LatencyMs(ms(latency.mean()))),
+            Effect::Slow(factor) => network(Amount::Factor(*factor)),
+            _ => (vec![Change::Network], None),
+        }
     }
 
     /// Returns the effect that kills a node, with or without its unsynced writes.

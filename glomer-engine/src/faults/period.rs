@@ -1,10 +1,9 @@
 //! The record of a fault: when it was active, and what it changed.
 
+use std::fmt;
+
 use glomer_checkers_core::edn::Edn;
 use serde::{Deserialize, Serialize};
-
-use super::Effect;
-use super::grudge::Grudge;
 
 /// A fault, from the operation that began it to the one that ended it. Times are in ns, as in the history.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -17,6 +16,8 @@ pub struct FaultPeriod {
     pub stop: Option<i64>,
     /// What the beginning changed.
     pub changes: Vec<Change>,
+    /// How much it changed the network, clocks and disks.
+    pub amounts: Vec<Amount>,
     /// Time at which the nemesis invoked the end, and what that changed. Nodes start between it and `stop`.
     pub repair: Option<(i64, Vec<Change>)>,
     /// The value in the history, for people to read.
@@ -39,6 +40,40 @@ pub enum Change {
     Loss,
     /// Any other change to the network.
     Network,
+}
+
+/// The size of a change. A string names a node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[allow(missing_docs, reason = "`Display` describes the variants")]
+pub enum Amount {
+    Probability(f64),
+    LatencyMs(i64),
+    Factor(f64),
+    Rate(String, f64),
+    LeapMs(String, i64),
+    OffsetMs(String, i64),
+    DiskLatencyMs(String, i64),
+}
+
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let time = |ms: &i64| format!("{:.3} s", ms.unsigned_abs() as f64 / 1e3);
+        match self {
+            Amount::Probability(p) => write!(f, "each message with probability {p}"),
+            Amount::LatencyMs(ms) => write!(f, "messages take {ms} ms"),
+            Amount::Factor(factor) => write!(f, "messages take {factor} times as long"),
+            Amount::Rate(node, rate) => {
+                write!(f, "{node}'s clock runs at {rate:.2} times the real speed")
+            }
+            Amount::LeapMs(node, ms) => write!(f, "{node}'s clock leaps {} ahead", time(ms)),
+            Amount::OffsetMs(node, ms @ ..0) => {
+                write!(f, "{node}'s wall clock is {} behind", time(ms))
+            }
+            Amount::OffsetMs(node, ms) => write!(f, "{node}'s wall clock is {} ahead", time(ms)),
+            Amount::DiskLatencyMs(node, ms) => write!(f, "{node}'s disk takes {ms} ms for a sync"),
+        }
+    }
 }
 
 /// The condition of a node after an effect.
@@ -92,31 +127,6 @@ impl Condition {
         use Condition::{AlreadyDead, AlreadyRunning, NotPaused};
         let is_new = !matches!(self, AlreadyDead | AlreadyRunning | NotPaused);
         is_new.then(|| Change::Node(node.to_owned(), self))
-    }
-}
-
-impl Change {
-    /// Returns the changes of an effect that gives no node a [`Condition`].
-    pub(crate) fn from_effect(effect: &Effect, names: &[String]) -> Vec<Change> {
-        let name = |node: &usize| names[*node].clone();
-        let links = |grudge: &Grudge, change: fn(String, Vec<String>) -> Change| {
-            let links = grudge.iter().filter(|(_, others)| !others.is_empty());
-            links
-                .map(|(node, others)| change(name(node), others.iter().map(name).collect()))
-                .collect()
-        };
-        match effect {
-            Effect::Partition(grudge) => links(grudge, Change::Cut),
-            Effect::Hold(grudge) => links(grudge, Change::Hold),
-            Effect::Rate(node, _)
-            | Effect::Leap(node, _)
-            | Effect::WallClock(node, _)
-            | Effect::DiskLatency(node, _) => {
-                vec![Change::Speed(name(node))]
-            }
-            Effect::Loss(p) if *p > 0.0 => vec![Change::Loss],
-            _ => vec![Change::Network],
-        }
     }
 }
 

@@ -8,7 +8,6 @@ use glomer_engine::internal::engine::readable;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::sim::Dropped;
 
-use crate::explanation::seconds;
 use crate::explanation::traffic::{Message, Traffic};
 
 /// The fields that only connect a reply with its request.
@@ -63,7 +62,10 @@ pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
 
 /// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `messages take 100 ms`.
 pub fn effect(fault: &FaultPeriod) -> Option<String> {
-    changes(&fault.changes).or_else(|| fault.detail.as_ref().map(amount))
+    let amounts = fault.amounts.iter().map(ToString::to_string);
+    changes(&fault.changes)
+        .or_else(|| amounts.reduce(|text, part| format!("{text}; {part}")))
+        .or_else(|| fault.detail.as_ref().map(nemesis_value))
 }
 
 /// Describes the changes to links and to the conditions of nodes, if there are any.
@@ -78,28 +80,13 @@ pub(super) fn changes(changes: &[Change]) -> Option<String> {
     parts.reduce(|text, part| format!("{text}; {part}"))
 }
 
-/// Describes the value of a fault in a history.
-fn amount(value: &Edn) -> String {
-    match value {
-        Edn::Float(0.0..=1.0) => format!("each message with probability {value}"),
-        _ => nemesis_value(value),
-    }
-}
-
 /// Describes a value of the nemesis: `n0 started; n1 already-running`, `deaf, one`.
 pub fn nemesis_value(value: &Edn) -> String {
     match (value, value.as_seq()) {
         (Edn::Map(entries), _) => {
-            let parts = entries.iter().map(|(name, value)| {
-                let name = plain(name);
-                match (&*name, value) {
-                    ("latency-ms", Edn::Int(ms)) => format!("messages take {ms} ms"),
-                    ("factor", Edn::Int(_) | Edn::Float(_)) => {
-                        format!("messages take {value} times as long")
-                    }
-                    _ => speed(&name, value).unwrap_or_else(|| format!("{name} {}", plain(value))),
-                }
-            });
+            let parts = entries
+                .iter()
+                .map(|(name, value)| format!("{} {}", plain(name), nemesis_value(value)));
             parts.collect::<Vec<String>>().join("; ")
         }
         (_, Some(items)) if items.iter().all(|item| item.name().is_some()) => {
@@ -109,38 +96,8 @@ pub fn nemesis_value(value: &Edn) -> String {
     }
 }
 
-/// Describes a [`Change::Speed`] of a node. A run stores its amount only in the value of the fault.
-fn speed(node: &str, value: &Edn) -> Option<String> {
-    let [(name, amount)] = value.as_map()? else {
-        return None;
-    };
-    let time = |ms: &i64| seconds(ms.saturating_abs().saturating_mul(1_000_000));
-    let change = match (name.name()?, amount) {
-        ("rate", Edn::Float(rate)) => format!("clock runs at {rate:.2} times the real speed"),
-        ("leap-ms", Edn::Int(ms)) => format!("clock leaps {} ahead", time(ms)),
-        ("offset-ms", Edn::Int(ms @ ..0)) => format!("wall clock is {} behind", time(ms)),
-        ("offset-ms", Edn::Int(ms)) => format!("wall clock is {} ahead", time(ms)),
-        ("disk-latency-ms", Edn::Int(ms)) => format!("disk takes {ms} ms for a sync"),
-        _ => return None,
-    };
-    Some(format!("{node}'s {change}"))
-}
-
 /// Returns a name without its colon or quotes, and any other value as EDN.
 fn plain(value: &Edn) -> String {
     let name = value.name().filter(|name| !name.is_empty());
     name.map_or(value.to_string(), str::to_owned)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_fault_is_described_with_its_number() {
-        let slow = |name: &str| amount(&Edn::map([(name, 10.into())]));
-        assert_eq!(slow("factor"), "messages take 10 times as long");
-        assert_eq!(slow("latency-ms"), "messages take 10 ms");
-        assert_eq!(amount(&0.5.into()), "each message with probability 0.5");
-    }
 }

@@ -17,7 +17,7 @@ use flate2::write::GzEncoder;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::LineLimit;
 use glomer_engine::internal::engine::journal::{Cause, EventKind, Journal, NetEvent};
-use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_engine::internal::period::{Amount, Change, FaultPeriod};
 use glomer_engine::internal::version;
 use glomer_runtime::driver::NodeName;
 use glomer_runtime::internal::FiredTimer;
@@ -88,6 +88,8 @@ struct Line<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<Change>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    amounts: Option<Vec<Amount>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     repair: Option<(i64, Vec<Change>)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<Cow<'a, str>>,
@@ -123,6 +125,7 @@ pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io
                     .as_ref()
                     .map(|detail| detail.to_string().into()),
                 changes: Some(fault.changes.clone()),
+                amounts: Some(fault.amounts.clone()),
                 repair: fault.repair.clone(),
                 ..Line::default()
             };
@@ -242,6 +245,8 @@ pub struct Events {
     pub journal: Journal,
     /// Whether faults have their changes, and requests their operations. In version 1, they do not.
     pub has_causes: bool,
+    /// Whether its faults have their amounts.
+    pub has_amounts: bool,
 }
 
 /// Reads the events of the run in `dir`. Writes the logs and states of its nodes to the folder `logs`.
@@ -280,6 +285,7 @@ impl Reader<'_> {
     fn read(mut self, mut input: impl BufRead) -> io::Result<Events> {
         let mut text = String::new();
         let mut has_causes = false;
+        let mut has_amounts = false;
         for number in 1_u64.. {
             text.clear();
             // gzip detects a truncated file.
@@ -299,6 +305,7 @@ impl Reader<'_> {
                     if self.logs.is_none() && line.event != "fault" {
                         break;
                     }
+                    has_amounts |= line.amounts.is_some();
                     self.add(line, text.len()).map_err(in_line)?;
                 }
             }
@@ -308,6 +315,7 @@ impl Reader<'_> {
         Ok(Events {
             journal,
             has_causes,
+            has_amounts,
         })
     }
 
@@ -321,6 +329,7 @@ impl Reader<'_> {
                     start: needed(line.time, "time")?,
                     stop: line.until,
                     changes: line.changes.unwrap_or_default(),
+                    amounts: line.amounts.unwrap_or_default(),
                     repair: line.repair,
                     detail: detail.map_err(|error| io::Error::other(error.to_string()))?,
                 });

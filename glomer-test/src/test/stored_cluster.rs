@@ -228,6 +228,7 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
             start: nanos(outage.start),
             stop: outage.stop.map(nanos),
             changes,
+            amounts: Vec::new(),
             repair: None,
             detail: Some(detail),
         });

@@ -6,6 +6,7 @@ mod choices;
 mod endless;
 mod extended;
 mod failover;
+mod fault_words;
 mod foreign;
 mod inside_turns;
 mod links;

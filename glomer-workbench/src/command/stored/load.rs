@@ -263,6 +263,8 @@ impl Folder<'_> {
         }
         if !events.has_causes {
             upgrade::add_causes(&mut run, &plan.faults, &plan.setting);
+        } else if !events.has_amounts {
+            upgrade::add_amounts(&mut run);
         }
         Ok(run)
     }

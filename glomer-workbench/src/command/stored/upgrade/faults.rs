@@ -3,7 +3,8 @@
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, Process};
 use glomer_engine::faults::{Fault, Faults, Loss};
-use glomer_engine::internal::period::{Change, Condition, FaultPeriod, stop_active};
+use glomer_engine::internal::period::{Amount, Change, Condition, FaultPeriod, stop_active};
+use serde_json::json;
 
 enum Boundary<'a> {
     Begin(&'a str),
@@ -89,4 +90,39 @@ pub(super) fn changes(kind: &str, value: &Edn) -> Vec<Change> {
         }
     };
     entries.iter().filter_map(change).collect()
+}
+
+/// Reads the amounts from the value of a fault, such as `0.5`, `{:factor 10.0}` or `{"n1" {:leap-ms 250}}`.
+pub(super) fn amounts(value: &Edn) -> Vec<Amount> {
+    if let Edn::Float(p @ 0.0..=1.0) = value {
+        return vec![Amount::Probability(*p)];
+    }
+    // The keys are the names of the variants.
+    let amount = |(key, value): &(Edn, Edn)| {
+        let json = match value.as_map() {
+            Some([(kind, amount)]) => json!({kind.name()?: [key.name()?, amount.to_json()]}),
+            _ => json!({key.name()?: value.to_json()}),
+        };
+        serde_json::from_value(json).ok()
+    };
+    value
+        .as_map()
+        .unwrap_or_default()
+        .iter()
+        .filter_map(amount)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_is_described_with_its_number() {
+        let words = |value: Edn| amounts(&value)[0].to_string();
+        let slow = |name: &str| words(Edn::map([(name, 10.into())]));
+        assert_eq!(slow("factor"), "messages take 10 times as long");
+        assert_eq!(slow("latency-ms"), "messages take 10 ms");
+        assert_eq!(words(0.5.into()), "each message with probability 0.5");
+    }
 }

@@ -70,6 +70,7 @@ pub(super) fn events(
     Ok(Events {
         journal,
         has_causes: false,
+        has_amounts: false,
     })
 }
 
@@ -90,5 +91,13 @@ pub fn add_causes(run: &mut Run, nemesis: &Faults, setting: &Setting) {
     }
     if stored.is_empty() {
         *stored = derived;
+    }
+    add_amounts(run);
+}
+
+/// Derives the amounts of faults from their values in the history, for a run that did not record them.
+pub(super) fn add_amounts(run: &mut Run) {
+    for period in run.journal.faults_mut() {
+        period.amounts = period.detail.as_ref().map_or(Vec::new(), faults::amounts);
     }
 }
