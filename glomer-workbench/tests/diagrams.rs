@@ -110,7 +110,9 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
         "The command below prints all.",
     ];
     assert_has(&text, &parts);
-    assert!(text.lines().count() <= 38, "{text}");
+    // A trail has its own limit, and comes last but for the command.
+    let (screen, _) = text.split_once("\nThe write of ").unwrap();
+    assert!(screen.lines().count() < 38, "{text}");
 }
 
 #[test]
@@ -400,8 +402,8 @@ fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
     });
     assert!(!tests.smallest().unwrap().is_smallest);
     // The test looks at the programs, runs the seed twice, shrinks once unless it remembers the result,
-    // and runs for the page.
-    assert!(runs.into_inner() <= 5);
+    // and runs for the page. The whole run and the smallest one each get a replay for their trails.
+    assert!(runs.into_inner() <= 7);
 }
 
 #[test]

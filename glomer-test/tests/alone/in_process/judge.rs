@@ -421,7 +421,13 @@ fn a_failure_fits_one_screen() {
                 "\nTo repeat this run: ",
             ],
         );
-        assert!(rows(&text) <= 38 && !text.contains(":valid?"), "{text}");
+        // A trail has its own limit, and comes last but for the command.
+        let (screen, _) = text.split_once("\nThe write of ").unwrap_or((&text, ""));
+        let command = usize::from(screen != text);
+        assert!(
+            rows(screen) + command <= 38 && !text.contains(":valid?"),
+            "{text}"
+        );
     }
 }
 
