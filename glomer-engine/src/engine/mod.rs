@@ -158,8 +158,10 @@ struct InvokedOp {
     invoked: Moment,
     /// When the run gives it up.
     deadline: Duration,
-    /// When its client last sent a request.
-    last_request: Duration,
+    /// How often the deadline has moved because its client sent few requests.
+    extensions: u32,
+    /// Number of its requests since the time limit, or since the run healed the network for it.
+    late_requests: usize,
 }
 
 struct ThreadClient {

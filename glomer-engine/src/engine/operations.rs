@@ -35,7 +35,8 @@ impl Engine {
             op,
             invoked,
             deadline,
-            last_request: Duration::ZERO,
+            extensions: 0,
+            late_requests: 0,
         };
         self.begin_write(thread, &operation);
         self.invoked[thread] = Some(operation);
@@ -132,11 +133,10 @@ impl Engine {
         let Some(operation) = &self.invoked[thread] else {
             return;
         };
-        let action = if now < operation.deadline || self.heal_for_overdue_operations(now) {
+        let action = if now < operation.deadline || self.extend_deadline(now, thread) {
             self.workload
                 .continue_operation(now, thread, ClientEvent::Wake)
         } else {
-            self.note_endless(now, thread);
             self.workload.give_up(thread)
         };
         self.perform_action(now, thread, action);
@@ -158,8 +158,8 @@ impl Engine {
                 let Some(operation) = &mut self.invoked[thread] else {
                     return;
                 };
-                if !requests.is_empty() {
-                    operation.last_request = now;
+                if !matches!(self.phase, Phase::Main) {
+                    operation.late_requests += requests.len();
                 }
                 let InvokedOp {
                     invoked, deadline, ..

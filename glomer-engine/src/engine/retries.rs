@@ -15,6 +15,11 @@ use crate::workloads::client_task::ClientEvent;
 const GRACE: Duration = Duration::from_secs(60);
 const GRACE_TIMEOUTS: u32 = 12;
 
+/// An operation fails a run only after this many requests on a healed network, because its client may still be
+/// backing off from a fault. To send them, it gets its time again, up to `MAX_EXTENSIONS` times.
+const MIN_REQUESTS: usize = 12;
+const MAX_EXTENSIONS: u32 = 10;
+
 impl Engine {
     pub(super) fn grace(&self) -> Duration {
         GRACE.max(self.workload.timeout().saturating_mul(GRACE_TIMEOUTS))
@@ -26,34 +31,40 @@ impl Engine {
         now.max(end).saturating_add(self.grace())
     }
 
-    /// Returns whether an operation that reaches its deadline now may fail the run. An active fault excuses it, and
-    /// the probes have their own deadline.
-    fn requires_operations_to_end(&self) -> bool {
-        self.plan.setting.requires_progress && self.faults.is_empty() && self.epilogue.cut.is_none()
-    }
-
-    /// Constant loss or a long latency may be all that keeps operations from ending. So before one fails the run,
-    /// heals the network and restarts their deadlines. Returns whether it did.
-    pub(super) fn heal_for_overdue_operations(&mut self, now: Duration) -> bool {
-        if !self.requires_operations_to_end() || self.is_network_healed() {
+    /// Decides about the operation of a thread at its deadline. Returns whether it gets more time.
+    ///
+    /// If the run requires progress, an operation that never ends fails it. So the run first removes each excuse.
+    pub(super) fn extend_deadline(&mut self, now: Duration, thread: usize) -> bool {
+        // The probes have their own deadline, and a trigger may keep a replay in its main phase.
+        let has_ended = self.epilogue.cut.is_none() && !matches!(self.phase, Phase::Main);
+        if !self.plan.setting.requires_progress || !has_ended {
             return false;
         }
-        let deadline = self.heal_network(now).saturating_add(self.grace());
-        for operation in self.invoked.iter_mut().flatten() {
-            operation.deadline = deadline;
-        }
-        true
-    }
 
-    /// Notes the operation of a thread at its deadline, unless a fault excuses it. A client that has stopped asking
-    /// may still be backing off from a fault, or waiting for a reply that the fault lost.
-    pub(super) fn note_endless(&mut self, now: Duration, thread: usize) {
-        if let Some(operation) = &self.invoked[thread]
-            && self.requires_operations_to_end()
-            && now - operation.last_request <= self.grace() / 2
-        {
-            self.epilogue.endless.insert(operation.invoked.index);
+        let has_faults = matches!(self.phase, Phase::Draining) && !self.faults.is_empty();
+        if has_faults {
+            self.phase = Phase::Healing(self.nemesis.heal(&self.plan).into());
         }
+        if has_faults || !self.is_network_healed() {
+            let deadline = self.heal_network(now).saturating_add(self.grace());
+            for operation in self.invoked.iter_mut().flatten() {
+                operation.deadline = deadline;
+                operation.late_requests = 0;
+            }
+            return true;
+        }
+
+        let deadline = now.saturating_add(self.grace());
+        let Some(operation) = &mut self.invoked[thread] else {
+            return false;
+        };
+        if operation.late_requests >= MIN_REQUESTS {
+            self.epilogue.endless.insert(operation.invoked.index);
+            return false;
+        }
+        operation.deadline = deadline;
+        operation.extensions += 1;
+        operation.extensions <= MAX_EXTENSIONS
     }
 
     /// Lets network faults reach the new client of a process, if the workload's clients retry.

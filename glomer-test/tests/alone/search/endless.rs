@@ -110,10 +110,8 @@ fn assert_only_warns(tests: Tests) {
         "{:?}",
         tests.refused().map(|run| run.why())
     );
-    let warnings = tests.warnings().concat()
-        + &tests
-            .refused()
-            .map_or(String::new(), |run| run.results.warnings.concat());
+    let of_refused = tests.refused().map(|run| run.results.warnings.concat());
+    let warnings = tests.warnings().concat() + &of_refused.unwrap_or_default();
     assert!(warnings.contains("never finished"), "{warnings}");
 }
 
@@ -141,22 +139,25 @@ fn a_queue_that_resends_passes_even_with_constant_loss() {
 }
 
 #[test]
-fn an_active_fault_or_a_long_backoff_excuses_an_operation() {
-    let partitioned = |retry, pause: u64| {
+fn an_active_fault_or_a_long_backoff_fails_only_a_queue_that_loses_the_job() {
+    let partitioned = |retry, pause: u64, resends| {
+        let job = format!("{{:job 1, :pause {{:secs {pause}, :nanos 0}}}}");
+        let cut = json!({"partition": {"n1": ["n0"]}});
         let schedule = json!({
             "workload": "jobs", "seed": 0, "nodes": ["n0", "n1"], "concurrency": 1, "time-limit": 3.0,
-            "operations": [{"thread": 0, "at": 1.0, "f": "run", "value": format!("{{:job 1, :pause {{:secs {pause}, :nanos 0}}}}")}],
-            "faults": [{"fault": "partition", "value": ":one", "begin": 0.0, "effects": [{"partition": {"n1": ["n0"]}}]}],
+            "operations": [{"thread": 0, "at": 1.0, "f": "run", "value": job}],
+            "faults": [{"fault": "partition", "value": ":one", "begin": 0.0, "effects": [cut]}],
         });
         let schedule = Schedule::from_json(&schedule.to_string()).unwrap();
-        run(
-            jobs(retry, secs(pause))
-                .seeds([0])
-                .schedule(schedule)
-                .require_progress(),
-            true,
-        )
+        let test = jobs(retry, secs(pause)).seeds([0]).shrink(secs(0));
+        run(test.schedule(schedule).require_progress(), resends)
     };
-    assert_only_warns(partitioned(false, 1));
-    assert_only_warns(partitioned(true, 100));
+    // Without retries, the partition outlasts the time limit.
+    for (retry, pause) in [(false, 1), (true, 45)] {
+        let tests = partitioned(retry, pause, true);
+        assert_eq!(tests.warnings(), Vec::<String>::new());
+        tests.assert_valid();
+        assert_eq!(partitioned(retry, pause, false).count(Validity::False), 1);
+    }
+    assert_only_warns(partitioned(true, 1_000, true));
 }
