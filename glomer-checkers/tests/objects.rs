@@ -687,3 +687,30 @@ fn long_forks_are_found_by_their_name() {
     );
     assert_validity("long-fork", &lines("[[:r 2 1] [:r 1 1]]"), Validity::True);
 }
+
+#[test]
+fn a_read_of_null_passes_silently_only_if_the_key_may_be_empty() {
+    let check = |workload: &str, txns: &[&str]| {
+        let entries = txns.iter().flat_map(|txn| {
+            ["invoke", "ok"]
+                .map(|kind| format!("{{:process 0, :type :{kind}, :f :txn, :value [{txn}]}}"))
+        });
+        let history = String::from_iter(entries).parse().unwrap();
+        let verdict = Object::named(workload)
+            .unwrap()
+            .check(&history, &Expected::default());
+        (verdict.validity(), verdict.warnings().len())
+    };
+    let [write, delete, read] = ["[:w :x 1]", "[:w :x nil]", "[:r :x nil]"];
+    assert_eq!(check("multi-register", &[read, write]), (Validity::True, 0));
+    assert_eq!(check("multi-register", &[write, read]), (Validity::True, 1));
+    assert_eq!(
+        check("multi-register", &[write, read, delete]),
+        (Validity::False, 0)
+    );
+    let replaced = [delete, write].concat();
+    assert_eq!(
+        check("rw-register", &[&replaced, read]).0,
+        Validity::Unknown
+    );
+}

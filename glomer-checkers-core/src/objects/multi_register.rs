@@ -12,7 +12,8 @@ use crate::verdict::{Validity, Verdict};
 type Registers = Txn<RegisterOp<Edn, Edn>>;
 
 /// Checks that transactions over registers are linearizable: each takes effect at one moment. Values
-/// may repeat, which `txn-rw-register` does not support. A read of null always holds, as in Knossos.
+/// may repeat, which `txn-rw-register` does not support. As in Knossos, a read of null always holds,
+/// unless a transaction also writes null.
 pub fn multi_register(history: &TypedHistory<Registers, Registers>, initial: &Edn) -> Verdict {
     with_nulls(history, initial, false)
 }
@@ -23,17 +24,37 @@ pub(super) fn with_nulls(
     initial: &Edn,
     are_literal: bool,
 ) -> Verdict {
-    let check = |initial: &Edn| {
-        let model = MultiRegister {
-            initial: initial.clone(),
-            has_literal_nulls: are_literal,
-        };
-        linearizable(history, &model)
+    let is_delete = |op: &RegisterOp<Edn, Edn>| matches!(op, RegisterOp::Write(_, Edn::Nil));
+    let are_literal = are_literal || history.iter().flat_map(|txn| &txn.op.0).any(is_delete);
+    let check = |initial: &Edn, has_literal_nulls: bool| {
+        let initial = initial.clone();
+        linearizable(
+            history,
+            &MultiRegister {
+                initial,
+                has_literal_nulls,
+            },
+        )
     };
-    let verdict = check(initial);
+    let verdict = check(initial, are_literal);
+
+    let mut results = history
+        .iter()
+        .filter_map(|txn| txn.output())
+        .flat_map(|txn| &txn.0);
+    if verdict.validity() == Validity::True
+        && !are_literal
+        && results.any(|op| matches!(op, RegisterOp::Read(_, None)))
+        && check(initial, true).validity() == Validity::False
+    {
+        return verdict.warn(
+            "the history is valid only if a read of null has an unknown result, as in Knossos; if null means \
+             that the key had no value, convert the log for `--strict`",
+        );
+    }
     if verdict.validity() == Validity::False
         && let Some(value) = read_before_written(history)
-        && check(value).validity() == Validity::True
+        && check(value, are_literal).validity() == Validity::True
     {
         return verdict.warn(format!(
             "if registers begin with {value}, add `--initial-value '{value}'`"

@@ -308,6 +308,18 @@ impl<'a> TxnHistory<'a> {
                 }
             }
         }
+        // Even a null that its transaction replaced keeps the search from matching the reads of null.
+        let is_read_null = |write: &WrittenValue<'_>| write.1.is_nil() && read.contains(write);
+        for (request, ok) in self.results() {
+            if let Some((key, _)) = ok.writes().find(is_read_null) {
+                return Some(format!(
+                    "operation {} writes null to key {}, which also began empty, so a read of null does not \
+                     show which write it saw: check strict serializability with `--workload multi-register`",
+                    request.at.index,
+                    Excerpt(key)
+                ));
+            }
+        }
         let &(key, value) = written_twice.intersection(&read).min()?;
         let writers = self.results();
         let writers = writers.filter(|(_, ok)| ok.writes().any(|write| write == (key, value)));
