@@ -3,6 +3,7 @@
 mod always;
 mod causes;
 mod caveats;
+mod changed_replays;
 mod clock;
 mod cluster;
 mod crashes;

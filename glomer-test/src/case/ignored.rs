@@ -1,13 +1,16 @@
 //! Finds settings that have no effect on a run. Programs may already use them, so they only get a warning.
 
+use std::time::Duration;
+
 use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
+use glomer_engine::faults::{Duplicate, Effect, Fault, LinkKind, Loss};
+use glomer_engine::internal::Script;
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
 use super::rules::Role;
-use super::{Case, InReplay, Style, seconds};
+use super::{Case, ClockKind, InReplay, Style, seconds};
 
 /// Returns the names of those of these settings that a case has.
 macro_rules! given {
@@ -223,11 +226,17 @@ impl Case {
         ];
         let mut all = warnings(rules, style);
         all.extend(past_the_time_limit(schedule));
+        if let Some(latency) = self
+            .latency
+            .filter(|latency| *latency != recorded.latency.unwrap_or_default())
+        {
+            all.extend(not_slowed(schedule, latency));
+        }
         if self.probes == Some(false) && schedule.has_power_loss() {
             all.push("the final crash of the schedule has no effect without the probes, so the replay may pass although \
                  its failure is not fixed".to_owned());
         }
-        if !self.is_virtual() && schedule.has_crashes() {
+        if self.clock.or(recorded.clock) != Some(ClockKind::Virtual) && schedule.has_crashes() {
             all.push("no kill lands inside a turn in real time, so the replay may pass although its failure is not fixed; \
                  use --clock virtual".to_owned());
         }
@@ -281,6 +290,20 @@ impl Case {
         };
         all.into_iter().filter_map(warning).collect()
     }
+}
+
+/// Returns a warning if the recorded effect of a fault slows no message at another latency.
+fn not_slowed(schedule: &Schedule, latency: Duration) -> Option<String> {
+    let is_idle = |effect: &Effect| match effect {
+        Effect::Latency(slow) => slow.mean() <= latency,
+        Effect::Slow(_) => latency.is_zero(),
+        _ => false,
+    };
+    let mut faults = Script::decode_faults(schedule).ok()?.faults.into_iter();
+    let name = faults.find(|fault| fault.effects.iter().any(is_idle))?.name;
+    Some(format!(
+        "the fault `{name}` keeps its recorded effect, which slows no message at this latency; edit its \"effects\" in the schedule"
+    ))
 }
 
 /// Returns a warning for the first operation and the first fault of an edited schedule that never begin.
