@@ -47,7 +47,8 @@ impl Fault for Heat {
 #[test]
 fn the_keys_of_a_custom_value_do_not_choose_the_words() {
     let test = Test::new(Echo).nodes(1).time_limit(secs(1)).seeds([0]);
-    let test = test.nemesis(Heat).nemesis_interval(secs(10));
+    // A replay would not have the custom value.
+    let test = test.nemesis(Heat).shrink(secs(0));
     let test = test.judge(|tested| assert!(tested.run.journal.faults().is_empty()));
     let text = failure(test.run::<Parrot>());
     assert!(text.contains("n0's clock runs at 2.00 times"), "{text}");
