@@ -1,9 +1,11 @@
 //! Searches for planted bugs, shrinks the failing runs, and checks that the fixed nodes pass
 //! the smallest runs.
 
+mod catalog;
 mod nodes;
 mod printed;
 mod search;
+mod sizes;
 mod small;
 mod why;
 

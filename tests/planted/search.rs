@@ -1,155 +1,20 @@
 //! Compares how fast clients and invariants find each planted bug.
 
+use std::fs;
 use std::io::{self, Write};
 use std::process::Command;
 use std::time::Duration;
-use std::{env, fs};
 
-use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, ms, secs};
-use glomer_workbench::edn::Edn;
-use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::{self, Effect, Fault, Kill, LateCopy, Needs, Partition, Strike};
+use glomer_workbench::faults::{self, Fault, Kill, Partition};
 use glomer_workbench::verdict::{Reason, Validity};
-use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
+use glomer_workbench::workloads::{GSet, LinKv};
 use glomer_workbench::{Test, Tested, Tests};
 
 use locks::Locks;
 
+use super::catalog::{Drift, PLANTED, Planted, chosen, limit};
 use super::{node, nodes, printed};
-
-/// A planted bug, and how to search for it.
-struct Planted {
-    name: &'static str,
-    /// Workload and faults. All other options have their defaults.
-    test: fn() -> Test,
-    /// Adds the invariants of the protocol.
-    add_invariants: fn(Test) -> Test,
-}
-
-const fn planted(
-    name: &'static str,
-    test: fn() -> Test,
-    add_invariants: fn(Test) -> Test,
-) -> Planted {
-    Planted {
-        name,
-        test,
-        add_invariants,
-    }
-}
-
-#[rustfmt::skip]
-const PLANTED: &[Planted] = &[
-    planted("raft-truncates-log", raft, nodes::raft::invariants::add),
-    planted("raft-counts-old-votes", raft, nodes::raft::invariants::add),
-    planted("raft-elects-with-half", raft_of_four, nodes::raft::invariants::add),
-    planted("raft-votes-twice", raft, nodes::raft::invariants::add),
-    planted("raft-counts-older-terms", raft, nodes::raft::invariants::add),
-    planted("raft-acknowledges-early", raft, nodes::raft::invariants::add),
-    planted("raft-confirms-old-rounds", raft_with_late_copies, nodes::raft::invariants::add),
-    planted("primary-acknowledges-early", primary, nodes::primary::invariants::add),
-    planted("primary-old-primary-answers", primary, nodes::primary::invariants::add),
-    planted("primary-lagging-backup-takes-over", primary, nodes::primary::invariants::add),
-    planted("primary-obeys-old-primary", primary, nodes::primary::invariants::add),
-    planted("primary-adds-lagging-backup", primary, nodes::primary::invariants::add),
-    planted("primary-restarts-empty", primary, nodes::primary::invariants::add),
-    planted("two-phase-forgets-promise", two_phase, nodes::two_phase::invariants::add),
-    planted("two-phase-decides-anew", two_phase, nodes::two_phase::invariants::add),
-    planted("two-phase-gives-up-alone", two_phase, nodes::two_phase::invariants::add),
-    planted("two-phase-takes-silence-for-consent", two_phase, nodes::two_phase::invariants::add),
-    planted("two-phase-reads-without-locks", two_phase, nodes::two_phase::invariants::add),
-    planted("lease-ignores-clock-error", lease, nodes::lease::invariants::add),
-    planted("lease-counts-from-reply", lease, nodes::lease::invariants::add),
-    planted("lease-revives-lease", lease, nodes::lease::invariants::add),
-    planted("lease-releases-for-others", lease, nodes::lease::invariants::add),
-    planted("lease-forgets-leases", lease, nodes::lease::invariants::add),
-    planted("tally-counts-twice", tally, nodes::tally::invariants::add),
-    planted("tally-takes-old-parts", tally, nodes::tally::invariants::add),
-    planted("tally-forgets-parts", tally, nodes::tally::invariants::add),
-    planted("broadcast-does-not-retry", broadcast, nodes::broadcast::invariants::add),
-    planted("broadcast-forgets", broadcast, nodes::broadcast::invariants::add),
-    planted("kafka-gives-an-offset-twice", kafka, nodes::kafka::invariants::add),
-];
-
-fn raft() -> Test {
-    Test::new(GSet::default()).nemesis((Partition, Kill))
-}
-
-fn raft_with_late_copies() -> Test {
-    Test::new(GSet::default()).nemesis((LateCopy, Kill))
-}
-
-fn raft_of_four() -> Test {
-    raft().nodes(4)
-}
-
-fn primary() -> Test {
-    Test::new(LinKv::default()).nemesis((Partition, Kill))
-}
-
-fn two_phase() -> Test {
-    Test::new(TxnListAppend::default()).nemesis((Partition, Kill))
-}
-
-fn lease() -> Test {
-    Test::new(Locks).nemesis((Partition, Kill, Drift))
-}
-
-fn tally() -> Test {
-    Test::new(GCounter).nemesis((Partition, Kill))
-}
-
-fn broadcast() -> Test {
-    Test::new(Broadcast::default()).nemesis((Partition, Kill))
-}
-
-fn kafka() -> Test {
-    Test::new(Kafka::default()).nemesis((Partition, Kill))
-}
-
-/// Clocks of nodes run fast or slow, within the limit that the leases allow for.
-#[derive(Debug)]
-struct Drift;
-
-impl Fault for Drift {
-    fn name(&self) -> &str {
-        "drift"
-    }
-
-    fn about(&self) -> &str {
-        "clocks of nodes run a little fast or slow"
-    }
-
-    fn needs(&self) -> Needs {
-        Needs::VirtualTime
-    }
-
-    fn begin(&self, plan: &Plan, rng: &Rng) -> Strike {
-        let rates = [
-            1.0 / nodes::lease::CLOCK_ERROR,
-            1.0,
-            nodes::lease::CLOCK_ERROR,
-        ];
-        let nodes = 0..plan.setting.nodes.len();
-        Strike {
-            value: Edn::Nil,
-            effects: nodes
-                .map(|node| Effect::Rate(node, rates[rng.below(3) as usize]))
-                .collect(),
-            done: None,
-        }
-    }
-
-    fn end(&self, plan: &Plan) -> Strike {
-        let nodes = 0..plan.setting.nodes.len();
-        Strike {
-            value: Edn::Nil,
-            effects: nodes.map(|node| Effect::Rate(node, 1.0)).collect(),
-            done: None,
-        }
-    }
-}
 
 /// Checks that the smallest run has the failure of the whole one, and that the correct node passes its
 /// replay, in a test and with the command.
@@ -335,19 +200,6 @@ fn median_runs(name: &'static str, test: &Test, searches: usize, limit: u64) -> 
         tried = next;
     }
     None
-}
-
-/// Returns the mistakes whose name contains the environment variable `PLANTED`.
-fn chosen() -> impl Iterator<Item = &'static Planted> {
-    let part = env::var("PLANTED").unwrap_or_default();
-    PLANTED
-        .iter()
-        .filter(move |planted| planted.name.contains(&part))
-}
-
-/// Returns the maximum number of runs of a search: the environment variable `RUNS`, or 1000.
-fn limit() -> u64 {
-    env::var("RUNS").map_or(1_000, |runs| runs.parse().expect("RUNS is a number"))
 }
 
 #[test]

@@ -47,6 +47,13 @@ macro_rules! table {
                 self
             }
 
+            /// Keeps only the programs, the checks and the rules.
+            #[must_use]
+            pub(crate) fn without_settings(mut self) -> Case {
+                $(self.$name = None;)*
+                self
+            }
+
             /// Takes all settings that another case has.
             fn overridden_by(mut self, other: Case) -> Case {
                 $(self.$name = other.$name.or(self.$name);)*

@@ -299,6 +299,17 @@ impl Tested {
         self.results.why.reasons().get(self.results.why.decisive)
     }
 
+    /// Says in one line that the run has failed, and how.
+    #[doc(hidden)]
+    pub fn announcement(&self) -> Option<String> {
+        let what = self.decisive_reason()?.headline();
+        let verdict = self.validity();
+        Some(format!(
+            "The run with seed {} is {verdict}: {what}.",
+            self.seed
+        ))
+    }
+
     /// Names the most important failure in a few words.
     #[doc(hidden)]
     pub fn main_failure(&self) -> String {

@@ -8,6 +8,7 @@ use std::{fs, process};
 use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
+use super::shrink::{Origin, Smallest};
 use crate::checks::finding::Identity;
 
 /// The file with the smallest run of a test, and the failure that the run must have.
@@ -25,6 +26,7 @@ pub(crate) struct CachedSearch {
     pub(crate) is_smallest: bool,
     /// The smallest run; `None` if no part of the run could be left out.
     pub(crate) schedule: Option<Schedule>,
+    pub(crate) origin: Option<Origin>,
 }
 
 impl SearchCache {
@@ -51,11 +53,16 @@ impl SearchCache {
     }
 
     /// Stores the result of a search. If the folder is not writable, the next run searches again.
-    pub(crate) fn store(&self, schedule: Option<&Schedule>, is_smallest: bool) {
+    pub(crate) fn store(&self, smallest: &Smallest) {
+        let shrunk = smallest.as_ref().ok();
         let found = CachedSearch {
             failure: self.failure,
-            is_smallest,
-            schedule: schedule.cloned(),
+            is_smallest: match smallest {
+                Ok(shrunk) => shrunk.is_smallest,
+                Err(whole) => whole.is_smallest,
+            },
+            schedule: shrunk.map(|shrunk| shrunk.schedule.clone()),
+            origin: shrunk.and_then(|shrunk| shrunk.origin),
         };
         let Ok(text) = serde_json::to_vec(&found) else {
             return;

@@ -200,17 +200,20 @@ impl Search<'_> {
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
         step.of_its_kind = self.summary().add(&step.tested);
+        step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
+        if step.is_shrunk {
+            self.nodes.announce(&step.tested);
+        }
         if step.tested.has_failed() && locked(observer).shows(&step) {
             step.tested = experiments::with_experiments(step.tested, self.nodes);
         }
-        step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         locked(observer).ran(&mut step)?;
         let replays = if step.is_shrunk {
             Replays::new(&step.tested, self.nodes)
         } else {
             None
         };
-        let smallest = replays.map(|replays| replays.smallest()).transpose();
+        let smallest = replays.map(Replays::smallest).transpose();
         step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
         locked(observer).examined(&mut step)?;
         Ok(step)

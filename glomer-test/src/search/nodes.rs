@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use glomer_engine::faults::plan::Plan;
 
-use super::shrink::Limits;
+use super::shrink::{Headway, Limits};
 use crate::case::Case;
 use crate::results::tested::Tested;
 
@@ -33,6 +33,16 @@ pub trait Nodes: Sync {
 
     /// Returns the limits of shrinking, or `None` if it is turned off.
     fn limits(&self) -> Option<Limits>;
+
+    /// Returns the case as the user gave it, from which shrinking may draw further runs. Returns `None` if the
+    /// user chose the operations and faults, as with a schedule.
+    fn given(&self) -> Option<Case>;
+
+    /// Tells the user that a run has failed, before shrinking takes its time.
+    fn announce(&self, tested: &Tested);
+
+    /// Shows how far shrinking has come. The search calls this before each run, on any thread.
+    fn show(&self, headway: Headway);
 
     /// Returns the file that keeps a smallest run for the next search, if any.
     fn cache(&self) -> Option<PathBuf> {

@@ -5,6 +5,7 @@ use std::io;
 
 use glomer_engine::internal::Script;
 
+use super::shrink::Base;
 use super::what_if::cited_operations;
 use super::{Nodes, Purpose, run_unless_check_crashes};
 use crate::explanation::unhandled::ErrorKind;
@@ -26,11 +27,9 @@ pub(super) fn routine_errors(
         if suspects.is_empty() || nodes.is_interrupted() {
             break;
         }
-        let Ok(plan) = script.plan(&tested.plan) else {
+        let Some((case, plan)) = Base::new(tested).input(script) else {
             continue;
         };
-        let mut case = tested.case.clone();
-        case.schedule.clone_from(&plan.schedule);
         if let Some(similar) = run_unless_check_crashes(nodes, case, plan, Purpose::Experiment)?
             && similar.ending() == Ending::Valid
         {

@@ -7,6 +7,7 @@ mod progress;
 mod results;
 mod run;
 mod screen;
+mod status;
 mod stored_cluster;
 pub(crate) mod stored_run;
 

@@ -16,13 +16,14 @@ use glomer_runtime::internal::{StateBudget, state_budget};
 use glomer_runtime::sim::{Program, catch_failure};
 
 use super::paths::path_for_test;
+use super::status::Status;
 use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::environment;
 use crate::search::difference::{self, causes};
-use crate::search::shrink::{Limits, TURNS_IN_PROCESS};
+use crate::search::shrink::{Headway, Limits, TURNS_IN_PROCESS};
 use crate::search::{Nodes, Purpose};
 
 /// Environment variable that turns the shrinking of failed runs off.
@@ -59,6 +60,7 @@ pub(super) struct InProcess<'a> {
     pub(super) changes: Vec<MessageChange>,
     /// Whether the failed run took too long for shrinking.
     pub(super) is_slow: AtomicBool,
+    pub(super) status: Status,
 }
 
 impl Nodes for InProcess<'_> {
@@ -98,6 +100,21 @@ impl Nodes for InProcess<'_> {
         );
         let limits = Limits::within(self.test.shrink_limit, TURNS_IN_PROCESS, cores());
         (limits.turns > 0 && !is_off && !self.is_slow.load(Ordering::Relaxed)).then_some(limits)
+    }
+
+    fn given(&self) -> Option<Case> {
+        let (case, _) = self.test.whole_case().ok()?;
+        (case.schedule.is_none() && self.test.deviations.is_none()).then_some(case)
+    }
+
+    fn announce(&self, tested: &Tested) {
+        if let Some(failure) = tested.announcement() {
+            self.status.announce(&failure);
+        }
+    }
+
+    fn show(&self, headway: Headway) {
+        self.status.show(headway);
     }
 
     fn cache(&self) -> Option<PathBuf> {

@@ -8,12 +8,13 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
 use glomer_runtime::internal::{ProgramExt, chosen_seed, state_budget};
-use glomer_runtime::sim::Program;
+use glomer_runtime::sim::{Latency, Program};
 
 use super::nodes::{InProcess, NewPrograms, cores};
+use super::status::Status;
 use super::{Test, Tests};
 use crate::case::rules::Role;
-use crate::case::{Case, DeliveryOrder, Style, millis, numbered_nodes};
+use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, millis, numbered_nodes};
 use crate::search::summary::Summary;
 use crate::search::{Search, Step, Threads};
 
@@ -86,6 +87,7 @@ impl Test {
             programs,
             changes,
             is_slow: AtomicBool::new(false),
+            status: Status::new(),
         };
         let mut tests = match self.deviations {
             Some(deviations) => self.explore(

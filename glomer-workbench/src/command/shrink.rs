@@ -233,7 +233,6 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     let Some(replays) = Replays::new(whole, job) else {
         return Ok(None);
     };
-    job.progress.set_activity("shrinking the run");
     // The user may have shrunk the smallest run further.
     let mut small = dir.join(SMALLEST);
     let mut is_nested = false;

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::io;
 
+use super::budget::Tried;
+
 /// Number of runs of a smaller schedule. The schedule counts as failing if most of them fail.
 const TRIES: u32 = 3;
 /// Number of runs of the smallest schedule, to measure how often it fails.
@@ -31,16 +33,16 @@ impl fmt::Display for Frequency {
 /// # Errors
 /// If a run cannot take place.
 pub(super) fn mostly_fails<T>(
-    mut attempt: impl FnMut() -> io::Result<(u64, Option<T>)>,
-) -> io::Result<(u64, Option<T>)> {
+    mut attempt: impl FnMut() -> io::Result<Tried<T>>,
+) -> io::Result<Tried<T>> {
     let mut failed = 0;
     let mut passed = 0;
-    let mut total = 0;
+    let mut turns = 0;
     let mut last = None;
     while 2 * failed <= TRIES && 2 * passed <= TRIES {
-        let (turns, tried) = attempt()?;
-        total += turns;
-        match tried {
+        let tried = attempt()?;
+        turns += tried.turns;
+        match tried.outcome {
             Some(attempt) => {
                 failed += 1;
                 last = Some(attempt);
@@ -48,8 +50,8 @@ pub(super) fn mostly_fails<T>(
             None => passed += 1,
         }
     }
-    let failure = if failed > passed { last } else { None };
-    Ok((total, failure))
+    let outcome = if failed > passed { last } else { None };
+    Ok(Tried { turns, outcome })
 }
 
 /// Measures how often a run fails. The last run always fails, since its logs are kept. Returns
@@ -58,11 +60,11 @@ pub(super) fn mostly_fails<T>(
 /// # Errors
 /// If a run cannot take place.
 pub(super) fn count<T>(
-    mut attempt: impl FnMut() -> io::Result<(u64, Option<T>)>,
+    mut attempt: impl FnMut() -> io::Result<Tried<T>>,
 ) -> io::Result<Option<(T, Frequency)>> {
     let mut frequency = Frequency { failed: 0, runs: 0 };
     while frequency.runs < 2 * COUNTED {
-        let (_, failed) = attempt()?;
+        let failed = attempt()?.outcome;
         frequency.runs += 1;
         if let Some(attempt) = failed {
             frequency.failed += 1;

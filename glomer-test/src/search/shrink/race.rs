@@ -1,7 +1,5 @@
 //! Runs candidates in parallel, with the same result as running them in order.
 
-use glomer_engine::internal::Script;
-
 /// Parallel runs, and the first of them that fails.
 pub(super) struct Race<T> {
     /// Maximum number of turns for all runs together.
@@ -11,7 +9,7 @@ pub(super) struct Race<T> {
     /// Number of runs that are over, up to the first that is not, and their turns.
     over: usize,
     spent: u64,
-    first: Option<(usize, Script, T)>,
+    first: Option<(usize, T)>,
     pub(super) is_interrupted: bool,
 }
 
@@ -36,7 +34,7 @@ impl<T> Race<T> {
         Some(self.turns.len() - 1)
     }
 
-    pub(super) fn end(&mut self, index: usize, turns: u64, found: Option<(usize, Script, T)>) {
+    pub(super) fn end(&mut self, index: usize, turns: u64, found: Option<(usize, T)>) {
         // Count a run without turns, too, since it takes time.
         self.turns[index] = Some(turns.max(1));
         while let Some(Some(turns)) = self.turns.get(self.over) {
@@ -49,25 +47,24 @@ impl<T> Race<T> {
         }
     }
 
-    /// Returns the number of runs that counted, the remaining turns, and the first failed run
-    /// within the limit.
-    pub(super) fn result(self) -> (u64, u64, Option<(usize, Script, T)>) {
+    /// Returns the number of runs that count, and their turns. One run after the other would have had only these.
+    pub(super) fn cost(&self) -> (u64, u64) {
         let last = self.first.as_ref().map_or(usize::MAX, |first| first.0);
         let mut runs = 0;
-        let mut left = self.limit;
-        for (index, turns) in self.turns.iter().enumerate() {
-            if left == 0 || index > last {
+        let mut spent = 0;
+        for turns in self.turns.iter().map_while(|turns| *turns) {
+            if spent >= self.limit || runs > last {
                 break;
             }
-            let Some(turns) = *turns else {
-                break;
-            };
             runs += 1;
-            left = left.saturating_sub(turns);
-            if index == last {
-                return (runs, left, self.first);
-            }
+            spent += turns;
         }
-        (runs, left, None)
+        (runs as u64, spent)
+    }
+
+    /// Takes the first failed run, if it counts.
+    pub(super) fn winner(&mut self) -> Option<(usize, T)> {
+        let (runs, _) = self.cost();
+        self.first.take_if(|first| (first.0 as u64) < runs)
     }
 }

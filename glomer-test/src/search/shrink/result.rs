@@ -7,6 +7,7 @@ use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::schedule::Schedule;
 
 use super::frequency::Frequency;
+use super::short_runs::Origin;
 use crate::results::tested::Tested;
 
 /// The smallest run (shrunk counterexample) that shrinking found.
@@ -31,6 +32,25 @@ pub struct Shrunk<T> {
     pub(super) is_interrupted: bool,
     /// How often runs with the schedule failed, if they differ.
     pub(super) frequency: Option<Frequency>,
+    /// The short run that shrinking began with, unless it began with the original one.
+    pub(crate) origin: Option<Origin>,
+}
+
+impl<T> Shrunk<T> {
+    pub(super) fn new(whole: &Schedule, schedule: Schedule, outcome: T) -> Shrunk<T> {
+        Shrunk {
+            schedule,
+            outcome,
+            before: whole.size(),
+            runs: 0,
+            took: Duration::ZERO,
+            is_smallest: false,
+            is_remembered: false,
+            is_interrupted: false,
+            frequency: None,
+            origin: None,
+        }
+    }
 }
 
 /// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
@@ -50,6 +70,9 @@ impl<T> fmt::Display for Shrunk<T> {
             f.write_str("; the search reached its limit")?;
         }
         f.write_str(")")?;
+        if let Some(origin) = self.origin {
+            write!(f, "\n{origin}")?;
+        }
         self.frequency
             .map_or(Ok(()), |frequency| write!(f, "\n{frequency}"))
     }

@@ -36,11 +36,15 @@ pub(super) enum Reduction {
 }
 
 impl Reduction {
-    /// All reductions, the one with the smallest result first.
-    pub(super) const ALL: [Reduction; 6] = [
+    /// The reductions that leave a short run, the one with the smallest result first.
+    pub(super) const BEFORE_PREFIX: [Reduction; 3] = [
         Reduction::Everything,
         Reduction::OtherOperations,
         Reduction::LaterTime,
+    ];
+    /// The others. They are cheaper once the run is short, and a prefix may cite other operations.
+    pub(super) const AFTER_PREFIX: [Reduction; 4] = [
+        Reduction::OtherOperations,
         Reduction::LaterOperations,
         Reduction::OtherKeys,
         Reduction::OtherClients,

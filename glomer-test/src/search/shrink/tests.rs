@@ -1,12 +1,17 @@
 use std::collections::BTreeSet;
+use std::sync::Mutex;
+use std::thread;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Cast;
 use glomer_engine::faults::Effect;
-use glomer_engine::faults::schedule::Planned;
-use glomer_engine::internal::Episode;
+use glomer_engine::faults::schedule::{Planned, Schedule};
+use glomer_engine::internal::{AnyWorkload, Episode};
 use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
 
+use super::budget::Tried;
+use super::passes::Failing;
+use super::suspects::Suspects;
 use super::*;
 use crate::prelude::*;
 
@@ -42,6 +47,7 @@ fn script() -> Script {
 
 const LIMITS: Limits = Limits {
     turns: TURNS,
+    patience: TURNS,
     time: Duration::MAX,
     threads: 2,
 };
@@ -50,23 +56,43 @@ fn shrunk(fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
     shrunk_within(LIMITS, fails)
 }
 
-/// In these tests, each operation takes one turn.
 fn shrunk_within(limits: Limits, fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
     let workload = AnyWorkload::new(Broadcast::default());
-    let attempt = |_, script: &Script| Tried {
+    let attempt = |script: &Script| fails(script).then(Suspects::default);
+    shrink_script(script(), Suspects::default(), &workload, limits, attempt).ok()
+}
+
+/// Shrinks a script without short runs. In these tests, each operation takes one turn.
+fn shrink_script(
+    whole: Script,
+    suspects: Suspects,
+    workload: &AnyWorkload,
+    limits: Limits,
+    fails: impl Fn(&Script) -> Option<Suspects> + Sync,
+) -> Result<Shrunk<()>, NotShrunk> {
+    let failing = |script: Script, suspects, outcome| Failing {
         turns: script.operations.len() as u64,
-        outcome: fails(script).then_some(()),
+        script,
+        suspects,
+        outcome,
     };
-    let whole = script();
-    shrink(
-        &whole,
-        &Suspects::default(),
-        &workload,
-        limits,
-        || false,
-        attempt,
-    )
-    .ok()
+    let attempt = |_, script: Script| Tried {
+        turns: script.operations.len() as u64,
+        outcome: fails(&script).map(|suspects| failing(script, suspects, Some(()))),
+    };
+    let mut budget = Budget::new(limits, &whole, &|_| true);
+    let first = failing(whole.clone(), suspects, None);
+    let original = Shrinker::new(first, workload, Box::new(attempt));
+    let best = shrink(original, &mut budget, |_| None);
+
+    let whole = Schedule::from(whole);
+    let is_smallest = best.is_minimal;
+    let (script, ()) = (best.into_smallest()).ok_or(NotShrunk::new(&whole, is_smallest))?;
+    Ok(Shrunk {
+        runs: budget.runs(),
+        is_smallest,
+        ..Shrunk::new(&whole, script.into(), ())
+    })
 }
 
 /// Clients take locks and return them.
@@ -140,12 +166,8 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
         is_whole && operations.contains(&Op::Take(17))
     };
     let workload = AnyWorkload::new(Locks);
-    let attempt = |_, script: &Script| Tried {
-        turns: 1,
-        outcome: fails(script).then_some(()),
-    };
-    let none = Suspects::default();
-    let shrunk = shrink(&script, &none, &workload, LIMITS, || false, attempt);
+    let attempt = |script: &Script| fails(script).then(Suspects::default);
+    let shrunk = shrink_script(script, Suspects::default(), &workload, LIMITS, attempt);
     let smallest = operations_of(&shrunk.unwrap().schedule.operations);
     assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
 }
@@ -192,7 +214,7 @@ fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
 #[test]
 fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
     let shrunk =
-        shrunk(|script| has(script, 5) && (script.operations.len() == 400 || script.seed == 4));
+        shrunk(|script| has(script, 5) && (script.operations.len() > 3 || script.seed == 4));
     let script = shrunk.unwrap().schedule;
     assert_eq!((script.operations.len(), script.seed), (1, 4));
 }
@@ -213,35 +235,57 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
 }
 
 #[test]
-fn a_rare_failure_moves_to_the_start_of_the_run_with_any_number_of_threads() {
-    // The operation needs one before it in each second, as if they decided the fates of its messages.
-    let fails = |script: &Script| {
-        let mut operations = script.operations.iter().enumerate();
-        script.seed == 1
-            && operations
-                .any(|(before, op)| op.value == Edn::Int(40) && op.at <= second(before as u64))
+fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
+    // As with a probe, the reason cites nothing. Any removal from the prefix hides the failure.
+    let is_prefix = |script: &Script| {
+        let prefix = self::script().until(script.time_limit);
+        (&script.operations, &script.faults) == (&prefix.operations, &prefix.faults)
     };
-    let [alone, parallel] = [1, 4].map(|threads| {
-        let shrunk = shrunk_within(Limits { threads, ..LIMITS }, fails).unwrap();
-        (shrunk.schedule, shrunk.runs)
-    });
-    assert!(alone.0.operations.len() <= FEW_PARTS, "{}", alone.0.size());
-    assert_eq!(alone, parallel);
+    let limits = Limits {
+        turns: 1_000,
+        ..LIMITS
+    };
+    let shrunk = shrunk_within(limits, |script| is_prefix(script) && has(script, 100));
+    assert_eq!(shrunk.unwrap().schedule.operations.len(), 102);
 }
 
 #[test]
-fn a_stretch_takes_its_operations_and_faults_with_it_and_shortens_others() {
+fn an_accepted_candidate_is_cut_at_its_violation() {
+    // Without faults, the run fails earlier. No later operation may be tried after that.
+    let sizes = Mutex::new(Vec::new());
+    let attempt = |script: &Script| {
+        let needed = if script.faults.is_empty() { 20 } else { 399 };
+        if script.faults.is_empty() {
+            sizes.lock().unwrap().push(script.operations.len());
+        }
+        has(script, needed).then(|| Suspects {
+            end: Some(second(needed as u64)),
+            ..Suspects::default()
+        })
+    };
     let workload = AnyWorkload::new(Broadcast::default());
-    let shorter = without_stretch(&script(), second(12)..second(33), &workload);
-    assert_eq!(shorter.time_limit, second(479));
-    let next = &shorter.operations[12];
-    assert_eq!((next.at, &next.value), (second(12), &Edn::Int(33)));
-    let faults = shorter.faults[..4].iter();
-    let times = faults.map(|fault| (fault.begin.as_secs(), fault.end.unwrap().as_secs()));
-    assert_eq!(
-        Vec::from_iter(times),
-        [(0, 5), (10, 12), (12, 14), (19, 24)]
-    );
+    let limits = Limits {
+        threads: 1,
+        ..LIMITS
+    };
+    shrink_script(script(), Suspects::default(), &workload, limits, attempt).unwrap();
+    assert_eq!(sizes.into_inner().unwrap()[..2], [400, 21]);
+}
+
+#[test]
+fn a_pass_without_progress_gives_up_long_before_the_limit() {
+    let runs = Mutex::new(0);
+    let limits = Limits {
+        patience: 1_000,
+        ..LIMITS
+    };
+    let shrunk = shrunk_within(limits, |_| {
+        *runs.lock().unwrap() += 1;
+        false
+    });
+    assert!(shrunk.is_none());
+    let runs = runs.into_inner().unwrap();
+    assert!((30..60).contains(&runs), "{runs}");
 }
 
 #[test]
@@ -249,12 +293,12 @@ fn shrinking_finds_nothing_without_removable_parts_or_time() {
     let whole = script();
     assert!(shrunk(|script| *script == whole).is_none());
     let workload = AnyWorkload::new(Broadcast::default());
-    let attempt = |_, _: &Script| Tried {
-        turns: 1,
-        outcome: Some(()),
+    let limits = Limits {
+        time: Duration::ZERO,
+        ..LIMITS
     };
-    let none = Suspects::default();
-    let shrunk = shrink(&whole, &none, &workload, LIMITS, || true, attempt);
+    let attempt = |_: &Script| Some(Suspects::default());
+    let shrunk = shrink_script(whole, Suspects::default(), &workload, limits, attempt);
     let text = shrunk.unwrap_err().to_string();
     assert!(
         text.starts_with("Not shrunk: the search reached its limit"),
@@ -302,32 +346,31 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     }
     // The reason cites a later operation of the same key and client.
     let [needed, cited] = [40, 100].map(|index| whole.operations[index].clone());
-    let suspects = Suspects {
+    let suspects = || Suspects {
         operations: vec![cited.clone()],
         end: Some(cited.at),
         has_probes: true,
     };
     let tried = Mutex::new(Vec::new());
-    let attempt = |_, script: &Script| {
+    let attempt = |script: &Script| {
         let Script {
             operations, faults, ..
         } = script;
         tried.lock().unwrap().push((operations.len(), faults.len()));
         let fails = operations.contains(&needed) && operations.contains(&cited);
-        Tried {
-            turns: 1,
-            outcome: fails.then_some(()),
-        }
+        fails.then(suspects)
     };
     let workload = AnyWorkload::new(glomer_engine::workloads::LinKv::default());
     let limits = Limits {
         threads: 1,
         ..LIMITS
     };
-    let shrunk = shrink(&whole, &suspects, &workload, limits, || false, attempt);
+    let shrunk = shrink_script(whole, suspects(), &workload, limits, attempt);
     assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
-    let sizes = [(0, 0), (1, 14), (101, 11), (21, 11), (4, 11), (4, 0)];
-    assert_eq!(tried.into_inner().unwrap()[..6], sizes);
+    let tried = tried.into_inner().unwrap();
+    assert_eq!(tried[..3], [(0, 0), (1, 14), (101, 11)]);
+    // Nine prefixes pass in between.
+    assert_eq!(tried[12..16], [(1, 11), (21, 11), (4, 11), (4, 0)]);
 }
 
 #[test]

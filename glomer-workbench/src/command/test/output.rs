@@ -15,18 +15,6 @@ use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
-/// Prints the verdict of a run in a line, because storing and shrinking it take time and may fail.
-pub(super) fn announce(tested: &Tested, progress: &Progress) {
-    if let Some(reason) = tested.decisive_reason() {
-        let seed = tested.seed;
-        let verdict = tested.validity();
-        let what = reason.headline();
-        progress.print(&fitted(format!(
-            "The run with seed {seed} is {verdict}: {what}."
-        )));
-    }
-}
-
 /// Prints the verdict of a run and its reasons, before an error ends the command.
 pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
     let seed = tested.seed;

@@ -13,7 +13,7 @@ use glomer_test::internal::case::Case;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::difference::{self, causes_in_process};
-use glomer_test::internal::search::shrink::{Limits, TURNS};
+use glomer_test::internal::search::shrink::{Headway, Limits, TURNS};
 use glomer_test::internal::search::{Nodes, Purpose, locked};
 
 use super::job::{Job, Logs};
@@ -75,6 +75,23 @@ impl Nodes for Job<'_> {
             limits.time = limit;
         }
         Some(limits)
+    }
+
+    fn given(&self) -> Option<Case> {
+        self.schedule_file.is_none().then(|| Case {
+            schedule: None,
+            ..self.case.clone()
+        })
+    }
+
+    fn announce(&self, tested: &Tested) {
+        if let Some(failure) = tested.announcement() {
+            self.progress.print(&fitted(failure));
+        }
+    }
+
+    fn show(&self, headway: Headway) {
+        self.progress.set_activity(headway.to_string());
     }
 
     fn is_interrupted(&self) -> bool {

@@ -18,7 +18,7 @@ use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
 
 use super::job::{Job, Logs};
-use super::output::{announce, print_verdict};
+use super::output::print_verdict;
 use super::processes::remove;
 use crate::command::explain;
 use crate::command::options::SHRINK_LIMIT;
@@ -57,13 +57,9 @@ impl<'a> Saver<'a> {
 impl Observer for Saver<'_> {
     fn ran(&mut self, step: &mut Step) -> io::Result<()> {
         let progress = &self.job.progress;
-        if step.is_shrunk {
-            announce(&step.tested, progress);
-        }
         progress.set_activity("drawing the report");
         let stored = self.job.store(&mut step.tested, step.thread);
         (self.dir, self.difference) = stored.inspect_err(|_| self.stopped(step))?;
-        progress.set_activity("shrinking the run");
         Ok(())
     }
 
