@@ -170,7 +170,7 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
     }
 }
 
-pub(crate) fn latency(distribution: Option<&str>, mean: Duration) -> Latency {
+fn latency(distribution: Option<&str>, mean: Duration) -> Latency {
     match distribution {
         Some("uniform") => Latency::uniform(mean),
         Some("exponential") => Latency::exponential(mean),
@@ -179,7 +179,7 @@ pub(crate) fn latency(distribution: Option<&str>, mean: Duration) -> Latency {
     }
 }
 
-pub(crate) fn topology(name: &str) -> Topology {
+fn topology(name: &str) -> Topology {
     match name.to_lowercase().as_str() {
         "line" => Topology::Line,
         "grid" => Topology::Grid,

@@ -1,5 +1,7 @@
 //! Reads Glomer's sentences and its diagram. The patterns of the sentences are in `phrases.rs`.
 
+use std::path::Path;
+
 use crate::phrases;
 use crate::sandbox::GLOMER;
 
@@ -30,9 +32,11 @@ pub(crate) fn commands(text: &str) -> Vec<&str> {
     text.lines().map(str::trim).filter(is_command).collect()
 }
 
-/// Returns the printed line of Rust.
-pub(crate) fn test_line(text: &str) -> Option<&str> {
-    text[text.find("Test::new(")?..].lines().next()
+/// Returns the printed line of Rust, with the file that the user is told to copy in place of the copy.
+pub(crate) fn test_line(text: &str, folder: &Path) -> Option<String> {
+    let [stored, copy] = fill(phrases::KEEP, text)?;
+    let line = text[text.find("Test::new(")?..].lines().next()?;
+    Some(line.replace(&copy, &folder.join(stored).to_string_lossy()))
 }
 
 /// Returns the variables and the arguments of a printed `cargo test`.

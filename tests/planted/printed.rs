@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, fs};
 
-use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_runtime::sim::secs;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::verdict::Reason;
 use glomer_workbench::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListAppend};
@@ -69,10 +69,17 @@ pub(crate) fn assert_replays_of_command_pass(
 
     // The command prints no test line for the workload of another crate.
     if schedule.workload != "locks" {
-        let printed = line_after(&text, "To repeat it in `cargo test`:");
+        let printed = line_after(&text, "tests/failure.json:");
+        let copied = line_after(&text, "To keep it as a test, copy ");
+        let file = dir.path().join(copied.split(' ').next().unwrap());
         let first = kind_of_failure(name, test.clone().schedule(schedule.clone()));
-        assert_eq!(kind_of_failure(name, parse(printed)), first, "{printed}");
-        parse(printed).run_programs(node(name, true)).assert_valid();
+        assert_eq!(
+            kind_of_failure(name, parse(printed, &file)),
+            first,
+            "{printed}"
+        );
+        let kept = parse(printed, &file).seeds(0..10);
+        kept.run_programs(node(name, true)).assert_valid();
     }
 }
 
@@ -83,15 +90,10 @@ fn kind_of_failure(name: &'static str, test: Test) -> String {
     reason.map_or_else(|| panic!("{name}: {tests}"), Reason::kind)
 }
 
-/// Returns the test that a printed line of Rust builds, since a compiler would take seconds for each.
-///
-/// # Panics
-/// If the line has a call that this function does not know.
-fn parse(line: &str) -> Test {
-    let calls = within(line, "Test::new(", ").run::<State>().assert_valid();");
-    let (calls, file) = calls.split_once(").schedule_file(").expect(line);
-    let mut calls = calls.split(").");
-    let test = match calls.next().expect(line) {
+/// Returns the test that a printed line of Rust builds for a file, since a compiler would take seconds for each.
+fn parse(line: &str, file: &Path) -> Test {
+    let end = r#").regression("tests/failure.json").run::<State>().assert_valid();"#;
+    let test = match within(line, "Test::new(", end) {
         "workloads::Broadcast::default()" => Test::new(Broadcast::default()),
         "workloads::GCounter" => Test::new(GCounter),
         "workloads::GSet::default()" => Test::new(GSet::default()),
@@ -100,23 +102,7 @@ fn parse(line: &str) -> Test {
         "workloads::TxnListAppend::default()" => Test::new(TxnListAppend::default()),
         other => panic!("unknown workload {other} in {line}"),
     };
-    let duration = |code| {
-        let seconds = within(code, "Duration::from_secs_f64(", ")");
-        Duration::from_secs_f64(seconds.parse().unwrap())
-    };
-    let test = calls.fold(test, |test, call| match call.split_once('(') {
-        Some(("latency", code)) => {
-            let mean = within(code, "Latency::exponential(ms(", "))");
-            test.latency(Latency::exponential(ms(mean.parse().unwrap())))
-        }
-        Some(("turn_latency", code)) => test.turn_latency(duration(code)),
-        Some(("recovery_time", code)) => test.recovery_time(duration(code)),
-        Some(("disk_latency", "Latency::constant(ms(0))")) => {
-            test.disk_latency(Latency::constant(ms(0)))
-        }
-        _ => panic!("unknown call {call} in {line}"),
-    });
-    test.schedule_file(serde_json::from_str::<String>(file).unwrap())
+    test.regression(file)
 }
 
 /// Returns a text without its known start and end.

@@ -38,3 +38,47 @@ fn a_failure_that_the_probes_alone_show_needs_no_replay_of_the_whole_run() {
         "{shrinking} transactions, for a run of about 1,000"
     );
 }
+
+/// Loses the values that it gets 1.5 s or more after its start.
+const FORGETS_LATE_VALUES: &str = r#"
+values = []
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "init":
+        start = time.monotonic()
+    if body["type"] == "add" and time.monotonic() - start < 1.5:
+        values.append(body["element"])
+    if body["type"] == "read":
+        reply["value"] = values
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": reply}), flush=True)
+"#;
+
+#[test]
+fn a_replay_is_exact_and_says_so_and_with_runs_it_also_tries_stretched_times() {
+    if !glomer_test_machine::has_tracer() {
+        return;
+    }
+    let sandbox = Sandbox::new();
+    sandbox.script(&format!(
+        "#!/usr/bin/env python3\nimport json, sys, time{FORGETS_LATE_VALUES}"
+    ));
+    let schedule = r#"{"shrunk": true, "workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1,
+        "time-limit": 1.1, "arguments": ["--clock", "virtual", "--probes", "false"],
+        "operations": [{"thread": 0, "at": 1.0, "f": "add", "value": "1"}], "faults": []}"#;
+    fs::write(sandbox.0.path().join("lost.json"), schedule).unwrap();
+    let replay = |options: &str| {
+        let words = "test --bin node.py --schedule lost.json".split(' ');
+        sandbox.glomer(&Vec::from_iter(words.chain(options.split_whitespace())))
+    };
+
+    for options in ["", "--seed 2", "--seed 3"] {
+        let (code, text) = replay(options);
+        assert!(code == Some(0) && text.contains("add --runs 200"), "{text}");
+    }
+    let (code, text) = replay("--runs 8");
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("(times stretched by "), "{text}");
+    assert!(!text.contains("add --runs"), "{text}");
+}

@@ -1,12 +1,12 @@
-//! Reads and writes setting values, as strings and as Rust code. The command line and stored files
-//! share the parsers, so an untrusted file is held to the same limits as the options.
+//! Reads and writes setting values. The command line and stored files share the parsers,
+//! so an untrusted file is held to the same limits as the options.
 
 #![allow(
     missing_docs,
     reason = "the table of settings shows what each form is for"
 )]
 
-use std::fmt::{Debug, Display};
+use std::fmt::Display;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -14,10 +14,9 @@ use clap::ValueEnum;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::{self, Faults};
 use glomer_engine::internal::limits::{LONGEST, MAX_KEYS, MAX_NODES, MAX_TXN_LENGTH};
-use glomer_engine::workloads::Topology;
 use glomer_runtime::sim::Latency;
 
-use super::{Case, DeliveryOrder, LatencyDist};
+use super::LatencyDist;
 
 /// How to read and write a value.
 #[derive(Debug)]
@@ -26,8 +25,6 @@ pub struct Form<T> {
     pub read: fn(&str) -> Result<T, String>,
     /// Writes the value of an option.
     pub(super) text: fn(&T) -> String,
-    /// Writes the argument of a method of `Test`.
-    pub(super) code: fn(&T, &Case) -> Option<String>,
 }
 
 pub const NODE_COUNT: Form<usize> = literal(|text| positive_up_to(text, MAX_NODES));
@@ -38,41 +35,24 @@ pub const RATE: Form<f64> = literal(not_negative);
 pub const PROBABILITY: Form<f64> = literal(|text| up_to(text, 1.0));
 pub(super) const BOOL: Form<bool> = literal(parse);
 
-pub(super) const FLAG: Form<bool> = Form {
-    code: |is_on, _| is_on.then(String::new),
-    ..BOOL
-};
-
-pub(super) const COMMAND_FLAG: Form<bool> = Form {
-    code: |_, _| None,
-    ..BOOL
-};
-
 pub const SECONDS: Form<Duration> = Form {
     read: |text| not_negative(text).map(duration),
     text: |time| seconds(*time).to_string(),
-    code: |time, _| Some(duration_code(*time)),
 };
 
 pub const INTERVAL: Form<Duration> = Form {
     read: |text| number(text, |value| value > 0.0, "a number above 0").map(duration),
     // The nemesis waits at least this long.
     text: |time| seconds(*time).max(0.001).to_string(),
-    ..SECONDS
 };
 
 pub const MILLIS: Form<Duration> = Form {
     read: |text| Ok(duration(not_negative(text)? / 1e3)),
     text: |time| millis(*time).to_string(),
-    ..SECONDS
 };
 
 pub const LATENCY: Form<Duration> = Form {
     read: |text| Ok(duration(up_to(text, u32::MAX.into())? / 1e3)),
-    code: |mean, case| {
-        let dist = case.latency_dist.unwrap_or(LatencyDist::Constant);
-        Some(latency_code(dist.around(*mean)))
-    },
     ..MILLIS
 };
 
@@ -82,28 +62,11 @@ pub(super) const SHAPED_LATENCY: Form<Latency> = Form {
         Ok((listed::<LatencyDist>().read)(dist)?.around((MILLIS.read)(mean)?))
     },
     text: |latency| format!("{}:{}", latency.shape(), millis(latency.mean())),
-    code: |latency, _| Some(latency_code(*latency)),
-};
-
-pub(super) const DELIVERY: Form<DeliveryOrder> = Form {
-    code: |order, _| (*order == DeliveryOrder::InTurn).then(|| "Delivery::InTurn".to_owned()),
-    ..listed()
-};
-
-pub(super) const TOPOLOGY: Form<Topology> = Form {
-    code: |topology, _| Some(format!("Topology::{topology:?}")),
-    ..listed()
 };
 
 pub(super) const NAMES: Form<Vec<String>> = Form {
     read: |text| text.split(',').map(parse).collect(),
     text: |names| names.join(","),
-    code: |_, _| None,
-};
-
-pub(super) const CLIENT_NODES: Form<Vec<String>> = Form {
-    code: |names, _| Some(format!("{names:?}")),
-    ..NAMES
 };
 
 pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
@@ -114,13 +77,6 @@ pub(super) const MODELS: Form<Vec<ConsistencyModel>> = Form {
             .collect()
     },
     text: |models| Vec::from_iter(models.iter().map(|model| model.name())).join(","),
-    code: |models, _| {
-        let each: Vec<String> = models
-            .iter()
-            .map(|model| parsing_code(model.name()))
-            .collect();
-        Some(format!("[{}]", each.join(", ")))
-    },
 };
 
 pub(super) const FAULTS: Form<Faults> = Form {
@@ -129,15 +85,13 @@ pub(super) const FAULTS: Form<Faults> = Form {
         Ok(sets?.iter().flat_map(Faults::iter).cloned().collect())
     },
     text: |faults| faults.words().join(","),
-    code: |_, _| None,
 };
 
-/// Returns the form of a value that Rust writes as a literal.
-const fn literal<T: Display + Debug>(read: fn(&str) -> Result<T, String>) -> Form<T> {
+/// Returns the form of a value that `Display` writes.
+const fn literal<T: Display>(read: fn(&str) -> Result<T, String>) -> Form<T> {
     Form {
         read,
         text: T::to_string,
-        code: |value, _| Some(format!("{value:?}")),
     }
 }
 
@@ -145,7 +99,6 @@ pub(super) const fn parsed<T: FromStr<Err: Display> + Display>() -> Form<T> {
     Form {
         read: parse,
         text: T::to_string,
-        code: |value, _| Some(parsing_code(&value.to_string())),
     }
 }
 
@@ -159,7 +112,6 @@ pub(super) const fn listed<T: ValueEnum>() -> Form<T> {
                 .get_name()
                 .to_owned()
         },
-        code: |_, _| None,
     }
 }
 
@@ -219,22 +171,4 @@ pub fn seconds(time: Duration) -> f64 {
 /// Converts a duration to milliseconds in the same way.
 pub fn millis(time: Duration) -> f64 {
     time.as_nanos() as f64 / 1e6
-}
-
-fn duration_code(time: Duration) -> String {
-    format!("Duration::from_secs_f64({:?})", seconds(time))
-}
-
-fn latency_code(latency: Latency) -> String {
-    let mean = millis(latency.mean());
-    let shape = latency.shape();
-    if mean.fract() == 0.0 {
-        format!("Latency::{shape}(ms({mean}))")
-    } else {
-        format!("Latency::{shape}({})", duration_code(latency.mean()))
-    }
-}
-
-fn parsing_code(value: &str) -> String {
-    format!("{value:?}.parse().unwrap()")
 }

@@ -6,6 +6,7 @@
 mod draw;
 pub mod forms;
 mod ignored;
+mod neighbours;
 mod plan;
 mod print;
 pub mod rules;
@@ -29,6 +30,7 @@ use self::rules::Rules;
 use self::table::{Entry, InReplay, table};
 
 pub use self::forms::{duration, millis, seconds};
+pub use self::neighbours::NEIGHBOURS;
 pub use self::print::{Style, option};
 pub use self::stored::options_in;
 pub use self::values::*;
@@ -71,16 +73,16 @@ table! {
     // text, what a replay does with it, and how it changes the plan. A row sees the changes of those above it.
     nodes: Vec<String>, NAMES, Size, |plan, value| plan.setting.nodes = value;
     node_count: usize, NODE_COUNT, Size, |plan, value| plan.setting.nodes = numbered_nodes(0..value);
-    client_nodes: Vec<String>, CLIENT_NODES, Applies, |plan, value| plan.setting.named_client_nodes = Some(value);
+    client_nodes: Vec<String>, NAMES, Applies, |plan, value| plan.setting.named_client_nodes = Some(value);
     concurrency: Concurrency, parsed(), Size, |plan, value| plan.setting.concurrency = value.total(plan.setting.client_nodes().len());
     time_limit: Duration, SECONDS, Size, |plan, value| plan.time_limit = value;
 
     latency: Duration, LATENCY, Applies, |plan, value| (plan.latency, plan.setting.latency) = (Latency::constant(value), value);
     latency_dist: LatencyDist, listed(), Applies, |plan, value| plan.latency = value.around(plan.latency.mean());
-    delivery: DeliveryOrder, DELIVERY, Applies, |plan, value| plan.delivery = value.into();
+    delivery: DeliveryOrder, listed(), Applies, |plan, value| plan.delivery = value.into();
     links: LinkKind, parsed(), Applies, |plan, value| plan.setting.links = value;
     clock: ClockKind, listed(), Applies;
-    traced: bool, COMMAND_FLAG, Applies;
+    traced: bool, BOOL, Applies;
     turn_latency: Duration, MILLIS, Applies;
 
     nemesis: Faults, FAULTS, FaultKinds, |plan, value| plan.faults = value;
@@ -94,13 +96,13 @@ table! {
     key_count: usize, KEY_COUNT, Operations, |plan, value| plan.setting.key_count = Some(value);
     max_txn_length: usize, TXN_LENGTH, Operations, |plan, value| plan.setting.max_txn_length = value;
     max_writes_per_key: u64, POSITIVE, Operations, |plan, value| plan.setting.max_writes_per_key = value;
-    topology: Topology, TOPOLOGY, Applies, |plan, value| plan.setting.topology = value;
+    topology: Topology, listed(), Applies, |plan, value| plan.setting.topology = value;
 
     probes: bool, BOOL, Applies, |plan, value| plan.setting.asks = if value { Asks::Probes } else { Asks::Nothing };
     init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
     recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
-    require_progress: bool, FLAG, Applies, |plan, value| plan.setting.requires_progress = value;
-    require_failover: bool, FLAG, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_progress |= value };
+    require_progress: bool, BOOL, Applies, |plan, value| plan.setting.requires_progress = value;
+    require_failover: bool, BOOL, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_progress |= value };
     consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, value| plan.setting.consistency_models = value;
     availability: Availability, parsed(), Applies;
 

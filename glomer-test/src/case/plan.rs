@@ -24,7 +24,7 @@ impl Case {
         let case = if draws {
             self.draw(workload, seed)
         } else {
-            self.clone()
+            self.neighbour(seed)?
         };
         let plan = case.plan(workload, seed)?;
         Ok((case, plan))

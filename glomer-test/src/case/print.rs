@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use glomer_engine::faults::LinkKind;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::{Duplicate, Fault, LinkKind, Loss};
 use glomer_engine::internal::AnyWorkload;
 use glomer_runtime::internal::quoted;
-use glomer_runtime::sim::{Delivery, Latency};
+use glomer_runtime::sim::Delivery;
 
 use super::{Case, InReplay, millis, seconds};
 
@@ -87,11 +87,10 @@ impl Case {
             .collect()
     }
 
-    /// Returns the line of Rust that replays a schedule, for a node with the state type `State`.
-    /// Returns `None` for a custom workload, whatever its name, and for a fault that needs the tracer.
-    ///
-    /// The disks of processes take no virtual time, so those of the test must not either.
-    pub fn as_test(&self, workload: &AnyWorkload, schedule: &Path) -> Option<String> {
+    /// Returns the line of Rust that keeps a failure as a test, for a node with the state type `State` and a copy
+    /// of the schedule in `file`. Returns `None` for a custom workload, whatever its name, and for a fault that
+    /// needs the tracer.
+    pub fn as_test(&self, workload: &AnyWorkload, file: &Path) -> Option<String> {
         let workload = match workload.name() {
             _ if workload.is_custom() || self.faults().any(|fault| fault.needs_tracer()) => {
                 return None;
@@ -108,30 +107,8 @@ impl Case {
             "txn-rw-register" => "TxnRwRegister::default()",
             _ => return None,
         };
-        let case = Case {
-            disk_latency: Some(Latency::default()),
-            // The faults of the schedule have their probabilities.
-            p_loss: if self.has_fault(Loss.name()) {
-                None
-            } else {
-                self.p_loss
-            },
-            p_duplicate: if self.has_fault(Duplicate.name()) {
-                None
-            } else {
-                self.p_duplicate
-            },
-            ..self.clone()
-        };
-        let calls = case
-            .entries()
-            .into_iter()
-            .filter(|entry| entry.in_replay == InReplay::Applies);
-        let calls: String = calls
-            .filter_map(|entry| Some(format!(".{}({})", entry.name, entry.code?)))
-            .collect();
         Some(format!(
-            "Test::new(workloads::{workload}){calls}.schedule_file({schedule:?}).run::<State>().assert_valid();"
+            "Test::new(workloads::{workload}).regression({file:?}).run::<State>().assert_valid();"
         ))
     }
 

@@ -18,6 +18,8 @@ pub struct Rules {
     pub tolerates_unknown: bool,
     /// Whether the seed chose the latency, so that the user expects no reply in time.
     pub drew_latency: bool,
+    /// Whether the run is one of a regression test, whose other seeds also stretch the times of the schedule.
+    pub tries_neighbours: bool,
 }
 
 /// The purpose of a run, which decides its verdict if the checks had too little to examine.

@@ -22,8 +22,6 @@ pub(super) struct Entry {
     pub(super) name: &'static str,
     /// Value of the option.
     pub(super) text: String,
-    /// Argument of the method of `Test`; `None` if a test cannot or need not call it.
-    pub(super) code: Option<String>,
     pub(super) in_replay: InReplay,
 }
 
@@ -66,7 +64,6 @@ macro_rules! table {
                 let entries = [$(self.$name.as_ref().map(|value| Entry {
                     name: stringify!($name),
                     text: ($form.text)(value),
-                    code: ($form.code)(value, self),
                     in_replay: InReplay::$in_replay,
                 })),*];
                 entries.into_iter().flatten().collect()

@@ -205,7 +205,13 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
 fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight {
     let is_alone = rules.role == Role::Alone;
     let inconclusive = match rules.role {
-        Role::Replay if passes_as_replay(answers, rules, is_stuck) => Weight::Caveat,
+        Role::Replay if passes_as_replay(answers, rules, is_stuck) => {
+            if rests_on_probes(answers, rules) {
+                Weight::Nothing
+            } else {
+                Weight::Caveat
+            }
+        }
         _ => Weight::Inconclusive,
     };
     match kind {
@@ -270,6 +276,13 @@ fn passes_as_replay(answers: &Answers, rules: Rules, is_stuck: bool) -> bool {
         Probes::Absent => is_small && !is_mute(answers, is_stuck),
         Probes::Failed => false,
     }
+}
+
+/// Returns whether a replay passes without a caveat, because its probes have examined the nodes. A smallest run may
+/// have no other operations. In a regression test, the faults often make correct nodes refuse the few that it has.
+fn rests_on_probes(answers: &Answers, rules: Rules) -> bool {
+    let lacks_only_operations = rules.is_shrunk && answers.missing.is_none();
+    answers.probes == Probes::Passed && (lacks_only_operations || rules.tries_neighbours)
 }
 
 /// Returns whether the nodes answered nothing, and have no excuse. Nodes that do nothing must not pass a replay.

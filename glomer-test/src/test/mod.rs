@@ -12,7 +12,7 @@ mod stored_cluster;
 pub(crate) mod stored_run;
 
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -98,6 +98,8 @@ pub struct Test {
     /// The cases of `sometimes` that no run has to reach.
     optional_cases: Vec<String>,
     seeds: Option<Vec<u64>>,
+    /// The file of the case's schedule.
+    schedule_file: Option<PathBuf>,
     /// The shrinking budget, as a time that is converted to node turns.
     shrink_limit: Duration,
     checks: Vec<RunCheck>,
@@ -145,6 +147,7 @@ impl Test {
             defaults: Case::default(),
             optional_cases: Vec::new(),
             seeds: None,
+            schedule_file: None,
             shrink_limit: USUAL_LIMIT,
             checks: Vec::new(),
             invariants: Vec::new(),
@@ -375,24 +378,61 @@ impl Test {
     /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
     /// It fails if a function works neither in the run nor in its probes.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
-        self.case.schedule = Some(Arc::new(schedule));
+        if self.case.schedule.replace(Arc::new(schedule)).is_some() {
+            let warning = "a later schedule replaced an earlier one; write one test for each";
+            self.replaced.push(warning.to_owned());
+        }
+        self.case.rules.tries_neighbours = false;
+        self.schedule_file = None;
         self
     }
 
-    /// Replays the `schedule.json` of a run, as [`schedule`](Test::schedule) does. For a failing node in
-    /// Rust, `glomer test` prints the line of code that does so.
+    /// Replays the `schedule.json` of a run, as [`schedule`](Test::schedule) does. To keep a failure as a test, use
+    /// [`regression`](Test::regression).
     ///
     /// # Panics
     /// If the file cannot be read or is not a schedule.
     #[track_caller]
     pub fn schedule_file(mut self, file: impl AsRef<Path>) -> Test {
-        match StoredSchedule::open(file.as_ref()) {
+        let file = file.as_ref();
+        match StoredSchedule::open(file) {
             Ok(stored) => {
                 self.case.rules.is_shrunk = stored.is_shrunk;
-                self.schedule(stored.schedule)
+                Test {
+                    schedule_file: Some(file.to_owned()),
+                    ..self.schedule(stored.schedule)
+                }
             }
             Err(error) => panic!("{error}"),
         }
+    }
+
+    /// Keeps a failure as a test. Replays the `schedule.json` of its run, and then the neighbours of that run.
+    ///
+    /// A single replay is brittle: any edit of a node may shift its timers, and so hide the bug. A neighbour has
+    /// the same operations and faults with another seed, and most neighbours stretch all times by a factor of up
+    /// to 3. Default: 200 runs; [`seeds`](Test::seeds) chooses other neighbours.
+    ///
+    /// The file has the settings of the run, but not the code of its test. So keep invariants and custom faults.
+    /// `cargo test` resolves a relative path from the folder of your `Cargo.toml`.
+    ///
+    /// ```no_run
+    /// # use glomer_test::{Test, workloads};
+    /// # #[derive(Default)]
+    /// # struct State;
+    /// Test::new(workloads::Broadcast::default())
+    ///     .regression("tests/lost.json")
+    ///     .run::<State>()
+    ///     .assert_valid();
+    /// ```
+    ///
+    /// # Panics
+    /// If the file cannot be read or is not a schedule. The run panics if the schedule has another workload.
+    #[track_caller]
+    pub fn regression(self, file: impl AsRef<Path>) -> Test {
+        let mut test = self.schedule_file(file);
+        test.case.rules.tries_neighbours = true;
+        test
     }
 
     /// Limits the search for the smallest run that fails in the same way. Default: 30 s. A limit of

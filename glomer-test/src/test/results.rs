@@ -39,6 +39,9 @@ const WHOLE_REASONS: usize = 26;
 /// Minimum number of rows of longer reasons.
 const LEAST_REASONS: usize = 12;
 
+const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to try its neighbours, replace \
+    `schedule_file` with `regression`";
+
 /// The results of a [`Test`](super::Test).
 #[must_use = "call `assert_valid` to check the verdicts"]
 pub struct Tests {
@@ -48,6 +51,8 @@ pub struct Tests {
     pub(super) warnings: Vec<String>,
     /// What the runs cover, if the test tried all runs with some deviations.
     pub(super) coverage: Option<String>,
+    /// Whether the test replays a file once, as it is.
+    pub(super) is_single_replay: bool,
     pub(super) refused: Option<Box<Tested>>,
     /// The settings that the seed of the refused run drew.
     pub(super) drawn: Vec<String>,
@@ -120,6 +125,9 @@ impl Tests {
                     "The test fails because {shortfall}.\n{self}\n{}",
                     self.evidence()
                 ));
+            }
+            if self.is_single_replay {
+                warn(SINGLE_REPLAY);
             }
             eprintln!("{}", self.evidence());
             return;

@@ -18,6 +18,9 @@ use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, millis, numbered_nodes
 use crate::search::summary::Summary;
 use crate::search::{Search, Step, Threads};
 
+/// Default number of runs of a search.
+const SEEDS: u64 = 100;
+
 impl Test {
     /// Runs nodes whose handlers have the state type `S`. The state starts with its default value.
     #[track_caller]
@@ -46,7 +49,10 @@ impl Test {
     pub(crate) fn run_each<'a>(&'a self, programs: NewPrograms<'a>) -> Tests {
         match self.run_all(programs) {
             Ok(tests) => tests,
-            Err(error) if self.case.schedule.is_some() => panic!("invalid schedule: {error}"),
+            Err(error) if self.case.schedule.is_some() => match &self.schedule_file {
+                Some(file) => panic!("invalid schedule: {}: {error}", file.display()),
+                None => panic!("invalid schedule: {error}"),
+            },
             Err(error) => panic!("{} cannot run with this setting: {error}", self.workload),
         }
     }
@@ -54,6 +60,12 @@ impl Test {
     #[track_caller]
     fn run_all<'a>(&'a self, programs: NewPrograms<'a>) -> Result<Tests, String> {
         let (mut case, of_schedule) = self.whole_case()?;
+        if case.rules.tries_neighbours && self.deviations.is_some() {
+            return Err(
+                "`exhaustive` tries no neighbours; replace `regression` with `schedule_file`"
+                    .to_owned(),
+            );
+        }
         let plan = case.plan(&self.workload, 0)?;
         // A simulated disk drops unsynced writes without the tracer.
         let mut faults = plan.faults.iter();
@@ -77,11 +89,7 @@ impl Test {
                     .fold(Schedule::clone(schedule), Schedule::with_message),
             );
         }
-        let seeds: Vec<u64> = match (&self.seeds, &case.schedule) {
-            (Some(seeds), _) => seeds.clone(),
-            (None, Some(schedule)) => vec![schedule.seed],
-            (None, None) => (0..100).collect(),
-        };
+        let seeds = self.all_seeds();
         let nodes = InProcess {
             test: self,
             programs,
@@ -99,7 +107,27 @@ impl Test {
             None => self.search(&nodes, &case, seeds)?,
         };
         tests.warnings.splice(0..0, warnings);
+        tests.is_single_replay = self.schedule_file.is_some()
+            && !self.case.rules.tries_neighbours
+            && self.seeds.is_none()
+            && self.deviations.is_none()
+            && nodes.changes.is_empty();
         Ok(tests)
+    }
+
+    fn all_seeds(&self) -> Vec<u64> {
+        let given = self.seeds.clone();
+        match &self.case.schedule {
+            None => given.unwrap_or_else(|| (0..SEEDS).collect()),
+            Some(schedule) if self.case.rules.tries_neighbours => {
+                let later = (1..NEIGHBOURS).map(|number| schedule.seed.wrapping_add(number));
+                let mut seeds = given.unwrap_or_else(|| later.collect());
+                seeds.retain(|seed| *seed != schedule.seed);
+                seeds.insert(0, schedule.seed);
+                seeds
+            }
+            Some(schedule) => given.unwrap_or_else(|| vec![schedule.seed]),
+        }
     }
 
     /// Returns the case with the settings of its schedule and with the defaults of a test, and the warnings about
@@ -112,6 +140,10 @@ impl Test {
             let plan = case.unchecked_plan(&self.workload, 0);
             case = case.replaying(Arc::clone(schedule), recorded.clone());
             case.rules.role = Role::Replay;
+            // The disks of processes take no virtual time.
+            if case.rules.tries_neighbours && !recorded.program.is_empty() {
+                case.disk_latency.get_or_insert(Latency::default());
+            }
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
             warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls));
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
@@ -121,7 +153,7 @@ impl Test {
                     chosen.is_none_or(|seed| seed == schedule.seed),
                 ),
             };
-            if !has_seed {
+            if !has_seed && !case.rules.tries_neighbours {
                 let seed = schedule.seed;
                 warnings.push(format!("{source} replaces the seed {seed} of the schedule, so its failure may not recur"));
             }
@@ -222,6 +254,7 @@ impl Test {
             warnings: unrepeatable.chain(tolerated).collect(),
             summary,
             coverage: None,
+            is_single_replay: false,
             refused: refused.map(Box::new),
             drawn: Vec::new(),
             shrunk: shrunk.flatten().map(Box::new),

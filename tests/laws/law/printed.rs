@@ -43,10 +43,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
             tally.check(Check::CommandPassesAfterFix, passes, || show(&fixed));
         }
     }
-    if let Some(line) = terminal::test_line(&outcome.text)
+    if let Some(line) = terminal::test_line(&outcome.text, sandbox.path())
         && case.node.source == Source::Planted
     {
-        let variables = format!("{NO_SHRINKING} {}={}", child::LINE, quoted(line));
+        let variables = format!("{NO_SHRINKING} {}={}", child::LINE, quoted(&line));
         let again = sandbox.run_test(&variables);
         tally.check(Check::LineRepeats, repeats(trial, &again), || show(&again));
         if let Some(fix) = &fix {

@@ -13,6 +13,7 @@ mod links;
 mod looking;
 mod power_loss;
 mod progress;
+mod regression;
 mod repeats;
 mod replies;
 mod retries;

@@ -160,6 +160,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         (None, true) => Role::Search,
         (None, false) => Role::Alone,
     };
+    case.rules.tries_neighbours = case.rules.role == Role::Replay && selection.is_series();
     given.rules = case.rules;
     let plan = fit::checked_plan(&case, workload, file)?;
     if selection.jobs.is_some() && !case.is_virtual() {

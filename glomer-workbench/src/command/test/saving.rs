@@ -29,6 +29,9 @@ use crate::drivers::{NodeKind, node_names};
 use crate::report::store::RunDir;
 use crate::report::{self, compare};
 
+/// The file that the printed test replays.
+const KEPT: &str = "tests/failure.json";
+
 /// Stores the runs of a search, and remembers the last one.
 pub(crate) struct Saver<'a> {
     pub(crate) job: &'a Job<'a>,
@@ -190,12 +193,13 @@ impl Job<'_> {
         if let NodeKind::Processes(launch) = self.nodes
             && is_built_by_cargo(&launch.program)
             && self.case.state_checks().next().is_none()
-            && let Some(test) = tested
-                .case
-                .to_record(&tested.plan)
-                .as_test(&self.workload, &small.join(SCHEDULE).canonicalize()?)
+            && let Some(test) = tested.case.as_test(&self.workload, Path::new(KEPT))
         {
-            text += &format!("\nTo repeat it in `cargo test`:\n  {test}");
+            let schedule = small.join(SCHEDULE);
+            text += &format!(
+                "\nTo keep it as a test, copy {} to {KEPT}:\n  {test}",
+                schedule.display()
+            );
         }
         Ok(text)
     }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use glomer_test::internal::case::NEIGHBOURS;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::search::summary::Summary;
 use glomer_test::internal::search::{Observer, Step};
@@ -43,6 +44,13 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     }
     if summary.total() > 1 && summary.ending() == Ending::Valid {
         print_error(&summary.evidence());
+    }
+    let is_single_replay =
+        job.schedule_file.is_some() && !selection.is_series() && job.case.what_if.is_empty();
+    if is_single_replay && job.case.is_virtual() && summary.ending() == Ending::Valid {
+        print_error(&format!(
+            "One replay may pass with the bug still there. To try its neighbours, add --runs {NEIGHBOURS}."
+        ));
     }
     if let Some(note) = summary.untested_syncs() {
         print_error(&note);

@@ -1,0 +1,157 @@
+//! A failure stays a test, even after an edit that fixes nothing.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Program, ms, secs};
+use glomer_test::faults::Partition;
+use glomer_test::verdict::Validity;
+use glomer_test::workloads::{Broadcast as Workload, Echo};
+use glomer_test::{Test, Tests};
+use serde_json::json;
+use tempfile::NamedTempFile;
+
+/// Resends each value every 100 ms, but only for some time.
+#[derive(Debug)]
+struct Resender {
+    patience: Duration,
+    values: BTreeSet<u64>,
+    /// The values of its own clients, with the time at which it gives them up.
+    pending: Vec<(u64, Duration)>,
+}
+
+#[handlers]
+impl Resender {
+    #[handler("topology")]
+    fn topology(&self) {}
+
+    #[handler("broadcast")]
+    fn broadcast(&mut self, cx: &Context, message: u64) {
+        self.values.insert(message);
+        self.pending.push((message, cx.now() + self.patience));
+    }
+
+    #[handler("read", reply = "messages")]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.values
+    }
+
+    #[handler("learn")]
+    fn learn(&mut self, value: u64) {
+        self.values.insert(value);
+    }
+
+    #[every("100ms")]
+    fn resend(&mut self, cx: &Context) {
+        self.pending.retain(|(_, until)| cx.now() < *until);
+        for (value, _) in &self.pending {
+            for peer in cx.peers() {
+                cx.send(peer, Learn { value: *value });
+            }
+        }
+    }
+}
+
+fn run(test: Test, patience: Duration) -> Tests {
+    test.run_programs(move |_| {
+        Program::with(move |_| Resender {
+            patience,
+            values: BTreeSet::new(),
+            pending: Vec::new(),
+        })
+    })
+}
+
+fn file(text: &str) -> NamedTempFile {
+    let file = NamedTempFile::new().unwrap();
+    fs::write(&file, text).unwrap();
+    file
+}
+
+/// One value, and a partition of 1 s.
+fn lost() -> NamedTempFile {
+    let schedule = json!({
+        "shrunk": true, "workload": "broadcast", "seed": 7, "nodes": ["n0", "n1"], "concurrency": 2,
+        "time-limit": 1.2, "arguments": ["--latency", "5", "--recovery-time", "1"],
+        "operations": [{"thread": 0, "at": 0.1, "f": "broadcast", "value": "1"}],
+        "faults": [{
+            "fault": "partition", "value": "nil", "begin": 0.0, "end": 1.0,
+            "effects": [{"partition": {"n0": ["n1"], "n1": ["n0"]}}],
+        }],
+    });
+    file(&schedule.to_string())
+}
+
+fn broadcast() -> Test {
+    Test::new(Workload::default()).shrink(Duration::ZERO)
+}
+
+#[test]
+fn the_recorded_run_comes_first_and_has_the_settings_of_its_file() {
+    let tests = run(broadcast().regression(lost()).seeds(0..3), ms(600));
+    let refused = tests.refused().unwrap();
+    assert_eq!(refused.seed, 7);
+    assert_eq!(refused.run.schedule.time_limit, ms(1_200));
+    assert_eq!(refused.plan.latency.mean(), ms(5));
+    assert_eq!(tests.warnings(), [""; 0]);
+}
+
+#[test]
+fn a_doubled_timeout_passes_one_replay_and_other_seeds_but_not_a_regression_test() {
+    let file = lost();
+    let replay = broadcast().schedule_file(&file).seeds(0..20);
+    run(replay, ms(1_200)).assert_valid();
+
+    let tests = run(broadcast().regression(&file), ms(1_200));
+    let refused = tests.refused().unwrap();
+    assert_eq!(refused.validity(), Validity::False);
+    assert!(refused.run.schedule.time_limit > ms(1_200));
+
+    // The seed of a neighbour is enough to reproduce it.
+    let again = broadcast().regression(&file).seeds([refused.seed]);
+    let again = run(again, ms(1_200));
+    assert_eq!(again.refused().unwrap().run.schedule, refused.run.schedule);
+}
+
+#[test]
+fn the_fixed_node_passes_all_neighbours_without_a_warning() {
+    let tests = run(broadcast().regression(lost()), secs(4));
+    assert_eq!(tests.count(Validity::True), 200);
+    assert_eq!(tests.warnings(), [""; 0]);
+}
+
+#[test]
+fn a_bug_that_the_probes_alone_show_passes_plainly_once_it_is_fixed() {
+    let search = Test::new(Workload::default()).nodes(2).require_progress();
+    let tests = run(search.rate(0.0).nemesis(Partition), Duration::ZERO);
+    let schedule = &tests.smallest().unwrap().schedule;
+    assert_eq!(schedule.size(), "0 operations, 0 faults");
+
+    let text = schedule.to_json().unwrap();
+    let file = file(&text.replacen('{', r#"{"shrunk": true,"#, 1));
+    let replay = broadcast().schedule_file(&file);
+    assert!(run(replay.clone(), Duration::ZERO).refused().is_some());
+    let fixed = run(replay, secs(4));
+    assert_eq!(fixed.count(Validity::True), 1);
+    assert_eq!(fixed.warnings(), [""; 0]);
+}
+
+#[test]
+fn a_wrong_file_is_refused_with_its_name_and_the_cause() {
+    let damaged = file(r#"{"workload": "broadcast", "#);
+    let of_broadcast = lost();
+    for (path, cause) in [
+        ("tests/no-such.json".as_ref(), "No such file"),
+        (damaged.path(), "EOF while parsing"),
+        (of_broadcast.path(), "for workload broadcast, not echo"),
+    ] {
+        let test = || run(Test::new(Echo).regression(path), Duration::ZERO);
+        let panic = catch_unwind(AssertUnwindSafe(test)).unwrap_err();
+        let text = panic.downcast::<String>().unwrap();
+        assert!(text.contains(path.to_str().unwrap()), "{text}");
+        assert!(text.contains(cause), "{text}");
+    }
+}
