@@ -65,7 +65,8 @@ fn shrink<'a, T: Send>(
 ) -> Shrinker<'a, T> {
     let mut best = original;
     best.cut(budget);
-    let is_short = best.script().operations.len() <= SOME_OPERATIONS;
+    let is_short = best.script().operations.len() <= SOME_OPERATIONS
+        || best.script().time_limit < short_runs::LENGTH / 2;
     if is_short {
         best.remove(budget);
     }

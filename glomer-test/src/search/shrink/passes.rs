@@ -13,7 +13,8 @@ use super::{FEW_PARTS, REMAINING_TIME, SOME_PARTS, parts};
 const LARGE_PARTS: usize = 8;
 /// Number of seeds with which a smaller script must pass before it counts as passing.
 const REDRAWS: usize = 8;
-/// The shortest prefix that is tried has the length of the run, halved this many times.
+/// The shortest prefix that is tried has the length of the run, halved this many times, or more often if it would still
+/// have many parts.
 const HALVINGS: u32 = 6;
 /// Number of runs that then bisect the end.
 const BISECTIONS: usize = 3;
@@ -110,8 +111,9 @@ impl<'a, T: Send> Shrinker<'a, T> {
             return;
         }
         let whole = self.script().clone();
+        let max = HALVINGS.max((self.parts() / LARGE_PARTS).max(1).ilog2());
         self.first(budget, |index| {
-            let halvings = HALVINGS
+            let halvings = max
                 .checked_sub(index as u32)
                 .filter(|halvings| *halvings > 0)?;
             Some(whole.until(whole.time_limit / (1 << halvings)))
@@ -149,17 +151,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
     pub(super) fn remove_with_other_seeds(&mut self, budget: &mut Budget<'_>) {
         self.keeps_seed = false;
         self.renew_patience(budget);
-
-        // If no other seed shows the failure now, none is likely to after a removal.
-        let attempt = &self.attempt;
-        let script = self.script();
-        let other = |index| (index < REDRAWS).then(|| redrawn(script.clone(), index + 1));
-        if budget
-            .race(|thread, index| Some(attempt(thread, other(index)?)))
-            .is_some()
-        {
-            self.leave_out_all(budget);
-        }
+        self.leave_out_all(budget);
     }
 
     /// Leaves out faults, clients, operations, nodes and the time after them, until no more can be left out.

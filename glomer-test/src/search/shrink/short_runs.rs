@@ -11,7 +11,9 @@ use crate::case::{Case, Concurrency, seconds};
 use crate::results::tested::Tested;
 
 /// Long enough for a few elections, even with Maelstrom's timeouts.
-const LENGTH: Duration = Duration::from_secs(8);
+pub(super) const LENGTH: Duration = Duration::from_secs(8);
+/// Number of runs with that length. Later ones are twice as long, which `raft-counts-older-terms` needs.
+const SHORTEST: usize = 40;
 /// The smallest cluster with a majority that can spare a node.
 const FEW_NODES: usize = 3;
 
@@ -64,17 +66,18 @@ impl ShortRuns<'_> {
     pub(super) fn draw(&self, index: usize) -> Option<(Case, Plan)> {
         let workload = &self.whole.plan.workload;
         let seed = self.whole.seed.wrapping_add(1 + index as u64);
+        let length = if index < SHORTEST { LENGTH } else { 2 * LENGTH };
         if index.is_multiple_of(2) {
-            let case = self.shortened(self.given.clone());
+            let case = self.shortened(self.given.clone(), length);
             case.of_seed(workload, seed).ok()
         } else {
-            let case = self.shortened(self.whole.case.clone());
+            let case = self.shortened(self.whole.case.clone(), length);
             let plan = case.plan(workload, seed).ok()?;
             Some((case, plan))
         }
     }
 
-    fn shortened(&self, case: Case) -> Case {
+    fn shortened(&self, case: Case, length: Duration) -> Case {
         let plan = &self.whole.plan;
         let all = &plan.setting.nodes;
         let few = &all[..all.len().min(FEW_NODES)];
@@ -92,7 +95,7 @@ impl ShortRuns<'_> {
             nodes: Some(nodes.to_vec()),
             node_count: None,
             concurrency,
-            time_limit: Some(LENGTH.min(plan.time_limit)),
+            time_limit: Some(length.min(plan.time_limit)),
             schedule: None,
             ..case
         }
