@@ -6,6 +6,8 @@ use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
+use super::loops::Loop;
+
 /// What happened after the main phase and its final reads, where a run's history and figures end.
 /// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
 /// may then test failover, and a crash of all nodes.
@@ -44,6 +46,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub endless: BTreeSet<usize>,
+    /// The loops of stuck nodes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub loops: Vec<Loop>,
     /// Whether `--eventually` did not run, because the last state of a node is not JSON.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[doc(hidden)]

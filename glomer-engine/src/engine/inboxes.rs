@@ -6,7 +6,7 @@
 //! - `init`, which is the first message of each incarnation.
 //! - In virtual time, the end of a pause. In real time, the pipe of the process holds the message.
 //! - In virtual time, a random delay. Nodes compute in no time there, so without the delay, no two
-//!   operations on a single node would overlap.
+//!   operations on a single node would overlap. The messages of a [loop](super::loops) wait longer.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -106,7 +106,7 @@ impl Engine {
     /// Puts a message that has crossed the network into the inbox of its node.
     pub(super) fn reach_inbox(&mut self, now: Duration, message: Message) {
         let node = message.dest.index();
-        let mut due = self.end_of_delay(now, message.src, node);
+        let mut due = self.end_of_delay(now, &message, node);
         // Without latency, no message waits behind another one. Senders then race for the node, as their
         // threads do under Maelstrom, and only that race shows a read from a copy that lags behind.
         let keeps_order = self.script.keeps_order && !self.network.latency().mean().is_zero();
@@ -121,7 +121,9 @@ impl Engine {
     }
 
     /// Draws when the delay of a message ends. The messages of a link keep their order.
-    fn end_of_delay(&mut self, now: Duration, src: Address, node: usize) -> Duration {
+    fn end_of_delay(&mut self, now: Duration, message: &Message, node: usize) -> Duration {
+        let src = message.src;
+        let of_loop = self.loops.delay(message.id, node);
         let sender = match self.clients.owner(src) {
             Some(Owner::Thread(thread)) => Sender::Thread {
                 thread,
@@ -134,7 +136,7 @@ impl Engine {
             .inboxes
             .delay
             .as_mut()
-            .filter(|delay| !delay.max.is_zero())
+            .filter(|delay| !delay.max.is_zero() || of_loop.is_some())
         else {
             return now;
         };
@@ -155,7 +157,7 @@ impl Engine {
             }
         });
         let max = u64::try_from(delay.max.as_nanos()).unwrap_or(u64::MAX - 1);
-        let wait = Duration::from_nanos(link.rng.below(max + 1));
+        let wait = Duration::from_nanos(link.rng.below(max + 1)) + of_loop.unwrap_or_default();
         link.last = now.saturating_add(wait).max(link.last);
         link.last
     }

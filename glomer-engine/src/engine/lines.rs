@@ -49,6 +49,13 @@ impl Engine {
                             let id = self.next_message_id();
                             self.send(now, src, dest, message.body.into());
                             self.note_sent(now, node, id, dest, message.body);
+                            if self
+                                .loops
+                                .note_sent(now, id, node, &message.dest, message.body)
+                                && let Some(found) = self.loops.at(node, &self.names[node])
+                            {
+                                self.warn(found.warning());
+                            }
                         }
                         return;
                     }

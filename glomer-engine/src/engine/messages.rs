@@ -214,6 +214,8 @@ impl Engine {
             .in_flight
             .saturating_sub(PER_MESSAGE + end.message.len());
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
+        let receiver = (kind == EventKind::Recv).then(|| end.dest.index());
+        self.loops.note_end(now, end.id, receiver, &end.message);
     }
 
     pub(super) fn arrived(&mut self, now: Duration, mut passage: Passage<Arc<str>>) {
@@ -262,7 +264,7 @@ impl Engine {
                         let name = &self.names[src.index()];
                         let text = excerpt(body.as_bytes());
                         let text = format!("{name} sent a client {text}: {error}");
-                        return self.warn_of_malformed_reply(text);
+                        return self.warn_of_malformed_reply(None, text);
                     }
                 };
                 if let Some(request) = self.clients.take_request(dest, &read) {
@@ -299,6 +301,8 @@ impl Engine {
                 let service = self.services.get_mut(&dest);
                 let reply = service.and_then(|service| service.answer(now, &name, &body, rng));
                 if let Some(reply) = reply.filter(|reply| self.admits(src.index(), reply)) {
+                    let id = self.next_message_id();
+                    self.loops.note_sent(now, id, dest.index(), &name, &reply);
                     self.send(now, dest, src, reply.into());
                 }
             }

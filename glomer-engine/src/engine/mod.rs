@@ -17,6 +17,7 @@ mod inboxes;
 pub mod journal;
 pub mod limits;
 mod lines;
+pub mod loops;
 mod messages;
 mod operations;
 mod outages;
@@ -68,6 +69,7 @@ use self::impact::Impact;
 use self::inboxes::Inboxes;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
+use self::loops::Loops;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
 use self::replay_clock::ReplayClock;
@@ -245,9 +247,10 @@ pub struct Engine {
     allowance: Allowance,
     /// `None` in real time.
     message_count: Option<MessageCount>,
+    loops: Loops,
     warnings: Vec<String>,
-    /// Number of warnings about malformed replies.
-    malformed_replies: usize,
+    /// The types of the requests whose malformed replies have a warning.
+    malformed_replies: BTreeSet<Option<String>>,
     /// Nodes that sent a message with the name of another node as its `src`.
     wrong_src: BTreeSet<usize>,
     /// Deviations from JSON in the lines of each node, which Maelstrom accepts.
@@ -363,8 +366,9 @@ impl Engine {
             in_flight: 0,
             allowance: Allowance::default(),
             message_count: None,
+            loops: Loops::default(),
             warnings: Vec::new(),
-            malformed_replies: 0,
+            malformed_replies: BTreeSet::new(),
             wrong_src: BTreeSet::new(),
             deviations: FxHashSet::default(),
             unread_nodes: UnreadNodes::default(),

@@ -90,9 +90,8 @@ impl Engine {
             }) = &end.malformed_reply
         {
             is_rejected = true;
-            self.warn_of_malformed_reply(format!(
-                "{from} replied to {kind} with {body}, but {problem}"
-            ));
+            let text = format!("{from} replied to {kind} with {body}, but {problem}");
+            self.warn_of_malformed_reply(Some(kind.clone()), text);
         }
         match &self.invoked[thread] {
             Some(operation) if is_rejected && self.epilogue.cut.is_none() => {
@@ -124,6 +123,13 @@ impl Engine {
         }
         if ends_operation {
             self.note_timeout(thread, expired);
+            if let Some(operation) = &self.invoked[thread]
+                && self.is_virtual()
+                && self.faults.is_empty()
+            {
+                self.loops
+                    .note_timeout(expired.node, &operation.op.notation.f);
+            }
         }
         self.perform_action(now, thread, action);
     }
@@ -191,6 +197,10 @@ impl Engine {
             mut op, invoked, ..
         } = operation;
         op.notation.extra.extend(end.extra);
+        if end.kind == OpType::Ok {
+            let node = self.cast.node_index(thread);
+            self.loops.note_success(node, &op.notation.f);
+        }
         if let Some(client) = &self.thread_clients[thread] {
             self.clients.forget(client.address);
         }
@@ -224,10 +234,9 @@ impl Engine {
         }
     }
 
-    /// Warns of a malformed reply, up to the maximum number of warnings.
-    pub(super) fn warn_of_malformed_reply(&mut self, text: String) {
-        if self.malformed_replies < WARNINGS {
-            self.malformed_replies += 1;
+    /// Warns of the first malformed reply to each type of request. A reply that cannot be read has no request.
+    pub(super) fn warn_of_malformed_reply(&mut self, request: Option<String>, text: String) {
+        if self.malformed_replies.len() < WARNINGS && self.malformed_replies.insert(request) {
             self.warn(text);
         }
     }

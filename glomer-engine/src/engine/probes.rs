@@ -202,7 +202,8 @@ impl Engine {
     ) {
         let patience = self.patience();
         let time = self.history_time(now);
-        let node = &self.plan.setting.nodes[self.cast.node_index(thread)];
+        let node_index = self.cast.node_index(thread);
+        let node = &self.plan.setting.nodes[node_index];
         let Phase::Probing(probing) = &mut self.phase else {
             return;
         };
@@ -267,6 +268,7 @@ impl Engine {
                     epilogue.first_isolated.get_or_insert(stuck);
                 } else if epilogue.stuck.iter().all(|other| other.node != *node) {
                     epilogue.stuck.push(stuck);
+                    epilogue.loops.extend(self.loops.at(node_index, node));
                 }
                 if !answer.is_result() {
                     let node_threads = probing.threads[thread..]

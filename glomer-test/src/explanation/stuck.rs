@@ -81,14 +81,15 @@ pub(super) fn stuck(
             let mut pairs = run.pairs().into_iter();
             let pair = pairs.find(|(begun, _)| begun.index == first.index);
             let ended = pair.and_then(|(_, ended)| ended);
-            with_last_event(
-                reason.because(text, [first.index]),
-                first,
-                Some(symptom),
-                ended.unwrap_or(last).time,
-                run,
-                plan,
-            )
+            let reason = reason.because(text, [first.index]);
+            // The last event of a loop says nothing.
+            match run.epilogue.loops.iter().find(|found| found.node == *node) {
+                Some(found) => reason.because(format!("{found}."), []),
+                None => {
+                    let until = ended.unwrap_or(last).time;
+                    with_last_event(reason, first, Some(symptom), until, run, plan)
+                }
+            }
         }
     };
     let end = match (&symptom.lacks, &symptom.error) {

@@ -168,7 +168,7 @@ impl Tested {
         matches!(
             kind,
             Some(Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. })
-        )
+        ) || !self.run.epilogue.loops.is_empty()
     }
 
     /// Returns whether a repetition or a replay can show something, in reasonable time.

@@ -443,9 +443,9 @@ fn a_malformed_reply_causes_a_warning() {
         error.contains("reply to `acquire`: field `granted`"),
         "{error}"
     );
-    // The history has all malformed replies. Only the first 5 cause warnings.
+    // The history has all malformed replies. Only the first one causes a warning.
     assert!(completions.len() > 5);
-    assert_eq!(ran.warnings.len(), 5);
+    assert_eq!(ran.warnings.len(), 1);
     let expected =
         r#"n1 replied to acquire with {"granted":1,"in_reply_to":1,"type":"acquire_ok"}, but"#;
     assert!(ran.warnings[0].starts_with(expected), "{}", ran.warnings[0]);
