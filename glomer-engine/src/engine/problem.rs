@@ -149,6 +149,8 @@ pub enum ProblemKind {
     },
 }
 
+const NODE_CRASHED: &str = "node-crashed";
+
 /// The names of the problems that make a run invalid.
 const VIOLATIONS: [&str; 5] = [
     "invariant",
@@ -318,6 +320,24 @@ impl Problem {
         }
     }
 
+    /// Returns whether the process of a node ended by itself.
+    #[doc(hidden)]
+    pub fn has_ended_by_itself(&self) -> bool {
+        self.name() == NODE_CRASHED
+    }
+
+    /// Returns whether it did so before its reply to `init`.
+    #[doc(hidden)]
+    pub fn is_before_start(&self) -> bool {
+        matches!(
+            self.kind,
+            ProblemKind::Crashed { ready: false, .. }
+                | ProblemKind::NoVirtualTime {
+                    instead: FirstTurnFailure::Ended { .. }
+                }
+        )
+    }
+
     /// Returns whether a node refused `init`, or a request that sets it up.
     #[doc(hidden)]
     pub fn is_refused_start(&self) -> bool {
@@ -480,11 +500,7 @@ impl Problem {
     }
 
     fn advice(&self) -> Option<String> {
-        if let ProblemKind::Crashed { ready: false, .. }
-        | ProblemKind::NoVirtualTime {
-            instead: FirstTurnFailure::Ended { .. },
-        } = &self.kind
-        {
+        if self.is_before_start() {
             return Some(format!(
                 "It had not replied to `init`. Nodes run in {}, as under Maelstrom, or in an empty \
                  directory there. So paths must be absolute: in arguments, and of files that a node \
@@ -561,7 +577,7 @@ impl ProblemKind {
             ProblemKind::Crashed { .. }
             | ProblemKind::NoVirtualTime {
                 instead: FirstTurnFailure::Ended { .. },
-            } => "node-crashed",
+            } => NODE_CRASHED,
             ProblemKind::ClosedOutput => "output-closed",
             ProblemKind::NotStarted { .. } => "node-not-started",
             ProblemKind::NoInit { .. } => "init-not-answered",

@@ -10,9 +10,24 @@ const KEPT: usize = 20;
 /// Maximum number of bytes that decide the kind of a line.
 const KIND_BYTES: usize = 80;
 
-/// Returns what a line has in common with others from the same statement: its letters before any JSON or string.
+/// What precedes the text in a line of a structured log, in JSON or in logfmt.
+const TEXT_KEYS: [&str; 4] = ["\"msg\":", "\"message\":", "\"event\":", "msg="];
+
+/// Returns what a line has in common with others from the same statement: the letters of its text before any JSON
+/// or string.
 fn kind(line: &str) -> Vec<u8> {
-    let words = line.bytes().take_while(|byte| !b"{\"'".contains(byte));
+    let structured = TEXT_KEYS.iter().find_map(|key| {
+        let (before, after) = line.split_once(key)?;
+        // A plain line may quote a message with such a key.
+        let is_own_key = line.starts_with('{') || !before.contains(['{', '"', '\'']);
+        after.trim_start().strip_prefix('"').filter(|_| is_own_key)
+    });
+    let (text, ends): (&str, &[u8]) = match (structured, line.strip_prefix('{')) {
+        (Some(text), _) => (text, b"{\"'"),
+        (None, Some(fields)) => (fields, b"{["),
+        (None, None) => (line, b"{\"'"),
+    };
+    let words = text.bytes().take_while(|byte| !ends.contains(byte));
     let letters = words.filter(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii());
     letters.take(KIND_BYTES).collect()
 }

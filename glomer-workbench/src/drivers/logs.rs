@@ -267,11 +267,17 @@ impl NodeLogs {
             };
             errors.read(node, &*log, exact_marks)?;
             let log = String::from_utf8_lossy(&log);
-            let has_ended = run
+            let problem = run
                 .problem
                 .as_ref()
-                .is_some_and(|problem| problem.node.as_ref() == Some(node));
-            let panics = panics::find(node, &log, has_ended || stuck.contains(&index));
+                .filter(|problem| problem.node.as_ref() == Some(node));
+            let fate = match problem {
+                Some(problem) if problem.has_ended_by_itself() => panics::Fate::EndedByItself,
+                Some(_) => panics::Fate::Stuck,
+                None if stuck.contains(&index) => panics::Fate::Stuck,
+                None => panics::Fate::Served,
+            };
+            let panics = panics::find(node, &log, fate);
             run.journal.stderr.panics.extend(panics);
             if stuck.contains(&index) {
                 let lines = of_each_kind(&log, |end| {

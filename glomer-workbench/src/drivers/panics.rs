@@ -9,6 +9,11 @@ const MAX_PLACES: usize = 20;
 /// Maximum number of lines of a report.
 const LINES: usize = 200;
 
+/// The same for a traceback, with the lines that other threads write into it.
+const TRACEBACK_LINES: usize = 10_000;
+/// Number of lines that stand for an exception that the log does not show clearly.
+const AMBIGUOUS_LINES: usize = 3;
+
 const TRACEBACK: &str = "Traceback (most recent call last):\n";
 
 /// The source location, if any, and the message.
@@ -18,7 +23,7 @@ struct Language {
     /// Text that each report has.
     mark: &'static str,
     is_exception: bool,
-    /// Whether the report counts only if its node has ended or is stuck.
+    /// Whether the report counts only if it is the last one of a node that has ended or is stuck.
     is_ambiguous: bool,
     /// Reads a report from the log before the mark and the log after it. Returns `None` for other text.
     read: fn(&str, &str) -> Option<Report>,
@@ -67,10 +72,20 @@ fn go(before: &str, after: &str) -> Option<Report> {
         line.strip_prefix("panic: ")
             .or(line.strip_prefix("fatal error: "))
     })?;
-    let frames = after.lines().take(LINES);
-    let mut files = frames.filter_map(|line| line.strip_prefix('\t')?.split(" +0x").next());
-    let place = files.find(|file| !file.contains("/runtime/"));
+    let lines: Vec<&str> = after.lines().take(LINES).collect();
+    let place = lines.windows(2).find_map(|frame| {
+        let file = frame[1].strip_prefix('\t')?.split(" +0x").next()?;
+        (!is_of_go_library(frame[0], file)).then_some(file)
+    });
     Some((place.map(str::to_owned), message.to_owned()))
+}
+
+/// Returns whether a frame belongs to Go's standard library. Its packages have no domain, and lie right below `src`.
+fn is_of_go_library(function: &str, file: &str) -> bool {
+    let function = function.trim_start_matches("created by ");
+    let package = function.split('.').next().unwrap_or_default();
+    let folder = file.rsplit_once('/').map_or("", |(folder, _)| folder);
+    file.contains("/runtime/") || package != "main" && folder.ends_with(&format!("/src/{package}"))
 }
 
 /// ```text
@@ -109,33 +124,86 @@ fn python_main(_: &str, after: &str) -> Option<Report> {
 
 /// Reads a traceback of Python, between whose lines other threads may have written.
 fn traceback(text: &str) -> Option<Report> {
-    let names_exception = |line: &&str| {
-        let name = line.split(':').next().unwrap_or_default();
-        !name.contains(' ')
-            && ["Error", "Exception", "Group"]
-                .iter()
-                .any(|end| name.ends_with(end))
+    let mut rest = text;
+    // In a chain of exceptions, the program has handled all but the last one.
+    let text = loop {
+        let Some((this, next)) = rest.split_once(TRACEBACK) else {
+            break rest;
+        };
+        if !this
+            .lines()
+            .rev()
+            .take(2)
+            .any(|line| line.contains("he above exception"))
+        {
+            break this;
+        }
+        rest = next;
     };
-    let all = text.lines().take(LINES);
-    let all: Vec<&str> = all
+    let lines = text.lines().take(TRACEBACK_LINES);
+    let lines: Vec<&str> = lines
         .map(|line| line.strip_prefix("  | ").unwrap_or(line))
         .collect();
-    // In a chain of exceptions, the program has handled all but the last one.
-    let is_link = |line: &&str| line.contains("he above exception");
-    let lines = all
-        .split(|line| line.ends_with(TRACEBACK.trim_end()))
-        .find(|lines| !lines.iter().rev().take(2).any(is_link))?;
-    let end = lines
-        .iter()
-        .position(names_exception)
-        .or_else(|| lines.iter().position(|line| !line.starts_with(' ')))?;
-    let files = lines[..end].iter().filter_map(|line| {
-        let (file, rest) = line.strip_prefix("  File \"")?.split_once("\", line ")?;
-        Some(format!("{file}:{}", rest.split(',').next()?))
-    });
+
+    let is_foreign = |line: &&str| !line.starts_with(' ');
+    let first_foreign = lines.iter().position(is_foreign)?;
+    // Without other output, the exception follows the frames. Among other output, only its name gives it away.
+    let is_undisturbed = exception_class(lines[first_foreign]).is_some()
+        && lines
+            .get(first_foreign + 1)
+            .is_none_or(|next| frame(next).is_none());
+    let end = if is_undisturbed {
+        Some(first_foreign)
+    } else {
+        lines
+            .iter()
+            .position(|line| exception_class(line).is_some_and(is_usual_class))
+    };
+
     // The innermost frame outside of libraries.
-    let place = files.max_by_key(|file| !file.contains("/lib/python"));
-    Some((place, lines[end].to_owned()))
+    let frames = lines[..end.unwrap_or(lines.len())]
+        .iter()
+        .filter_map(|line| frame(line));
+    let place = frames.max_by_key(|file| !file.contains("/lib/python"));
+    let message = match end {
+        Some(end) => lines[end].to_owned(),
+        None => {
+            let last_frame = lines.iter().rposition(|line| frame(line).is_some())?;
+            let next = lines[last_frame + 1..].iter().take(AMBIGUOUS_LINES);
+            let next: Vec<String> = next.map(|line| format!("`{}`", line.trim())).collect();
+            format!(
+                "unclear among other output; the log continues with {}",
+                next.join(", ")
+            )
+        }
+    };
+    Some((place, message))
+}
+
+/// Returns the source location in a line of a traceback.
+fn frame(line: &str) -> Option<String> {
+    let (file, rest) = line.split_once("  File \"")?.1.split_once("\", line ")?;
+    Some(format!("{file}:{}", rest.split(',').next()?))
+}
+
+/// Returns the class that begins a line, such as `KeyError` or `socket.timeout`. The level of a log line is none.
+fn exception_class(line: &str) -> Option<&str> {
+    let class = line.split_once(": ").map_or(line, |(class, _)| class);
+    let is_name = class.starts_with(|c: char| c.is_alphabetic() || c == '_')
+        && class.ends_with(char::is_alphanumeric)
+        && class
+            .chars()
+            .all(|c| c.is_alphanumeric() || "_.".contains(c));
+    let is_capitalized =
+        class.starts_with(char::is_uppercase) && class.contains(char::is_lowercase);
+    let is_level = ["Error", "Warning", "Info", "Debug"].contains(&class);
+    (is_name && (is_capitalized || class.contains('.')) && !is_level).then_some(class)
+}
+
+fn is_usual_class(class: &str) -> bool {
+    ["Error", "Exception", "Group"]
+        .iter()
+        .any(|end| class.ends_with(end))
 }
 
 /// ```text
@@ -147,7 +215,10 @@ fn java(_: &str, after: &str) -> Option<Report> {
     let lines = after.lines().take(LINES);
     let frames = lines.skip_while(|line| !line.starts_with("\tat "));
     let mut frames = frames.map_while(|line| line.strip_prefix("\tat "));
-    let frame = frames.find(|frame| !frame.starts_with("java."));
+    let frame = frames.find(|frame| {
+        let libraries = ["java.", "javax.", "jdk.", "sun."];
+        !libraries.iter().any(|library| frame.starts_with(library))
+    });
     Some((frame.and_then(in_parentheses), message.to_owned()))
 }
 
@@ -203,12 +274,31 @@ pub(super) fn first_offset(log: &[u8]) -> Option<usize> {
     reports(&log).first().map(|(at, ..)| *at)
 }
 
-/// Returns the first panic at each source location in the log of a node. `has_stopped` says that the node has
-/// ended by itself, or is stuck.
-pub(super) fn find(node: &str, log: &str, has_stopped: bool) -> Vec<Panic> {
+/// What became of a node.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fate {
+    Served,
+    Stuck,
+    EndedByItself,
+}
+
+/// Returns the first panic at each source location in the log of a node.
+pub(super) fn find(node: &str, log: &str, fate: Fate) -> Vec<Panic> {
+    let reports = reports(log);
+    let last_ambiguous = reports
+        .iter()
+        .rposition(|(_, language, _)| language.is_ambiguous);
     let mut panics: Vec<Panic> = Vec::new();
-    for (_, language, (place, message)) in reports(log) {
-        if language.is_ambiguous && !has_stopped {
+    for (index, (_, language, (place, message))) in reports.into_iter().enumerate() {
+        // A main thread that wrote anything later has handled its exception.
+        let has_stopped_node = match fate {
+            Fate::Served => false,
+            Fate::Stuck => Some(index) == last_ambiguous,
+            Fate::EndedByItself => {
+                Some(index) == last_ambiguous && log.trim_end().ends_with(&message)
+            }
+        };
+        if language.is_ambiguous && !has_stopped_node {
             continue;
         }
         let place = place.map(|place| excerpt(place.as_bytes()));
@@ -253,6 +343,20 @@ mod tests {
                 "/a/main.go:16 nil map",
             ),
             (
+                "fatal error: sync: unlock of unlocked mutex\n\ngoroutine 7 [running]:\ninternal/sync.fatal({0x1})\n\t\
+                 /go/src/runtime/panic.go:8 +0x2\ninternal/sync.(*Mutex).unlockSlow(0x1)\n\t\
+                 /go/src/internal/sync/mutex.go:204 +0x3\nsync.(*Mutex).Unlock(...)\n\t/go/src/sync/mutex.go:65\n\
+                 my-node/store.Put()\n\t/a/src/store/put.go:16 +0x1d\n",
+                "/a/src/store/put.go:16 sync: unlock of unlocked mutex",
+            ),
+            (
+                &format!(
+                    "Exception in thread a:\n{}",
+                    python.replace("KeyError: 7", "tick 1\nEmpty\nError: cache miss")
+                ),
+                "/a/node.py:7 unclear among other output; the log continues with `tick 1`, `Empty`, `Error: cache miss`",
+            ),
+            (
                 &format!("Exception in thread Thread-1 (read):\n{python}"),
                 "/a/node.py:7 KeyError: 7",
             ),
@@ -294,7 +398,8 @@ mod tests {
                 "/a/n.js:1:9 Error: no",
             ),
         ] {
-            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"), true)[..] else {
+            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"), Fate::Stuck)[..]
+            else {
                 panic!("{log}");
             };
             let place = panic.place.as_deref().unwrap();
@@ -307,7 +412,7 @@ mod tests {
             "dump\n\ngoroutine 1 [running]:\n",
             "java.lang.Error: no\n\tat Node.read(Node.java:16)\n",
         ] {
-            assert_eq!(find("n0", handled, true), []);
+            assert_eq!(find("n0", handled, Fate::Stuck), []);
         }
     }
 
@@ -316,9 +421,11 @@ mod tests {
         let log = format!(
             "{TRACEBACK}  File \"/a/node.py\", line 5, in <module>\n    read()\nKeyError: 7\n"
         );
-        assert_eq!(find("n0", &log, false), []);
+        assert_eq!(find("n0", &log, Fate::Served), []);
+        let later = format!("{log}fatal: no configuration\n");
+        assert_eq!(find("n0", &later, Fate::EndedByItself), []);
         assert_eq!(
-            find("n0", &log, true)[0].place.as_deref(),
+            find("n0", &log, Fate::EndedByItself)[0].place.as_deref(),
             Some("/a/node.py:5")
         );
     }
