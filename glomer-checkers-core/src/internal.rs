@@ -6,7 +6,7 @@ pub use crate::checker::order::search::each_search;
 pub use crate::checker::set_full::SetOnlooker;
 pub use crate::checker::stats::stats;
 pub use crate::edn::read::Items;
-pub use crate::history::excerpt::Excerpt;
+pub use crate::history::excerpt::{Excerpt, error_in_words};
 pub use crate::history::typed::cast::{Cast, SENT_TO, TypedHistoryExt};
 pub use crate::line_limit::LineLimit;
 pub use crate::verdict::internal::{ReasonExt, Sentence, Subject, VerdictExt};

@@ -27,6 +27,10 @@ pub mod judge {
     pub use crate::judge::*;
 }
 
+pub mod layout {
+    pub use crate::layout::*;
+}
+
 pub mod results {
     pub use crate::results::*;
 }

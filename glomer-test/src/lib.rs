@@ -43,6 +43,7 @@ mod former;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
+mod layout;
 mod printable;
 pub mod record;
 pub mod replica;

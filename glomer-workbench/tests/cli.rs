@@ -237,10 +237,13 @@ fn the_reasons_of_failures_are_printed() {
     let node = NODE.replace("*) text=", &format!("{refused} ;;\n    no) text="));
     fs::write(sandbox.path("node.sh"), node).unwrap();
     let output = sandbox.echo(&[]);
-    let printed = stderr(&output);
+    let printed = stderr(&output) + &String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{printed}");
-    assert!(printed.contains(" × echo "), "{printed}");
-    assert!(printed.contains("no handler for echo"), "{printed}");
+    assert_eq!(
+        printed.matches("no handler for echo").count(),
+        1,
+        "{printed}"
+    );
     let results = read(&sandbox.path("store/latest/results.json"));
     let results: Value = serde_json::from_str(&results).unwrap();
     let listed = read(&sandbox.path("store/latest/run.json"));

@@ -412,7 +412,7 @@ fn a_line_says_that_the_limit_left_the_run_whole() {
     let test = test.judge(|tested| assert!(tested.run.schedule.operations.is_empty()));
     let parts = [
         "\nNot shrunk: the search reached its limit before it could remove anything (",
-        "Raise it with `Test::shrink`.",
+        "raise the limit with `Test::shrink`.",
         "To repeat this run: GLOMER_SEED=0 ",
     ];
     assert_has(&failure(test.run::<Offering>()), &parts);

@@ -70,7 +70,7 @@ fn error_13_is_quoted_also_under_a_fault_but_a_refusal_is_not() {
     let paused: String = format!("{options} --nemesis pause --nemesis-interval 0.2");
     let late: String = mistake.replace("< 0", r#"< 0 and body["msg_id"] > 10"#);
     assert_ends(&late, &paused, 0, "got error 13 (crash).");
-    assert_ends(mistake, options, 0, r#"it ended with [:crash "oops"]"#);
+    assert_ends(mistake, options, 0, "it ended with crash: oops");
     assert_ends(
         &mistake.replace("13", "11"),
         options,

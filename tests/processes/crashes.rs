@@ -370,9 +370,9 @@ fn a_node_that_cannot_restart_names_what_it_had_not_synced() {
     let (code, text) = glomer(&sandbox(&node), &options, "renames-unsynced-file");
     assert_eq!(code, Some(255), "{text}");
     let (_, why) = text
-        .split_once("Why: n0 ended by itself: exit code 1, while it restarted")
+        .split_once("Why: n0 had an uncaught exception")
         .expect(&text);
-    let (why, _) = why.split_once("Operations and faults").expect(&text);
+    assert!(why.contains("exit code 1, while it restarted"), "{text}");
     assert!(why.contains("had not synced its write to `set`"), "{text}");
 }
 

@@ -73,7 +73,8 @@ fn a_run_that_cannot_become_smaller_has_its_diagram_and_its_command() {
         "test -w broadcast --clock virtual --schedule lost.json",
     );
     for part in [
-        "Found no smaller run that fails in the same way (1 operation, 1 fault).\nWhy: value ",
+        "Found no smaller run that fails in the same way (1 operation, 1 fault).\n",
+        "\nWhy: value ",
         ": dropped by a partition",
         "\nTo repeat this run:\n",
     ] {
@@ -115,5 +116,6 @@ fn a_search_names_a_kind_of_failure_without_placeholders() {
         lines.contains("): the sum of n") && table.contains(" the sum of n"),
         "{text}"
     );
-    assert!(!text.contains('#'), "{text}");
+    let (table, _) = table.split_once("\n\n").expect(&text);
+    assert!(!lines.contains('#') && !table.contains('#'), "{text}");
 }

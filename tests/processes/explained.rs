@@ -156,10 +156,6 @@ fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
     assert!(read(&folder, "smallest/schedule.json").contains(r#""--latency","0.3""#));
-    assert!(
-        text.contains("Latency::constant(Duration::from_secs_f64(0.0003))"),
-        "{text}"
-    );
     for folder in [folder.join("smallest"), folder] {
         assert_eq!(
             json(&folder, "run.json")["case"]["settings"]["latency"],

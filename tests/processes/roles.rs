@@ -26,10 +26,7 @@ fn the_index_in_init_chooses_the_role() {
     let error = storage.receive_type("error");
     assert_eq!(error["code"], 10);
     assert!(
-        error["text"]
-            .as_str()
-            .unwrap()
-            .ends_with("`--client-nodes`"),
+        error["text"].as_str().unwrap().contains("`--client-nodes`"),
         "{error}"
     );
 

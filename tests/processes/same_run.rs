@@ -54,7 +54,6 @@ fn nodes_run_the_same_way_in_process_and_as_processes() {
 /// `glomer test` prints a line of Rust that replays the smallest run in a test.
 #[test]
 fn the_printed_line_replays_a_run_of_the_command() {
-    type State = Flood;
     let sandbox = Sandbox::new();
     let options = "--node-count 5 --nemesis partition --nemesis-interval 3 --rate 10 --time-limit 20 \
                    --recovery-time 1 --seed 0";
@@ -75,23 +74,19 @@ fn the_printed_line_replays_a_run_of_the_command() {
     let (_, why) = text.split_once("Why: ").expect(&text);
     let why = why.lines().next().unwrap();
     let file = sandbox.0.path().join("store/latest/smallest/schedule.json");
-    let file = file.canonicalize().unwrap();
-    let line = format!(
-        "Test::new(workloads::Broadcast::default()).latency(Latency::constant(ms(50)))\
-         .turn_latency(Duration::from_secs_f64(0.002))\
-         .recovery_time(Duration::from_secs_f64(1.0)).disk_latency(Latency::constant(ms(0)))\
-         .schedule_file({file:?}).run::<State>().assert_valid();"
-    );
-    assert!(text.contains(&line), "{line}\n{text}");
-    let tests = Test::new(workloads::Broadcast::default())
-        .latency(Latency::constant(ms(50)))
-        .turn_latency(Duration::from_secs_f64(0.002))
-        .recovery_time(Duration::from_secs_f64(1.0))
-        .disk_latency(Latency::constant(ms(0)))
-        .schedule_file(file)
-        .run::<State>();
+    let line = r#"Test::new(workloads::Broadcast::default()).regression("tests/failure.json").run::<State>()"#;
+    assert!(text.contains(line), "{text}");
+    let tests = regression(&file);
+    let plan = &tests.refused().unwrap().plan;
+    assert_eq!(plan.latency, Latency::constant(ms(50)));
+    assert_eq!(plan.disk_latency, Latency::constant(ms(0)));
     let reason = tests.refused().unwrap().reasons().next().unwrap();
     assert_eq!(format!("{}.", reason.headline()), why);
+}
+
+fn regression(file: &Path) -> glomer_workbench::Tests {
+    let test = Test::new(workloads::Broadcast::default()).regression(file);
+    test.shrink(Duration::ZERO).run::<Flood>()
 }
 
 /// A program for `--always`.
@@ -114,14 +109,16 @@ fn printed_line(sandbox: &Sandbox, options: &str) -> Option<String> {
 #[test]
 fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
     let sandbox = Sandbox::new();
-    let line = printed_line(&sandbox, "--p-loss 0.9 --availability 0.5").unwrap();
-    assert!(
-        line.contains(r#".p_loss(0.9).availability("0.5".parse().unwrap())."#),
-        "{line}"
-    );
-    // The schedule has this probability, which applies only during the fault.
-    let line = printed_line(&sandbox, "--p-loss 0.9 --nemesis loss").unwrap();
-    assert!(!line.contains("p_loss"), "{line}");
+    let file = sandbox.0.path().join("store/latest/smallest/schedule.json");
+    printed_line(&sandbox, "--p-loss 0.9 --availability 0.5").unwrap();
+    let tests = regression(&file);
+    let refused = tests.refused().unwrap();
+    assert_eq!(refused.plan.p_loss, Some(0.9));
+    assert_eq!(refused.case.availability, "0.5".parse().ok());
+    // This probability applies only during the fault.
+    printed_line(&sandbox, "--p-loss 0.9 --nemesis loss").unwrap();
+    let tests = regression(&file);
+    assert!(tests.refused().unwrap().plan.faults.named("loss").is_some());
     // No test can ask this program.
     let check = sandbox.0.path().join("check.sh");
     fs::write(&check, WANTS_NO_VALUES).unwrap();

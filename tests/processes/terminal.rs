@@ -4,20 +4,7 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use glomer_tests::sandbox::{Sandbox, stderr, stdout};
-
-/// Runs a program in a terminal of this width, and prints its output.
-const TERMINAL: &str = "
-import contextlib, fcntl, os, pty, struct, sys, termios
-child, terminal = pty.fork()
-if child == 0:
-    fcntl.ioctl(1, termios.TIOCSWINSZ, struct.pack('HHHH', 24, int(sys.argv[1]), 0, 0))
-    os.execv(sys.argv[2], sys.argv[2:])
-# At the end, a read fails on Linux, and is empty on macOS.
-with contextlib.suppress(OSError):
-    while output := os.read(terminal, 4096):
-        sys.stdout.buffer.write(output)
-";
+use glomer_tests::sandbox::{Sandbox, TERMINAL, stderr, stdout};
 
 /// Returns the output of a command in a terminal. Checks that only single words exceed its width.
 fn output(dir: &Path, width: usize, args: &str) -> String {

@@ -209,14 +209,10 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 #[test]
-fn a_challenge_starts_with_what_the_node_reported() {
+fn a_challenge_quotes_once_what_the_node_reported() {
     let options = "challenge 3a --clock virtual --seed 1 --quiet";
     let (_, text) = glomer(&Sandbox::new(), options, "panics once");
-    let first = text.lines().next().unwrap();
-    assert_has(
-        first,
-        &["n0 reported an error: handler `broadcast`", "3 is too much"],
-    );
+    assert_eq!(text.matches("3 is too much").count(), 1, "{text}");
     assert_has(
         &text,
         &["Why: n0 reported an error", "The first error of n0 was at "],
@@ -380,7 +376,7 @@ fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
         &[&format!("the recorded options: --latency {latency} ")],
     );
     assert!(
-        !text.contains("no effect") && !text.contains("may pass"),
+        !text.contains("no effect") && !text.contains("may pass although"),
         "{text}"
     );
     assert_eq!(latency_of(&kept()), latency);

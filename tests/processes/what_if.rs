@@ -37,7 +37,7 @@ fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
     let (lost, text) = run(&dir, "2", &["--seed", "1", "--what-if", "drop:n0:n1:1"]);
     assert_eq!(lost.status.code(), Some(1), "{text}");
     assert!(text.contains("is lost"), "{text}");
-    assert!(text.contains(", 0 faults, 1 changed message ("), "{text}");
+    assert!(text.contains(", 0 faults, 1 changed message\n"), "{text}");
     let differ = "The runs differ from ";
     let line = text.lines().find(|line| line.starts_with(differ));
     let changed = " Changed run: broadcast from n0 to n1 lost.";

@@ -19,6 +19,10 @@ fn the_explanation_is_printed_before_the_verdict() {
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let why = &printed[printed.find("Why: ").unwrap()..];
+    let (why, ways) = why.split_once("Report: ").unwrap();
+    // The length of the command depends on its paths.
+    let why = why.trim_end_matches("Why, in short: value 7 is lost.\n");
+    assert!(ways.ends_with("\nAnalysis invalid!\n"), "{ways}");
     assert_eq!(why, "\
 Why: value 7 is lost.
   n0 acknowledged it at 0.002 s (operation 2).
@@ -27,13 +31,11 @@ Why: value 7 is lost.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
 The write of 7 (operation 2):
    0.002 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14
-   0.002 s  n0 acknowledged it; held by n0        broadcast from c6  tests/support/flood.rs:14
+   0.002 s  n0 acknowledged it; held by n0        broadcast from c6
    0.002 s  n2 missed it in a dropped message     broadcast from n0
-   0.002 s  n1 put it into `messages`             broadcast from n0  tests/support/flood.rs:14
+   0.002 s  n1 put it into `messages`             broadcast from n0
   20.001 s  n2 answered operation 203 without it  read from c11      tests/support/flood.rs:23
-  20.001 s  n1 answered operation 202 with it     read from c10      tests/support/flood.rs:23
-
-Analysis invalid!
+  20.001 s  n1 answered operation 202 with it     read from c10
 ");
     let page = dir.path().join("store/latest/index.html");
     let page = std::fs::read_to_string(page).unwrap();

@@ -126,3 +126,17 @@ pub fn stdout(output: &Output) -> String {
 
 /// Faults that a node without a disk survives.
 pub const FAULTS: &str = "--nemesis partition,pause,skew --nemesis-interval 2 --time-limit 20";
+
+/// A Python program that runs a command in a terminal of 24 rows, and prints its output. Its first argument is the
+/// number of columns.
+pub const TERMINAL: &str = "
+import contextlib, fcntl, os, pty, struct, sys, termios
+child, terminal = pty.fork()
+if child == 0:
+    fcntl.ioctl(1, termios.TIOCSWINSZ, struct.pack('HHHH', 24, int(sys.argv[1]), 0, 0))
+    os.execv(sys.argv[2], sys.argv[2:])
+# At the end, a read fails on Linux, and is empty on macOS.
+with contextlib.suppress(OSError):
+    while output := os.read(terminal, 4096):
+        sys.stdout.buffer.write(output)
+";

@@ -85,7 +85,7 @@ fn a_failure_does_not_list_each_retry() {
     let text = failure.downcast::<String>().unwrap();
     let refusals = text.matches("error code=11").count();
     assert!(
-        text.contains(":unfinished") && (1..20).contains(&refusals),
+        text.contains("unfinished: ") && (1..20).contains(&refusals),
         "{text}"
     );
 }

@@ -21,6 +21,7 @@ use super::{Onlooker, final_reads};
 
 use crate::edn::Edn;
 use crate::history::Excerpt;
+use crate::history::excerpt::error_in_words;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
 use crate::verdict::phrase::{Phrase, aside, phrase};
@@ -293,7 +294,7 @@ fn refused_but_read<Op, Output, E: Clone + Into<Edn>>(
     let addition = begun_at(history, added)?;
     let reader = begun_at(history, read)?;
     let error = addition.error.as_ref();
-    let error = error.map(|error| format!(" with {}", Excerpt(error)));
+    let error = error.map(|error| format!(" ({})", error_in_words(error)));
     let refusal = phrase!(
         "{} refused it{} at {} ({}). A definite error guarantees that nothing changed.",
         history.who_got(addition),

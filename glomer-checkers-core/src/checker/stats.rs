@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
+use crate::history::excerpt::error_in_words;
 use crate::history::{History, OpType};
 
 use super::{Validity, Verdict};
@@ -88,7 +89,7 @@ pub fn stats(history: &History) -> Verdict {
     );
     let never = never.into_iter().map(|(f, counts)| {
         let count = counts.fail + counts.info;
-        Reason::new(format!("no `{f}` succeeded")).because(
+        let reason = Reason::new(format!("no `{f}` succeeded")).because(
             format!(
                 "Of {count}, {} failed and {} {} indeterminate.",
                 counts.fail,
@@ -96,7 +97,15 @@ pub fn stats(history: &History) -> Verdict {
                 if counts.info == 1 { "is" } else { "are" }
             ),
             [],
-        )
+        );
+        let mut operations = history.client_ops().filter(|op| op.f == **f);
+        match operations.find_map(|op| op.error.as_ref().filter(|error| !error.is_nil())) {
+            Some(error) => reason.because(
+                format!("The first error was {}.", error_in_words(error)),
+                [],
+            ),
+            None => reason,
+        }
     });
     let verdict = all.verdict(valid).figure("by-f", shown);
     never.fold(verdict, Verdict::because)

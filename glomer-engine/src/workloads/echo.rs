@@ -2,11 +2,12 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
-use glomer_checkers_core::internal::{Excerpt, ReasonExt};
+use glomer_checkers_core::internal::{Excerpt, ReasonExt, error_in_words};
 use glomer_checkers_core::verdict::{Reason, Verdict};
 use glomer_runtime::Error;
 use serde_json::json;
 
+use super::text::json_text;
 use super::{Client, Notation, NotedOp, OpContext, ReplyForm, Shape, TypedHistory, Workload};
 
 const ECHO_OK: ReplyForm = ReplyForm {
@@ -47,9 +48,12 @@ fn reason(
     let sent = Excerpt(&operation.op.0);
     let at = operation.invoked;
     let reply = match (&operation.outcome, operation.completed) {
-        (Outcome::Ok(_), Some(at)) => format!("replied with {} at {at}", Excerpt(received)),
+        (Outcome::Ok(_), Some(at)) => format!("replied with {} at {at}", json_text(received)),
         _ => match &operation.error {
-            Some(error) => format!("did not send it back: it ended with {}", Excerpt(error)),
+            Some(error) => format!(
+                "did not send it back: it ended with {}",
+                error_in_words(error)
+            ),
             None => "did not send it back".to_owned(),
         },
     };

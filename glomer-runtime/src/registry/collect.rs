@@ -337,7 +337,10 @@ impl Registry {
             .filter(|other| other.without_state().is_none());
         if with_state.any(|other| other.message == Some(message)) || !parts_for(message).is_empty()
         {
-            text.push_str("; if that type is another role, name the nodes that serve clients: `--client-nodes`");
+            text.push_str(
+                "; if that type is another role, name the nodes that serve clients: `--client-nodes`, \
+                 or `.client_nodes` in a test",
+            );
         }
         text
     }

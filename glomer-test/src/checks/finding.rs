@@ -7,7 +7,7 @@ use glomer_engine::internal::drivers::run::Unsettled;
 use glomer_engine::internal::engine::epilogue::{
     FailedRequests, Failover, Late, SentRequest, Stuck,
 };
-use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::Panic;
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,12 @@ pub(crate) const NO_FAILOVER: &str = "the cluster cannot do without one node";
 #[allow(missing_docs, reason = "the variants describe their fields")]
 pub enum Finding {
     /// A problem ended the run.
-    EarlyEnd { kind: Kind, problem: Box<Problem> },
+    EarlyEnd {
+        kind: Kind,
+        problem: Box<Problem>,
+        /// If a node ended by itself, the last uncaught panic or exception in its log.
+        panic: Option<Panic>,
+    },
     /// Nodes reported errors, the first one at this source location. Another run may have them on
     /// other nodes and in other numbers.
     NodeErrors { place: Option<String> },
@@ -111,6 +116,21 @@ pub struct Identity {
     pub(crate) kind: Kind,
     /// The source location, or else the name.
     what: String,
+}
+
+impl Identity {
+    /// Adds the words with which a message begins, without its data. A program that checks states names no source
+    /// location, so only these words tell its violations apart.
+    pub(crate) fn with_words_of(mut self, message: &str) -> Identity {
+        let start = message.split(['\n', '[', '{', '(', '"', '\'']).next();
+        let words = start.unwrap_or_default().split_whitespace();
+        let words = words.map(|word| word.trim_end_matches([':', ',', '.', ';']));
+        for word in words.filter(|word| word.chars().all(char::is_alphabetic)) {
+            self.what.push(' ');
+            self.what.push_str(word);
+        }
+        self
+    }
 }
 
 /// The kinds of findings, the highest rank first.
@@ -242,7 +262,10 @@ impl Finding {
     /// Returns the source location of the assertion, the panic or the check.
     pub(crate) fn location(&self) -> Option<&str> {
         match self {
-            Finding::EarlyEnd { problem, .. } => problem.place(),
+            Finding::EarlyEnd { problem, panic, .. } => {
+                let of_panic = panic.as_ref().and_then(|panic| panic.place.as_deref());
+                of_panic.or(problem.place())
+            }
             Finding::NodeErrors { place } | Finding::Rejected { place, .. } => place.as_deref(),
             Finding::Panicked(first) => first.place.as_deref(),
             Finding::FailedCheck(check) => check.place.as_deref(),
@@ -251,9 +274,32 @@ impl Finding {
         }
     }
 
+    /// Returns the class of the exception after which a node ended, such as `KeyError`.
+    pub(crate) fn exception(&self) -> Option<&str> {
+        match self {
+            Finding::EarlyEnd {
+                panic: Some(panic), ..
+            } if panic.is_exception => panic.message.split([':', ' ']).next(),
+            _ => None,
+        }
+    }
+
+    /// Returns the message of a failed check of the states.
+    pub(crate) fn assertion(&self) -> Option<&str> {
+        match self {
+            Finding::EarlyEnd { problem, .. } => match &problem.kind {
+                ProblemKind::Invariant { message, .. } => Some(message),
+                _ => None,
+            },
+            Finding::Unsettled(check) => Some(&check.message),
+            _ => None,
+        }
+    }
+
     /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
-        let what = self.location().unwrap_or(self.name()).to_owned();
+        let mut what = self.location().unwrap_or(self.name()).to_owned();
+        what.extend(self.exception().map(|class| format!(" {class}")));
         Identity {
             kind: self.kind(),
             what,
@@ -276,10 +322,5 @@ impl Finding {
     /// Returns whether all nodes were dead during the failure.
     pub(crate) fn all_dead(&self) -> bool {
         matches!(self, Finding::Rejected { all_dead: true, .. })
-    }
-
-    /// Returns whether the finding of a smaller run is the same failure, and no likelier to happen to correct nodes.
-    pub(crate) fn recurs_as(&self, other: &Finding) -> bool {
-        self.identity() == other.identity() && other.all_dead() <= self.all_dead()
     }
 }

@@ -3,6 +3,7 @@
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::engine::stderr::Panic;
 use glomer_runtime::Error;
 use glomer_runtime::internal::is_self_waking;
 
@@ -10,10 +11,18 @@ use super::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     let mut all = Vec::new();
+    let panics = &run.journal.stderr.panics;
+    let fatal = run.problem.as_ref().and_then(|problem| {
+        let has_ended = problem.has_ended_by_itself();
+        panics
+            .iter()
+            .rfind(|panic| has_ended && problem.node.as_ref() == Some(&panic.node))
+    });
     if let Some(problem) = &run.problem {
         all.push(Finding::EarlyEnd {
             kind: kind_of_early_end(run, problem),
             problem: Box::new(problem.clone()),
+            panic: fatal.cloned(),
         });
     }
     if let Some(first) = run.node_errors.causes.first() {
@@ -21,7 +30,8 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             place: first.place().map(str::to_owned),
         });
     }
-    if let Some(first) = run.journal.stderr.panics.first() {
+    let is_other = |panic: &&Panic| fatal.is_none_or(|fatal| fatal.place != panic.place);
+    if let Some(first) = panics.iter().find(is_other) {
         all.push(Finding::Panicked(first.clone()));
     }
     // After a failed check of `eventually`, the later ones do not run.

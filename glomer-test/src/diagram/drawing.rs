@@ -104,7 +104,10 @@ impl Diagram<'_> {
         let repetitions = self.repetitions(shown);
         for row in &rows {
             let (cells, text) = self.row(&row.what, &lanes, room, shown, &repetitions);
-            let mut start = format!("{:>12.6} {cells}", row.time as f64 / 1e9);
+            let mut start = match row.time {
+                ..0 => format!("{:>12} {cells}", "start-up"),
+                time => format!("{:>12.6} {cells}", time as f64 / 1e9),
+            };
             for line in wrap(&text, room, &[' ', ',']) {
                 let _ = write!(out, "\n{start}{line}");
                 start = format!("{:TIMES$}{}", "", lanes.row(Mark::Nothing));

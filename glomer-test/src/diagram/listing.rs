@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType};
-use glomer_checkers_core::internal::{counted, shortened};
+use glomer_checkers_core::internal::{counted, error_in_words, shortened};
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
@@ -120,7 +120,10 @@ impl Diagram<'_> {
             _ => format!(" {}", self.truncate(&value.to_string(), VALUE)),
         };
         let result = ended.map_or("no result".to_owned(), |ended| {
-            let error = || value(ended.error.as_ref().unwrap_or(&Edn::Nil));
+            let error = || match ended.error.as_ref().map(error_in_words) {
+                Some(error) if !error.is_empty() => format!(" ({})", self.truncate(&error, VALUE)),
+                _ => String::new(),
+            };
             let result = match ended.kind {
                 OpType::Ok if ended.value == begun.value => "ok".to_owned(),
                 OpType::Ok => format!("ok{}", value(&ended.value)),

@@ -131,6 +131,26 @@ impl<'a> Diagram<'a> {
         text
     }
 
+    /// Returns whether the text would show more than the requests and replies that the reason describes.
+    pub(crate) fn adds_to_reason(&self) -> bool {
+        let run = &self.tested.run;
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let operations = self.operations();
+        let has_other_operation = run.schedule.operations.len() > 1
+            && operations
+                .iter()
+                .any(|(begun, _)| !cited.contains(&begun.index));
+        let is_between_nodes = |index: &usize| !self.traffic.messages[*index].involves_client();
+        // The reason of a custom checker or of an invariant may describe no request at all.
+        let is_described = !self.tested.plan.workload.is_custom() && run.violation.is_none();
+        has_other_operation
+            || !is_described
+            || !self.tested.results.why.quoted.is_empty()
+            || !self.faults.is_empty()
+            || !run.journal.crashes().is_empty()
+            || Selection::new(self).shown.iter().any(is_between_nodes)
+    }
+
     /// Returns the numbers of the messages in the slices of the cited operations and in the trails, which the page marks.
     pub(crate) fn sliced(tested: &Tested) -> Vec<u64> {
         let Some(why) = tested.reasons().next() else {

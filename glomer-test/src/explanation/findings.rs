@@ -1,6 +1,6 @@
 //! Puts findings into words, after the judge has decided.
 
-use glomer_checkers_core::internal::{Excerpt, counted, listed, shortened};
+use glomer_checkers_core::internal::{counted, error_in_words, listed};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -13,14 +13,16 @@ use super::{incident, outages, seconds, stderr};
 use crate::checks::FailedCheck;
 use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
 
-/// Maximum number of characters of the error for a malformed reply, which quotes that reply.
-const ERROR: usize = 400;
-
 impl Finding {
     /// Returns the sentences, and their subjects.
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
         let nodes = plan.setting.nodes.len();
         match self {
+            Finding::EarlyEnd {
+                problem,
+                panic: Some(panic),
+                ..
+            } => stderr::fatal_reason(panic, problem),
             Finding::EarlyEnd { problem, .. } => incident::problem_reason(run, problem),
             Finding::NodeErrors { .. } => incident::errors_reason(run),
             Finding::Panicked(first) => stderr::panics_reason(first, run),
@@ -181,7 +183,7 @@ fn failed(requests: &Requests, how: &str) -> Reason {
 fn failed_with_error(requests: &Requests, how: &str) -> Reason {
     let errors = requests.error.iter();
     errors.fold(failed(requests, how), |reason, error| {
-        reason.because(format!("It ended with {}.", Excerpt(error)), [])
+        reason.because(format!("It ended with {}.", error_in_words(error)), [])
     })
 }
 
@@ -228,10 +230,7 @@ fn unusable(FailedRequests { count, first, .. }: &FailedRequests, run: &Run) -> 
     let mut pairs = run.history.pairs().into_iter();
     let operation = pairs.find(|(invoked, _)| invoked.index == first.operation);
     match operation.and_then(|(_, completed)| completed?.error.as_ref()) {
-        Some(error) => reason.because(
-            format!("It ended with {}.", shortened(&error.to_string(), ERROR)),
-            [],
-        ),
+        Some(error) => reason.because(format!("It ended with {}.", error_in_words(error)), []),
         None => reason,
     }
 }

@@ -1,11 +1,13 @@
 //! Explains the turn in which an invariant broke or a node reported an error: its time, its cause, the
 //! messages before it, and the states.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Subject, shortened};
+use glomer_checkers_core::internal::{ReasonExt, Subject, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_engine::internal::drivers::run::{Incident, Run};
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
@@ -19,6 +21,8 @@ use super::states::with_states;
 
 /// The code of Maelstrom's error `crash`.
 const CRASH: i64 = 13;
+/// Maximum number of causes of errors.
+const MAX_CAUSES: usize = 5;
 /// Maximum number of messages before the turn.
 const MESSAGES: usize = 3;
 /// Maximum number of characters of a body.
@@ -81,21 +85,52 @@ pub(crate) fn assertion_reason(message: &str, origin: &str) -> Reason {
 
 /// Returns the reason for the errors that nodes reported.
 pub(crate) fn errors_reason(run: &Run) -> Reason {
-    let errors = without_backtraces(&run.node_errors.to_string());
+    let errors = errors_by_cause(run.node_errors.causes.iter());
     let mut lines = errors.lines();
     let reason = Reason::new(lines.next().unwrap_or_default().trim_end_matches('.'));
     let reason = lines.fold(reason, |reason, line| reason.because(line, []));
-    let Some(incident) = first_error(run) else {
+    let Some(mut incident) = first_error(run) else {
         return reason;
     };
     let time = seconds(incident.time);
     let node = &incident.node;
     let when = format!("The first error of {node} was at {time}.");
-    with_circumstances(
-        reason.because(when, []).about([Subject::FailedTurn]),
-        run,
-        &incident,
-    )
+    let reason = reason.because(when, []).about([Subject::FailedTurn]);
+    // The name of a state type without fields says nothing.
+    let has_data = |(_, state): &(String, String)| !state.chars().all(char::is_alphabetic);
+    incident.states.retain(has_data);
+    with_circumstances(reason, run, &incident)
+}
+
+/// Describes errors with one line for each cause, however many nodes have it. The most frequent cause comes first.
+pub(crate) fn errors_by_cause<'a>(causes: impl Iterator<Item = &'a Cause>) -> String {
+    let mut groups: Vec<Vec<&Cause>> = Vec::new();
+    for cause in causes {
+        match groups
+            .iter_mut()
+            .find(|group| group[0].cause == cause.cause)
+        {
+            Some(group) => group.push(cause),
+            None => groups.push(vec![cause]),
+        }
+    }
+    let total = |group: &[&Cause]| group.iter().map(|cause| cause.count).sum::<u64>();
+    groups.sort_by_key(|group| Reverse(total(group)));
+
+    let lines = groups.iter().take(MAX_CAUSES).map(|group| {
+        let Cause { node, sample, .. } = group[0];
+        let who = match group.len() {
+            1 => node.clone(),
+            count => format!("{node} and {}", counted(count - 1, "other node")),
+        };
+        match total(group) {
+            1 => format!("{who} reported an error: {sample}"),
+            count => format!("{who} reported {count} errors, such as: {sample}"),
+        }
+    });
+    let more = groups.len().saturating_sub(MAX_CAUSES);
+    let more = (more > 0).then(|| format!("and {more} more, under `node-errors` in the results"));
+    without_backtraces(&Vec::from_iter(lines.chain(more)).join("\n"))
 }
 
 /// Returns the turn of the first error. If the driver does not know it, the first reply with the error
@@ -145,7 +180,9 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
         &[]
     };
     let to_node = |event: &&NetEvent| {
-        event.time >= 0 && event.kind != EventKind::Send && *event.dest == incident.node
+        // The messages that set up a node may end just as the main phase begins.
+        let is_relevant = event.time > 0 || event.time == 0 && incident.time == 0;
+        is_relevant && event.kind != EventKind::Send && *event.dest == incident.node
     };
     let last: Vec<&NetEvent> = known.iter().rev().filter(to_node).take(MESSAGES).collect();
     if !last.is_empty() {

@@ -319,6 +319,23 @@ impl Explanation {
             .collect()
     }
 
+    /// Returns the text for the end of a failure: the reasons up to the decisive one, and the headlines of further
+    /// kinds. With `only_first`, the others merely follow from the first reason.
+    pub(crate) fn for_screen(&self, only_first: bool) -> String {
+        let count = if only_first { 1 } else { self.decisive + 1 };
+        let (shown, hidden) = self.reasons.split_at(count.min(self.reasons.len()));
+        let main = Explanation {
+            reasons: shown.to_vec(),
+            leading: self.leading.min(shown.len()),
+            ..Explanation::default()
+        };
+        let mut lines = vec![main.brief()];
+        if !only_first {
+            lines.extend(new_kinds(shown, hidden).into_iter().map(also));
+        }
+        lines.join("\n")
+    }
+
     /// Returns the text: the leading reasons, eight lines of the others, and the headlines of further kinds.
     pub fn brief(&self) -> String {
         let mut paragraphs =
@@ -345,13 +362,8 @@ impl Explanation {
             }
         }
         let (shown, hidden) = self.reasons.split_at(self.leading + shown_reasons);
-        let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
-        let of_new_kind = hidden.iter().filter(|reason| kinds.insert(reason.kind()));
-        let named: Vec<&Reason> = of_new_kind.take(HEADLINES.0).collect();
-        for reason in &named {
-            let headline = shortened(reason.headline(), HEADLINES.1);
-            lines.push(format!("Also: {headline}."));
-        }
+        let named = new_kinds(shown, hidden);
+        lines.extend(named.iter().copied().map(also));
         let left = hidden.len() - named.len() + self.left_out;
         let is_too_long = |first: &Reason| !first.is_whole() && first.lines().len() + 1 > LINES;
         let is_truncated = others.first().is_some_and(is_too_long)
@@ -366,6 +378,17 @@ impl Explanation {
         }
         [leading, lines].concat().join("\n")
     }
+}
+
+/// Returns the first hidden reason of each kind that no shown one has.
+fn new_kinds<'a>(shown: &[Reason], hidden: &'a [Reason]) -> Vec<&'a Reason> {
+    let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
+    let of_new_kind = hidden.iter().filter(|reason| kinds.insert(reason.kind()));
+    of_new_kind.take(HEADLINES.0).collect()
+}
+
+fn also(reason: &Reason) -> String {
+    format!("Also: {}.", shortened(reason.headline(), HEADLINES.1))
 }
 
 /// Adds to reasons what happened to the messages that carried their missing values.
@@ -408,8 +431,9 @@ fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
     start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
 }
 
+/// Nodes start before the clock of the history does. For a reader, that is the beginning of the run.
 pub(crate) fn seconds(ns: i64) -> String {
-    format!("{:.3} s", ns as f64 / 1e9)
+    format!("{:.3} s", ns.max(0) as f64 / 1e9)
 }
 
 fn paragraph(number: usize, reason: &Reason) -> String {

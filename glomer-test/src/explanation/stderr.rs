@@ -6,6 +6,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::{LogLine, Panic};
 
 /// Maximum number of further source locations, and of last lines.
@@ -24,12 +25,25 @@ pub(crate) fn panicked(panic: &Panic) -> String {
     }
 }
 
+fn described(panic: &Panic) -> String {
+    let text = format!("{}: {}", panicked(panic), panic.message);
+    text.trim_end_matches(['.', ':', ' ']).to_owned()
+}
+
+/// Returns the reason for a node that ended after a panic.
+pub(super) fn fatal_reason(panic: &Panic, problem: &Problem) -> Reason {
+    let end = format!(
+        "Then {}. See node-logs/{}.log.",
+        problem.headline(),
+        panic.node
+    );
+    let mut reason = Reason::new(described(panic)).because(end, []);
+    reason.name_nodes([panic.node.as_str()]);
+    reason
+}
+
 /// Returns the reason for the panics of a run, which begins with `first`.
 pub(super) fn panics_reason(first: &Panic, run: &Run) -> Reason {
-    let described = |panic: &Panic| {
-        let text = format!("{}: {}", panicked(panic), panic.message);
-        text.trim_end_matches(['.', ':', ' ']).to_owned()
-    };
     let panics = &run.journal.stderr.panics;
     let mut reason = Reason::new(described(first));
     let mut places = vec![&first.place];

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use glomer_checkers_core::history::{Op, OpType};
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, Subject, listed};
+use glomer_checkers_core::internal::{ReasonExt, Subject, error_in_words, listed};
 use glomer_checkers_core::verdict::{Carried, Reason};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::SettingExt;
@@ -94,7 +94,7 @@ pub(super) fn stuck(
     };
     let end = match (&symptom.lacks, &symptom.error) {
         (Some(lacks), _) => format!("still lacks {lacks}"),
-        (None, Some(error)) => format!("ended with {}", Excerpt(error)),
+        (None, Some(error)) => format!("ended with {}", error_in_words(error)),
         (None, None) => "got no reply in time".to_owned(),
     };
     let client = if symptom.home == *node {

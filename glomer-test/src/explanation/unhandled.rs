@@ -10,7 +10,7 @@ use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use serde::{Deserialize, Serialize};
 
-use super::{Explanation, LINES};
+use super::{Explanation, LINES, seconds};
 
 /// Maximum number of errors that a reason quotes.
 const MAX_SHOWN: usize = 2;
@@ -41,9 +41,7 @@ impl Explanation {
             return;
         };
         for (event, delivery) in nearest(run, first, routine) {
-            let when = event
-                .time
-                .map(|time| format!("At {:.3} s, ", time as f64 / 1e9));
+            let when = event.time.map(|time| format!("At {}, ", seconds(time)));
             let sentence = format!(
                 "{}{} had {}",
                 when.unwrap_or_default(),

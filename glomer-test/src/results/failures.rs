@@ -5,6 +5,7 @@ use std::fmt;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, OpType};
+use glomer_checkers_core::internal::error_in_words;
 
 /// Maximum number of groups.
 const MAX_KINDS: usize = 50;
@@ -106,9 +107,9 @@ impl fmt::Display for Failures {
                 _ => "has an unknown outcome",
             };
             let error = if kind.sample == kind.error {
-                kind.error.to_string()
+                error_in_words(&kind.error)
             } else {
-                format!("such as {}", kind.sample.shortened())
+                format!("such as {}", error_in_words(&kind.sample))
             };
             write!(
                 f,
@@ -118,7 +119,7 @@ impl fmt::Display for Failures {
         }
         if self.kinds.len() > KINDS_SHOWN {
             let more = self.kinds.len() - KINDS_SHOWN;
-            write!(f, "\nand {more} more, under :failures in the results")?;
+            write!(f, "\nand {more} more, under `failures` in the results")?;
         }
         Ok(())
     }
@@ -188,10 +189,10 @@ mod tests {
         let text = failures.to_string();
         assert_eq!(
             text.lines().next(),
-            Some("3 × read failed: such as [:not-supported \"no 0\"]")
+            Some("3 × read failed: such as not-supported: no 0")
         );
         assert!(
-            text.contains("1 × write has an unknown outcome: :net-timeout"),
+            text.contains("1 × write has an unknown outcome: net-timeout"),
             "{text}"
         );
         assert_eq!(Failures::of(&History::default()).to_edn(), None);

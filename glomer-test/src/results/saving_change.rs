@@ -30,7 +30,7 @@ impl SavingChange {
         let kind = &message.kind;
         let sent = &message.sent;
         let id = sent.id;
-        let at = sent.time as f64 / 1e9;
+        let at = sent.time.max(0) as f64 / 1e9;
         SavingChange {
             change: MessageChange::new(&sent.src, &sent.dest, number, fate),
             message: id,

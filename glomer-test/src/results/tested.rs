@@ -160,7 +160,7 @@ impl Tested {
             .is_some_and(|problem| !problem.depends_on_the_seed())
     }
 
-    /// Returns whether a node hung, or nodes exceeded a limit. Each further run would take as long.
+    /// Returns whether a node hung or was stuck in a loop, or nodes exceeded a limit. Each further run would take as long.
     #[doc(hidden)]
     pub fn hangs(&self) -> bool {
         use ProblemKind::{Flood, Hangs, Stored, Storm};
@@ -290,7 +290,16 @@ impl Tested {
     /// Returns the identity of the most important failure.
     #[doc(hidden)]
     pub fn identity(&self) -> Option<Identity> {
-        self.failures().next().map(Finding::identity)
+        let finding = self.failures().next()?;
+        Some(match self.message_of_program(finding) {
+            Some(message) => finding.identity().with_words_of(message),
+            None => finding.identity(),
+        })
+    }
+
+    /// Returns what the program of `--always` or `--eventually` said, if the finding is its own.
+    fn message_of_program<'a>(&self, finding: &'a Finding) -> Option<&'a str> {
+        self.case.state_checks().next().and(finding.assertion())
     }
 
     /// Returns the reason that gives the run its verdict. Node errors may come before it.
@@ -303,9 +312,12 @@ impl Tested {
     #[doc(hidden)]
     pub fn announcement(&self) -> Option<String> {
         let what = self.decisive_reason()?.headline();
-        let verdict = self.validity();
+        let verdict = match self.ending() {
+            Ending::Broken => "could not be completed".to_owned(),
+            _ => format!("is {}", self.validity()),
+        };
         Some(format!(
-            "The run with seed {} is {verdict}: {what}.",
+            "The run with seed {} {verdict}: {what}.",
             self.seed
         ))
     }
@@ -313,22 +325,26 @@ impl Tested {
     /// Names the most important failure in a few words.
     #[doc(hidden)]
     pub fn main_failure(&self) -> String {
-        match self
-            .failures()
-            .next()
-            .map(|finding| (finding, finding.location()))
-        {
-            None => "valid".to_owned(),
-            Some((Finding::Rejected { reason, .. }, _)) => self
+        let Some(finding) = self.failures().next() else {
+            return "valid".to_owned();
+        };
+        if let Finding::Rejected { reason, .. } = finding {
+            return self
                 .decisive_reason()
                 .unwrap_or(reason)
                 .headline()
-                .to_owned(),
-            Some((finding, Some(location))) => {
-                format!("{}: {}", finding.name(), location.trim_end_matches(':'))
-            }
-            Some((finding, None)) => finding.name().to_owned(),
+                .to_owned();
         }
+        let message = self.message_of_program(finding);
+        let parts = [
+            Some(finding.name()),
+            finding
+                .location()
+                .map(|location| location.trim_end_matches(':')),
+            finding.exception(),
+            message.and_then(|message| message.lines().next()),
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join(": ")
     }
 
     /// Describes the problems that the reasons do not explain in full, if the run has any.
@@ -357,22 +373,54 @@ impl Tested {
         self.why_without_trails() + &self.results.why.trail_lines()
     }
 
-    pub(crate) fn why_without_trails(&self) -> String {
-        let why = match self.detailed_problem() {
-            Some(problem) if !self.has_reason(Kind::RefusedStart) => {
-                let why = format!("Why: {}", problem.to_string().trim_end());
-                match crashes::before_end(&self.run) {
-                    Some(crash) => format!("{why}\n\n{crash}"),
-                    None => why,
-                }
-            }
-            _ => self.results.why.brief(),
-        };
+    fn why_without_trails(&self) -> String {
+        let why = self
+            .problem_as_why()
+            .unwrap_or_else(|| self.results.why.brief());
         let parts = self.remarks.notes.iter().cloned().chain([why]);
         parts
             .filter(|part| !part.is_empty())
             .collect::<Vec<_>>()
             .join("\n")
+    }
+
+    /// Returns *Why* for a problem that ended the run, unless an error or a panic explains that problem better.
+    pub(crate) fn problem_as_why(&self) -> Option<String> {
+        let problem = self.detailed_problem()?;
+        let has_panic = matches!(
+            self.failures().next(),
+            Some(Finding::EarlyEnd { panic: Some(_), .. })
+        );
+        if has_panic || self.has_reason(Kind::RefusedStart) {
+            return None;
+        }
+        let why = format!("Why: {}", problem.to_string().trim_end());
+        Some(match crashes::before_end(&self.run) {
+            Some(crash) => format!("{why}\n\n{crash}"),
+            None => why,
+        })
+    }
+
+    /// Returns whether errors or panics of nodes are all that the run shows. Stuck nodes and operations that
+    /// never succeeded then only follow from them.
+    #[doc(hidden)]
+    pub fn shows_only_errors(&self) -> bool {
+        let has_errors = self.has_reason(Kind::NodeError) || self.has_reason(Kind::Panic);
+        has_errors
+            && !self.has_reason(Kind::BrokenInvariant)
+            && !self.has_reason(Kind::FailedCheck)
+            && self.run.unsettled.is_none()
+            && (!self.has_reason(Kind::BrokenPromise) || self.judged.answers.checked_no_success())
+    }
+
+    /// Returns the warnings of the run, without those that only follow from its errors.
+    #[doc(hidden)]
+    pub fn own_warnings(&self) -> &[String] {
+        if self.shows_only_errors() {
+            &self.run.warnings
+        } else {
+            &self.results.warnings
+        }
     }
 
     /// Says how a test tries the change that makes its run valid. The number of a message is valid only in
@@ -382,7 +430,7 @@ impl Tested {
         let change = quoted(&self.results.why.remedy.as_ref()?.to_string());
         let seed = self.seed;
         self.case.program.is_empty().then(|| {
-            format!("To try that change, set GLOMER_WHAT_IF={change} GLOMER_SEED={seed}, and add .schedule_file({schedule:?})")
+            format!("To try the change of a message, set GLOMER_WHAT_IF={change} GLOMER_SEED={seed}, and add .schedule_file({schedule:?})")
         })
     }
 

@@ -11,6 +11,7 @@ use glomer_engine::internal::engine::journal::{Journal, NetEvent};
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::driver::NodeName;
+use serde_json::Value;
 
 /// Returns the usual sources of nondeterminism in a Glomer node, and the remedies that work on this system.
 pub fn causes() -> String {
@@ -47,6 +48,35 @@ fn causes_on(system: &str, processor: &str) -> String {
         )
     } else {
         causes.to_owned()
+    }
+}
+
+/// Returns the cause and its remedy, if the first message in which two runs differ only has its items in another order.
+pub fn in_order_of_items(first: &Run, second: &Run) -> Option<String> {
+    let mut events = first.journal.all().zip(second.journal.all());
+    let (one, other) = events.find(|(one, other)| one != other)?;
+    let [one_body, other_body] =
+        [&one, &other].map(|event| serde_json::from_str(&event.body).ok().map(sorted));
+    let body =
+        one_body.filter(|body| Some(body) == other_body.as_ref() && one.body != other.body)?;
+    Some(format!(
+        "the order of items in `{}` varies; replace a HashSet or HashMap with a BTreeSet or BTreeMap",
+        excerpt(body.get("type")?.as_str()?.as_bytes())
+    ))
+}
+
+fn sorted(value: Value) -> Value {
+    match value {
+        Value::Array(items) => {
+            let mut items: Vec<Value> = items.into_iter().map(sorted).collect();
+            items.sort_by_cached_key(Value::to_string);
+            Value::Array(items)
+        }
+        Value::Object(fields) => fields
+            .into_iter()
+            .map(|(key, value)| (key, sorted(value)))
+            .collect(),
+        other => other,
     }
 }
 
@@ -108,7 +138,7 @@ fn describe(event: &NetEvent) -> String {
         dest,
         body,
     } = event;
-    let seconds = *time as f64 / 1e9;
+    let seconds = (*time).max(0) as f64 / 1e9;
     format!("{kind:?} of {src} → {dest} #{id} at {seconds:.6} s: {body}").to_lowercase()
 }
 

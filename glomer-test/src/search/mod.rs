@@ -89,6 +89,9 @@ pub trait Observer: Send {
         true
     }
 
+    /// Learns that a run has a new kind of failure, before anything is printed about that run.
+    fn meets_new_kind(&mut self) {}
+
     /// Gets a run before the search shrinks it, so that neither a kill nor a full disk loses a failure.
     fn ran(&mut self, _: &mut Step) -> io::Result<()> {
         Ok(())
@@ -141,6 +144,8 @@ impl Search<'_> {
                 .is_some_and(Problem::is_interruption);
             // Of many parallel runs, the user does not wait for a certain one.
             if is_interrupted && self.note_interruption() && self.threads != Threads::This {
+                let warning = tested.run.warnings.last().cloned();
+                self.summary().interrupted.insert(tested.seed, warning);
                 return Ok(None);
             }
             let is_last = tested.has_failed()
@@ -200,6 +205,9 @@ impl Search<'_> {
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
         step.of_its_kind = self.summary().add(&step.tested);
+        if step.of_its_kind == 1 {
+            locked(observer).meets_new_kind();
+        }
         step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
         if step.is_shrunk {
             self.nodes.announce(&step.tested);

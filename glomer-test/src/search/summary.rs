@@ -38,6 +38,8 @@ pub struct Summary {
     pub failures: BTreeMap<Identity, Repeated>,
     /// The runs that their seeds may not reproduce, with the reason.
     pub unrepeatable: Option<Repeated>,
+    /// The seeds whose runs the user interrupted, each with its last warning.
+    pub interrupted: BTreeMap<u64, Option<String>>,
     validities: [usize; 3],
     inconclusive: BTreeMap<Inconclusive, InconclusiveRuns>,
     operations: u64,
@@ -526,6 +528,15 @@ impl Summary {
                     .map(|group| format!("seed {} may not reproduce its run", group.seed)));
         };
         Some(self.describe(group))
+    }
+
+    /// Names the invalid runs of a search whose closing line speaks only of the runs that were cut short.
+    pub fn mixed_failures(&self) -> Option<String> {
+        let [_, _, invalid, broken] = self.tally.endings;
+        (invalid > 0 && broken > 0).then(|| {
+            let invalid = amount(invalid, "invalid run");
+            format!("The search found {invalid}, and {broken} that could not be completed.")
+        })
     }
 
     /// Shows the number of runs with each ending.

@@ -6,7 +6,6 @@ mod paths;
 mod progress;
 mod results;
 mod run;
-mod screen;
 mod status;
 mod stored_cluster;
 pub(crate) mod stored_run;
@@ -83,8 +82,7 @@ pub use results::Tests;
 ///
 /// If a run fails, the test reports the smallest failing seed, and shrinks its run to the smallest
 /// run (shrunk counterexample) that fails in the same way. The message ends with the reason for the
-/// failure and the command that reproduces the run. It is truncated to 40 lines; that command
-/// prints the rest. The test stores the run in the target folder, where `glomer explain` shows it,
+/// failure and the command that reproduces the run. The test stores the run in the target folder, where `glomer explain` shows it,
 /// and keeps the smallest run for the next time. The environment variable `GLOMER_SHRINK=0` turns
 /// shrinking off.
 #[derive(Clone)]

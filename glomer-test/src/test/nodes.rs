@@ -88,7 +88,10 @@ impl Nodes for InProcess<'_> {
             difference = difference::between(&second, &again());
         }
         match difference {
-            Some(difference) => tested.unrepeatable(format!("{}. {difference}", causes())),
+            Some(difference) => {
+                let why = difference::in_order_of_items(&tested.run, &second);
+                tested.unrepeatable(why.unwrap_or_else(|| format!("{}. {difference}", causes())))
+            }
             None => tested,
         }
     }
@@ -188,15 +191,14 @@ impl InProcess<'_> {
             tested = tested.noting(note);
         }
         if tested.run.entries().ne(again.entries()) {
-            let difference = difference::between(&tested.run, &again).unwrap_or_default();
-            let why = format!(
-                "a second run with this seed had a different history, so the nodes are not deterministic; \
-                 {}. {difference}",
-                causes()
+            let why = difference::in_order_of_items(&tested.run, &again).unwrap_or_else(|| {
+                let difference = difference::between(&tested.run, &again).unwrap_or_default();
+                format!("{}. {difference}", causes())
+            });
+            let note = format!(
+                "a second run with this seed had a different history, so the nodes are not deterministic; {why}"
             );
-            return tested
-                .unrepeatable(format!("{}. {difference}", causes()))
-                .noting(why);
+            return tested.unrepeatable(why).noting(note);
         }
         tested.records = records;
         tested.amended(|run, _| {

@@ -7,37 +7,26 @@ use std::thread;
 
 use glomer_checkers_core::internal::without_numbers;
 use glomer_checkers_core::verdict::Validity;
-use glomer_runtime::internal::warn;
+use glomer_runtime::internal::{chosen_seed, warn};
 use glomer_runtime::sim::command_for;
 
-use super::screen::Screen;
 use super::stored_run;
 use crate::case::rules::ErrorRule;
 use crate::checks::finding::Kind;
 use crate::diagram::Diagram;
 use crate::explanation::incident::without_backtraces;
-use crate::explanation::wrap::rows;
 use crate::judge::Shortfall;
+use crate::layout::{self, Layout};
 use crate::printable::printable;
 use crate::results::tested::{Tested, WIDTH};
 use crate::search::shrink::{Shrunk, Smallest};
 use crate::search::summary::Summary;
 
-/// Maximum number of lines with the figures of a checker that gives no reason.
-const FIGURE_LINES: usize = 12;
-
 /// Maximum number of warnings of single runs.
 const WARNINGS_OF_RUNS: usize = 5;
 
-/// Maximum number of lines for the warnings in a failure.
-const WARNING_LINES: usize = 6;
-
-/// Reasons of up to this many rows are shown whole, even if the failure then needs more than a
-/// screen.
-const WHOLE_REASONS: usize = 26;
-
-/// Minimum number of rows of longer reasons.
-const LEAST_REASONS: usize = 12;
+/// Number of rows that `cargo test` prints after the output of a test, with the prompt.
+const ROWS_OF_CARGO: usize = 10;
 
 const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to try its neighbours, replace \
     `schedule_file` with `regression`";
@@ -140,102 +129,92 @@ impl Tests {
         fail(self.failure(tested))
     }
 
-    /// Describes the failure of the test, on one screen if its subjects fit.
-    fn failure(&self, tested: &Tested) -> String {
-        let verdict = match tested.validity() {
+    /// Describes the failure of the test.
+    fn failure(&self, whole: &Tested) -> String {
+        let smallest = self.shrunk.as_deref();
+        let shown = layout::shown(whole, smallest);
+        let report = stored_run::store(|dir| stored_run::write(dir, whole, self.smallest()));
+
+        // The user who reproduces a single seed wants all of it.
+        let shows_all =
+            chosen_seed().is_some() && smallest.is_some() && !shown.run.explains_itself();
+        let all = shows_all.then(|| {
+            let run = self.smallest().map_or("the run", |_| "the smallest run");
+            format!("All of {run}:\n{}\n\n", Diagram::whole(shown, WIDTH))
+        });
+        let way_to_all = match (smallest, shows_all) {
+            (_, true) => "The first diagram has all.",
+            (Some(_), false) => "The command below prints all.",
+            (None, false) => "The report has all.",
+        };
+        let layout = Layout {
+            whole,
+            smallest,
+            hints: self.hints(whole, shown),
+            way_to_all: way_to_all.to_owned(),
+            report,
+            command: format!("To repeat this run: {}", command_for(whole.seed)),
+            width: WIDTH,
+            rows_below: ROWS_OF_CARGO,
+        };
+        format!(
+            "{}{}{layout}",
+            all.unwrap_or_default(),
+            self.heading(whole, shown)
+        )
+    }
+
+    /// Returns the lines with the verdict, the settings of the seed, and the warnings.
+    fn heading(&self, whole: &Tested, shown: &Tested) -> String {
+        let verdict = match whole.validity() {
             Validity::Unknown => "unknown",
             _ => "invalid",
         };
         let mut text = format!(
             "{} is {verdict} with seed {}, the smallest seed that fails: {self}\n",
-            self.name, tested.seed
+            self.name, whole.seed
         );
-        if !self.drawn.is_empty() {
+        let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
+        if !self.drawn.is_empty() && !needs_no_setting {
             let _ = writeln!(text, "The seed drew: {}", self.drawn.join(", "));
         }
-        let screen = Screen::new();
+
         let mut kinds = BTreeSet::new();
-        let warnings = self.warnings.iter().chain(&tested.results.warnings);
-        let warnings = warnings.filter(|warning| kinds.insert(without_numbers(warning)));
-        let warnings: String = warnings
-            .map(|warning| format!("Warning: {warning}\n"))
-            .collect();
-        text += &screen.truncate(&warnings, WARNING_LINES);
-        let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
-        let _ = writeln!(text, "{report}");
-        let shown = self.smallest().map_or(tested, |shrunk| &shrunk.outcome);
-        let _ = match self.shrunk.as_deref() {
-            Some(Ok(smallest)) if !smallest.is_smallest => writeln!(
-                text,
-                "\nSmallest run that fails in the same way: {smallest} Raise it with `Test::shrink`."
-            ),
-            Some(Ok(smallest)) => writeln!(
-                text,
-                "\nSmallest run that fails in the same way: {smallest}"
-            ),
-            Some(Err(whole)) if whole.is_smallest => writeln!(text, "\n{whole}"),
-            Some(Err(whole)) => writeln!(text, "\n{whole} Raise it with `Test::shrink`."),
-            None => Ok(()),
-        };
-        let mut end = String::new();
-        if let Some(way) =
-            stored_run::smallest_schedule().and_then(|file| shown.way_to_remedy(&file))
-        {
-            let _ = writeln!(end, "{way}");
+        let warnings = self.warnings.iter().chain(whole.own_warnings());
+        for warning in warnings.filter(|warning| kinds.insert(without_numbers(warning))) {
+            let _ = writeln!(text, "Warning: {warning}");
         }
-        for trail in &shown.results.why.trails {
-            let _ = writeln!(end, "{trail}");
+        text
+    }
+
+    fn hints(&self, whole: &Tested, shown: &Tested) -> Vec<String> {
+        let mut hints = Vec::new();
+        let is_smallest = self.shrunk.as_deref().map(|smallest| match smallest {
+            Ok(smallest) => smallest.is_smallest,
+            Err(not_shrunk) => not_shrunk.is_smallest,
+        });
+        if is_smallest == Some(false) {
+            hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
         }
+        hints.extend(stored_run::smallest_schedule().and_then(|file| shown.way_to_remedy(&file)));
+
+        // Nodes that fail at each try of a function would not pass anyway.
+        let answers = &whole.judged.answers;
         if shown.rules().errors == ErrorRule::Fail
             && shown.run.node_errors.total() > 0
+            && answers.failed.is_empty()
             && !shown.has_reason(Kind::RefusedStart)
             && !shown.has_reason(Kind::CutShort)
         {
-            end.push_str("To accept errors of nodes, call `.tolerate_panics()`.\n");
+            hints.push("To accept errors of nodes, call `.tolerate_panics()`.".to_owned());
         }
         if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_custom() {
-            end.push_str(
-                "If a run only shows too little, let the checker return `Verdict::inconclusive`.\n",
-            );
+            let hint =
+                "If a run only shows too little, let the checker return `Verdict::inconclusive`.";
+            hints.push(hint.to_owned());
         }
-        let _ = write!(end, "To repeat this run: {}", command_for(tested.seed));
-        if shown.run.explains_itself() {
-            let room = screen.room(&[&text, &end]).max(WHOLE_REASONS);
-            return text + &screen.truncate(&reasons(shown), room) + &end;
-        }
-        let way_to_all = match (&self.shrunk, screen.is_endless) {
-            (Some(_), false) => "The command below prints all.",
-            (Some(_), true) => "The first diagram has all.",
-            (None, _) => "The report has all.",
-        };
-        let diagram = Diagram::of(shown, WIDTH);
-        let least = diagram.in_lines(0, way_to_all);
-        let mut why = reasons(shown);
-        if rows(&why, WIDTH) > WHOLE_REASONS {
-            why = screen.truncate(&why, screen.room(&[&text, &least, &end]).max(LEAST_REASONS));
-        }
-        let drawn = diagram.in_lines(screen.room(&[&text, &why, &end]), way_to_all);
-        if !drawn.is_empty() {
-            let _ = writeln!(text, "{drawn}");
-        }
-        if screen.is_endless && self.shrunk.is_some() {
-            let run = self.smallest().map_or("the run", |_| "the smallest run");
-            text = format!("All of {run}:\n{}\n\n{text}", Diagram::whole(shown, WIDTH));
-        }
-        text + &why + &end
+        hints
     }
-}
-
-/// Returns the reasons of a run, and the figures of its checker if that gives no reason.
-fn reasons(tested: &Tested) -> String {
-    let mut text = format!("\n{}\n", tested.why_without_trails());
-    let workload = &tested.results.checked.workload;
-    if workload.validity() == Validity::False && workload.reasons().is_empty() {
-        let figures = workload.to_edn(&tested.run.history).shown(WIDTH);
-        let lines: Vec<&str> = figures.lines().take(FIGURE_LINES).collect();
-        let _ = writeln!(text, ":workload\n{}", lines.join("\n"));
-    }
-    text
 }
 
 /// Panics with this text as its last output. The panic hook would print a backtrace below it.

@@ -103,9 +103,10 @@ fn init(_: &Fragile, cx: &Context) {
     cx.choose("batch", [1, 2]);
 }
 
-#[handler("echo")]
-fn echo(_: &Fragile) {
-    panic!("a mistake");
+#[handler("echo", reply = "echo")]
+fn echo(_: &Fragile, cx: &Context, echo: String) -> String {
+    assert!(cx.now() < secs(1), "a bug");
+    echo
 }
 
 #[test]

@@ -104,12 +104,16 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 }
 
 /// Returns the diagram of the failed run in `dir` behind an empty line, if it has one.
-pub(super) fn diagram(tested: &Tested, dir: &Path) -> String {
-    let way_to_all = format!("To see all:\n  {}", command(dir, &["--all"]));
-    match Diagram::of(tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all) {
+fn diagram(tested: &Tested, dir: &Path) -> String {
+    match Diagram::of(tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all(dir)) {
         diagram if diagram.is_empty() => diagram,
         diagram => format!("\n\n{diagram}"),
     }
+}
+
+/// Says how to see all messages of the run in `dir`.
+pub(super) fn way_to_all(dir: &Path) -> String {
+    format!("To see all:\n  {}", command(dir, &["--all"]))
 }
 
 /// Returns the command that explains the run in `dir`.

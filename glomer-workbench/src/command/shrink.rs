@@ -247,7 +247,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         }
         _ => None,
     };
-    let found = replays.smallest()?;
+    let mut found = replays.smallest()?;
     let reached = found
         .as_ref()
         .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);
@@ -264,7 +264,9 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
                     set_aside(dir)?.display()
                 ));
             }
-            job.store_smallest(whole, found, dir)
+            job.store_smallest(Some(&mut found), dir)?;
+            let has_result = found.is_ok() || !job.is_interrupted();
+            Ok(has_result.then(|| job.layout(whole, Some(&found), dir)))
         }
         Some(earlier) => Ok(Some(format!(
             "The stored smallest run stays ({}), because this search {} ({}).\nReport: {}",

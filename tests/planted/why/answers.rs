@@ -22,7 +22,7 @@ fn explains_a_wrong_reply() {
     let test = plain_test(workloads::Echo).nodes(1).time_limit(secs(2));
     assert_eq!(why::<Slow>(test), "\
 Why: a node did not send back the value that it received.
-  n0 received \"Please echo 56\" at 0.000 s and replied with {:echo \"\", :in_reply_to 1, :type \"echo_ok\"} at 0.001 s (operation 0). The same holds for 10 other requests.");
+  n0 received \"Please echo 56\" at 0.000 s and replied with {\"echo\":\"\",\"in_reply_to\":1,\"type\":\"echo_ok\"} at 0.001 s (operation 0). The same holds for 10 other requests.");
 }
 
 /// Generates ids from a local counter, so that all nodes generate the same ids.

@@ -1,6 +1,6 @@
 //! A trail in words.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use glomer_checkers_core::internal::{counted, listed};
@@ -49,11 +49,20 @@ impl Trail {
         }
         (!limits.is_empty()).then(|| limits.join(" "))
     }
-}
 
-impl fmt::Display for Trail {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let rows: Vec<[String; 4]> = self.rows.iter().map(Row::cells).collect();
+    /// Returns the text for the end of a failure, in which only the first row of a function has its source location.
+    pub(crate) fn brief(&self) -> String {
+        let mut seen = BTreeSet::new();
+        let rows = self.rows.iter().map(Row::cells).map(|mut cells| {
+            if !seen.insert(cells[3].clone()) {
+                cells[3].clear();
+            }
+            cells
+        });
+        self.table(rows.collect())
+    }
+
+    fn table(&self, rows: Vec<[String; 4]>) -> String {
         let [times, events, causes] = [0, 1, 2].map(|column| {
             let widths = rows.iter().map(|cells| columns(&cells[column]));
             widths
@@ -61,13 +70,19 @@ impl fmt::Display for Trail {
                 .max()
                 .unwrap_or(0)
         });
-        write!(f, "{}:", self.heading())?;
+        let mut text = format!("{}:", self.heading());
         for [time, event, cause, location] in rows {
             let line = format!("{time:>times$}  {event:events$}  {cause:causes$}  {location}");
-            write!(f, "\n  {}", line.trim_end())?;
+            text += &format!("\n  {}", line.trim_end());
         }
-        self.limits()
-            .map_or(Ok(()), |limits| write!(f, "\n  {limits}"))
+        text.extend(self.limits().map(|limits| format!("\n  {limits}")));
+        text
+    }
+}
+
+impl fmt::Display for Trail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.table(self.rows.iter().map(Row::cells).collect()))
     }
 }
 

@@ -17,6 +17,12 @@ pub(crate) struct Frequency {
     runs: u32,
 }
 
+impl Frequency {
+    pub(super) fn is_always(self) -> bool {
+        self.failed == self.runs
+    }
+}
+
 impl fmt::Display for Frequency {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(

@@ -37,6 +37,12 @@ pub struct Shrunk<T> {
 }
 
 impl<T> Shrunk<T> {
+    /// Returns whether shrinking began with a short run, and not with the original one.
+    #[doc(hidden)]
+    pub fn is_of_another_run(&self) -> bool {
+        self.origin.is_some()
+    }
+
     pub(super) fn new(whole: &Schedule, schedule: Schedule, outcome: T) -> Shrunk<T> {
         Shrunk {
             schedule,
@@ -51,6 +57,37 @@ impl<T> Shrunk<T> {
             origin: None,
         }
     }
+
+    /// Shows the sizes, and only what is unusual about the search.
+    pub(crate) fn brief(&self) -> String {
+        self.describe(None)
+    }
+
+    fn describe(&self, cost: Option<String>) -> String {
+        let source = if self.is_remembered {
+            Some("found by an earlier run of this test".to_owned())
+        } else {
+            cost
+        };
+        let end = if self.is_interrupted {
+            "the search was interrupted"
+        } else {
+            "the search reached its limit"
+        };
+        let notes = source
+            .into_iter()
+            .chain((!self.is_smallest).then(|| end.to_owned()));
+        let notes: Vec<String> = notes.collect();
+
+        let mut text = format!("{} → {}", self.before, self.schedule.size());
+        if !notes.is_empty() {
+            text += &format!(" ({})", notes.join("; "));
+        }
+        text.extend(self.origin.map(|origin| format!("\n{origin}")));
+        let frequency = self.frequency.filter(|frequency| !frequency.is_always());
+        text.extend(frequency.map(|frequency| format!("\n{frequency}")));
+        text
+    }
 }
 
 /// Shows the size before and after: `412 operations, 14 faults → 3 operations, 1 fault`.
@@ -58,23 +95,7 @@ impl<T> fmt::Display for Shrunk<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = counted(self.runs as usize, "run");
         let seconds = self.took.as_secs_f64();
-        write!(f, "{} → {} (", self.before, self.schedule.size())?;
-        if self.is_remembered {
-            f.write_str("found by an earlier run of this test")?;
-        } else {
-            write!(f, "{runs} in {seconds:.1} s")?;
-        }
-        if self.is_interrupted && !self.is_smallest {
-            f.write_str("; the search was interrupted")?;
-        } else if !self.is_smallest {
-            f.write_str("; the search reached its limit")?;
-        }
-        f.write_str(")")?;
-        if let Some(origin) = self.origin {
-            write!(f, "\n{origin}")?;
-        }
-        self.frequency
-            .map_or(Ok(()), |frequency| write!(f, "\n{frequency}"))
+        f.write_str(&self.describe(Some(format!("{runs} in {seconds:.1} s"))))
     }
 }
 

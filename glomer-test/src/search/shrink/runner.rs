@@ -104,10 +104,11 @@ impl Runner<'_> {
         };
 
         // A smaller run whose main failure is another one would explain the wrong bug.
+        // With all nodes dead, correct ones may lose data, too.
+        let is_as_telling = |failure: &Finding| failure.all_dead() <= self.failure.all_dead();
         let fails = tested.ending() == self.whole.ending()
-            && tested
-                .failure()
-                .is_some_and(|failure| self.failure.recurs_as(failure));
+            && tested.identity() == self.whole.identity()
+            && tested.failure().is_some_and(is_as_telling);
         Ok(Tried {
             turns: tested.run.timing.turns(),
             outcome: fails.then_some(tested),

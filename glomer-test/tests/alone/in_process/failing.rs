@@ -198,9 +198,7 @@ fn printed(output: &Output) -> String {
 #[test]
 fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let text = printed(&command("forgets_jobs").output().unwrap());
-    let (start, explained) = text
-        .split_once("Smallest run that fails in the same way: ")
-        .unwrap();
+    let (start, explained) = text.split_once("Smallest run: ").unwrap();
     assert!(start.contains(" is invalid with seed "), "{text}");
     assert!(!text.contains(":valid?"), "{text}");
     let size = explained.lines().next().unwrap();
@@ -212,13 +210,16 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     // The explanation comes last.
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();
-    assert_eq!(last.len(), 5, "{text}");
     assert!(last[2].ends_with(" delivered, the run is valid."), "{text}");
-    assert!(last[3].contains(" GLOMER_WHAT_IF=deliver:"), "{text}");
+    assert!(explained.contains(" GLOMER_WHAT_IF=deliver:"), "{text}");
     assert!(!text.contains("stack backtrace"), "{text}");
 
     // Run the printed command with a `cargo` that runs this program instead of building it.
-    let repeat = last[4].strip_prefix("To repeat this run: ").unwrap();
+    let repeat = last
+        .last()
+        .unwrap()
+        .strip_prefix("To repeat this run: ")
+        .unwrap();
     let dir = tempfile::tempdir().unwrap();
     let cargo = dir.path().join("cargo");
     let program = std::env::current_exe().unwrap();
@@ -278,23 +279,16 @@ fn objects_at_length() {
 }
 
 #[test]
-fn a_failed_check_prints_one_panic_and_its_seed_prints_all_of_it() {
+fn a_failed_check_prints_one_panic_with_all_of_its_text() {
     let output = command("objects_at_length").output().unwrap();
     let text = printed(&output);
     assert_eq!(text.matches(" panicked at ").count(), 1, "{text}");
-    assert!(!text.contains("he end"), "{text}");
+    assert!(text.contains("he end\n"), "{text}");
     let warnings = String::from_utf8(output.stderr).unwrap();
     let second = "has no effect, because a run has only one fault with the name `drop-message`";
     assert!(warnings.contains(second), "{warnings}");
     let aimed: usize = warnings.matches("with the name `pause-worker`").count();
     assert_eq!(aimed, 1, "{warnings}");
-    let text = printed(
-        &command("objects_at_length")
-            .env("GLOMER_SEED", "0")
-            .output()
-            .unwrap(),
-    );
-    assert!(text.contains("he end\n"), "{text}");
 }
 
 // Handlers that wait in real time.

@@ -401,10 +401,7 @@ fn a_failure_fits_one_screen() {
     for (tests, part) in [
         (flood().run::<Flood>(), "dropped by a partition"),
         (few().always(invariant).run::<Door>(), "\nWhy: too long"),
-        (
-            few().judge(check).run::<EchoNode>(),
-            "prints the rest.\nTo repeat",
-        ),
+        (few().judge(check).run::<EchoNode>(), "\nWhy, in short: "),
         // Each malformed reply causes a warning.
         (
             lin_kv().seeds([0]).shrink(secs(0)).run::<Flood>(),
@@ -421,13 +418,9 @@ fn a_failure_fits_one_screen() {
                 "\nTo repeat this run: ",
             ],
         );
-        // A trail has its own limit, and comes last but for the command.
-        let (screen, _) = text.split_once("\nThe write of ").unwrap_or((&text, ""));
-        let command = usize::from(screen != text);
-        assert!(
-            rows(screen) + command <= 38 && !text.contains(":valid?"),
-            "{text}"
-        );
+        // Cargo adds ten rows.
+        let end = &text[text.rfind("\nWhy").unwrap() + 1..];
+        assert!(rows(end) <= 14 && !text.contains(":valid?"), "{text}");
     }
 }
 

@@ -518,7 +518,7 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
     let text = panic_message(|| flood().run::<Flood>().assert_valid());
     for part in [
         "\nWhy: value ",
-        " → 1 operation, 1 fault (",
+        " → 1 operation, 1 fault",
         "     seconds n",
         "×",
         "dropped by a partition",

@@ -299,7 +299,7 @@ fn an_operation_that_never_ends_becomes_unknown_and_is_named() {
     let (ends, warnings) = completions(test.clone().turn_latency(ms(500)));
     assert_eq!((ends[0].kind, time(&ends[0])), (OpType::Info, secs(66)));
     let expected = "1 operation never finished; the first was the `after-refusals` of 0.000 s at n0 (operation 0); \
-                    it ended with [:unfinished \"n0 replied temporarily-unavailable (11): not ready; no result after";
+                    it ended with unfinished: n0 replied temporarily-unavailable (11): not ready; no result after";
     assert!(warnings.contains(expected), "{warnings}");
     let text = failure(test.turn_latency(ms(500)).seeds([0]).run::<Tickets>());
     assert!(text.contains("never finished"), "{text}");

@@ -36,7 +36,7 @@ use crate::command::terminal::brief::servers;
 use crate::command::terminal::layout::{fitted, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::{Job, Logs};
-use crate::command::test::output::warn_of_unrepeatable;
+use crate::command::test::output::{later_warnings, warn_of_unrepeatable};
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
 use crate::command::test::{fit, ignored_variables, signals};
@@ -76,7 +76,7 @@ pub struct Args {
     topology: Option<Topology>,
 
     /// Directory for the results, and for the list of completed challenges
-    #[arg(long, value_name = "DIR", default_value = "store")]
+    #[arg(long, value_name = "DIR", default_value = STORE)]
     store: PathBuf,
 
     /// Print the result as JSON, and nothing else
@@ -98,6 +98,9 @@ const AFTER_HELP: &str = "\
     If none has that name, it uses the only binary of the current crate.\n\n\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
+
+/// The default store, which `glomer test` has, too.
+const STORE: &str = "store";
 
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
@@ -156,8 +159,10 @@ pub(super) fn workload_of(name: &str) -> Option<&'static str> {
 /// A challenge that was run.
 struct ChallengeRun {
     outcome: ChallengeResult,
-    /// Description of the smallest run that fails in the same way.
-    smallest: Option<String>,
+    /// The text of the last run, unless it is valid.
+    failure: Option<String>,
+    /// The warnings that the user has not seen yet.
+    warnings: Vec<String>,
     ending: Ending,
 }
 
@@ -239,7 +244,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     for (challenge, program) in wanted.iter().zip(programs) {
         let ChallengeRun {
             outcome,
-            smallest,
+            failure,
+            warnings,
             ending,
         } = challenge.run(args, program, workloads, &interrupt)?;
         worst = worst.max(ending);
@@ -250,7 +256,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 } else {
                     None
                 };
-                outcome.in_full(smallest.as_deref(), more)
+                outcome.in_full(&warnings, failure, more)
             } else {
                 outcome.in_a_line(challenge)
             })?;
@@ -328,7 +334,11 @@ impl Challenge {
         let output = Output::new(args.store.clone(), args.quiet || args.json);
         let job = Job {
             logs: Logs::temporary()?,
-            kept_options: option("store", args.store.display()),
+            kept_options: if args.store == Path::new(STORE) {
+                Vec::new()
+            } else {
+                option("store", args.store.display())
+            },
             interrupt: Arc::clone(interrupt),
             ..Job::new(workload.clone(), case, NodeKind::Processes(&launch), output)
         };
@@ -369,9 +379,16 @@ impl Challenge {
         let last = last
             .ok_or_else(|| io::Error::other("the challenge was interrupted"))?
             .tested;
+        let outcome = self.outcome(&last, &search.summary(), &runs.saver);
+        let warnings = if last.ending() == Ending::Valid {
+            outcome.warnings.clone()
+        } else {
+            later_warnings(&last).cloned().collect()
+        };
         Ok(ChallengeRun {
-            outcome: self.outcome(&last, &search.summary(), &runs.saver),
-            smallest: runs.saver.smallest,
+            outcome,
+            warnings,
+            failure: runs.saver.failure,
             ending: self.ending(&last),
         })
     }
@@ -434,8 +451,8 @@ impl Challenge {
             1 => tested.results.warnings.clone(),
             _ => summary.warnings_of_runs(),
         };
-        // The smallest run replaces the reasons of this one, and may lack its panic.
-        if tested.validity() != Validity::True && saver.smallest.is_some() {
+        // Other runs have their panic among the warnings.
+        if tested.validity() != Validity::True {
             warnings.splice(0..0, tested.panic());
         }
         ChallengeResult {
@@ -519,15 +536,15 @@ impl TargetResult {
 }
 
 impl ChallengeResult {
-    /// Describes the result for a terminal, with the smallest run that fails in the same way, and
-    /// with advice.
-    fn in_full(&self, smallest: Option<&str>, advice: Option<String>) -> String {
-        let mut lines = self.errors.clone();
-        lines.extend(
-            self.warnings
-                .iter()
-                .map(|warning| format!("Warning: {warning}")),
-        );
+    /// Describes the result for a terminal.
+    fn in_full(
+        &self,
+        warnings: &[String],
+        failure: Option<String>,
+        advice: Option<String>,
+    ) -> String {
+        let warnings = warnings.iter().map(|warning| format!("Warning: {warning}"));
+        let mut lines: Vec<String> = warnings.collect();
         lines.push(match &*self.verdict {
             BROKEN => format!("The run of {} could not be completed.", self.challenge),
             verdict => format!("{} is {verdict}.", self.challenge),
@@ -540,21 +557,12 @@ impl ChallengeResult {
                 .map(|target| format!("  {}", target.in_words())),
         );
         lines.extend(self.cost().map(|cost| format!("  {cost}")));
-        let whole = match smallest {
-            Some(smallest) => {
-                let title = "The smallest run that fails in the same way:";
-                lines.push(format!("\n{title}\n{smallest}\n"));
-                "the whole run"
-            }
-            None => {
-                if !self.done {
-                    lines.extend(self.why.iter().map(|line| format!("  {line}")));
-                }
-                "this run"
-            }
-        };
-        lines.push(format!("Full report of {whole}: {}", self.results));
-        lines.push(format!("To repeat {whole}:\n  {}", self.command));
+        lines.push(failure.unwrap_or_else(|| {
+            format!(
+                "Full report of this run: {}\nTo repeat this run:\n  {}",
+                self.results, self.command
+            )
+        }));
         lines.extend(advice);
         let state = if self.done { "done" } else { "not done yet" };
         lines.push(match self.caveat.as_ref() {

@@ -10,7 +10,7 @@ use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
 
 use crate::command::options::Output;
-use crate::command::terminal::brief::{Paint, brief};
+use crate::command::terminal::brief::brief;
 use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
@@ -32,6 +32,16 @@ pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
     }
 }
 
+/// Returns the warnings of a run that did not appear while it lasted.
+pub(crate) fn later_warnings(tested: &Tested) -> impl Iterator<Item = &String> {
+    // Caught panics are known only from the logs, after the run.
+    let run = &tested.run;
+    let caught = run.node_errors.caught_panics.len();
+    let printed = &run.warnings[..run.warnings.len().saturating_sub(caught)];
+    let warnings = tested.own_warnings().iter();
+    warnings.filter(|warning| !printed.contains(warning))
+}
+
 /// Prints the result of a run.
 pub(super) fn show(
     options: &Output,
@@ -42,15 +52,7 @@ pub(super) fn show(
     let run = &tested.run;
     let ending = tested.ending();
     let results = &tested.results.map;
-    // The first warnings appeared during the run. Caught panics are known only from the logs, after the run.
-    let caught = run.node_errors.caught_panics.len();
-    let printed = &run.warnings[..run.warnings.len().saturating_sub(caught)];
-    for warning in tested
-        .results
-        .warnings
-        .iter()
-        .filter(|warning| !printed.contains(warning))
-    {
+    for warning in later_warnings(tested) {
         progress.print_always(&fitted(warning));
     }
     let summary = Summary::from_run(tested);
@@ -63,7 +65,8 @@ pub(super) fn show(
             progress.print_always(&fitted(warning));
         }
     }
-    if let Some(problem) = tested.detailed_problem() {
+    // Other output has the problem in *Why*.
+    if let Some(problem) = tested.detailed_problem().filter(|_| options.json) {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
     if !tested.case.drawn.is_empty() {
@@ -85,7 +88,9 @@ pub(super) fn show(
             print(&brief(tested))?;
         }
     }
-    if ending != Ending::Valid {
+    // Such errors are in *Why*.
+    let is_quoted = tested.shows_only_errors() || tested.lacks_most_functions();
+    if ending != Ending::Valid && !is_quoted {
         progress.print_unless_empty(&fitted(Failures::of(&run.history)));
     }
     // The explanation of any other run starts with the errors.
@@ -93,15 +98,4 @@ pub(super) fn show(
         progress.print_unless_empty(&fitted(&run.node_errors));
     }
     Ok(())
-}
-
-/// Prints the reasons of a run, and the closing line.
-pub(super) fn explain(tested: &Tested) -> io::Result<()> {
-    let why = tested.results.why.brief() + &tested.results.why.trail_lines();
-    let paint = Paint::for_stdout();
-    if !why.is_empty() {
-        paint.print_why(&why)?;
-        print("")?;
-    }
-    paint.print_closing(&Summary::from_run(tested))
 }

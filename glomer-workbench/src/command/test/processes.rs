@@ -50,16 +50,14 @@ impl Nodes for Job<'_> {
         }
         self.progress_of(tested.seed)
             .set_activity("repeating the run");
-        let is_traced = self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan);
         match self.difference(&tested, &self.logs.thread_dir(thread)) {
             Ok(None) => tested,
-            Ok(Some(difference)) => tested.unrepeatable(format!(
-                "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
-                causes_in_process(is_traced)
-            )),
+            Ok(Some(why)) => tested.unrepeatable(why),
             // A full disk must not hide the failure.
             Err(error) => tested.amended(|_, remarks| {
-                remarks.warnings.push(format!("the run could not be repeated, so its seed may not reproduce it: {error}"));
+                remarks.warnings.push(format!(
+                    "the run could not be repeated, so its seed may not reproduce it: {error}"
+                ));
             }),
         }
     }
@@ -163,7 +161,7 @@ impl Job<'_> {
         Arc::new(schedule).plan(&plan).map_err(io::Error::other)
     }
 
-    /// Checks determinism: runs the plan again, and describes the first difference.
+    /// Checks determinism: runs the plan again, and says why the runs differ, if they do.
     fn difference(&self, tested: &Tested, logs: &Path) -> io::Result<Option<String>> {
         // Nodes may use or print the path of their disk, so both runs have the same one.
         let first = logs.with_extension("first");
@@ -190,7 +188,16 @@ impl Job<'_> {
             }),
         };
         remove(&again)?;
-        Ok(found)
+
+        let is_traced = self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan);
+        // The tracer seeds hash tables, too.
+        let order = difference::in_order_of_items(&tested.run, &second).filter(|_| !is_traced);
+        Ok(found.map(|difference| {
+            order.unwrap_or_else(|| format!(
+                "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
+                causes_in_process(is_traced)
+            ))
+        }))
     }
 
     /// Runs a plan, and judges the run. `states` says whether to record the states of nodes for a page.

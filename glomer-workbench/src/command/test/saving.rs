@@ -7,9 +7,10 @@ use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::{Case, option};
+use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::shrink::{Shrunk, Smallest};
-use glomer_test::internal::search::{Nodes, Observer, Step, locked};
+use glomer_test::internal::search::shrink::Smallest;
+use glomer_test::internal::search::{Observer, Step, locked};
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::logs::{LOG, TIMES};
 use glomer_test::internal::stored::page_input::ReportInput;
@@ -20,25 +21,20 @@ use jiff::Zoned;
 use super::job::{Job, Logs};
 use super::output::print_verdict;
 use super::processes::remove;
-use crate::command::explain;
-use crate::command::options::SHRINK_LIMIT;
 use crate::command::stored::{consent, page_cache};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::disks::Disks;
-use crate::drivers::{NodeKind, node_names};
+use crate::drivers::node_names;
 use crate::report::store::RunDir;
 use crate::report::{self, compare};
-
-/// The file that the printed test replays.
-const KEPT: &str = "tests/failure.json";
 
 /// Stores the runs of a search, and remembers the last one.
 pub(crate) struct Saver<'a> {
     pub(crate) job: &'a Job<'a>,
     /// The folder of the run.
     pub(crate) dir: PathBuf,
-    /// Description of the smallest run that fails in the same way.
-    pub(crate) smallest: Option<String>,
+    /// The text of the run, unless it is valid.
+    pub(crate) failure: Option<String>,
     /// Where the run differs from the original one, if it has changed messages.
     pub(super) difference: Option<String>,
     /// Whether the user has seen the reasons of the run, so that an error need not print them.
@@ -50,7 +46,7 @@ impl<'a> Saver<'a> {
         Saver {
             job,
             dir: PathBuf::new(),
-            smallest: None,
+            failure: None,
             difference: None,
             is_explained: false,
         }
@@ -67,15 +63,12 @@ impl Observer for Saver<'_> {
     }
 
     fn examined(&mut self, step: &mut Step) -> io::Result<()> {
-        let described = step
-            .smallest
-            .take()
-            .map(|smallest| self.job.store_smallest(&step.tested, smallest, &self.dir));
-        self.job.progress.clear();
-        self.smallest = described
-            .transpose()
-            .inspect_err(|_| self.stopped(step))?
-            .flatten();
+        let job = self.job;
+        let stored = job.store_smallest(step.smallest.as_mut(), &self.dir);
+        job.progress.clear();
+        stored.inspect_err(|_| self.stopped(step))?;
+        self.failure = (step.tested.ending() != Ending::Valid)
+            .then(|| job.layout(&step.tested, step.smallest.as_ref(), &self.dir));
         Ok(())
     }
 
@@ -151,68 +144,22 @@ impl Job<'_> {
         ))
     }
 
-    /// Stores the smallest run in the folder of the whole one, and describes the result of shrinking.
+    /// Stores the smallest run in the folder of the whole one, if shrinking has found one.
     pub(crate) fn store_smallest(
         &self,
-        whole: &Tested,
-        smallest: Smallest,
+        smallest: Option<&mut Smallest>,
         dir: &Path,
-    ) -> io::Result<Option<String>> {
-        let text = match smallest {
-            Ok(found) => Some(self.store_found(found, dir)?),
-            Err(_) if self.is_interrupted() => None,
-            Err(why) => Some(format!(
-                "{why}\n{}{}\n{}\nTo repeat this run:\n  {}",
-                whole.why(),
-                explain::diagram(whole, dir),
-                self.way_to_smaller(why.is_smallest, dir),
-                self.command(whole, dir)
-            )),
+    ) -> io::Result<()> {
+        let Some(smallest) = smallest else {
+            return Ok(());
         };
-        remove(&self.logs.shrinking_dir())?;
-        Ok(text)
-    }
-
-    fn store_found(&self, found: Shrunk<Tested>, dir: &Path) -> io::Result<String> {
-        let size = found.to_string();
-        let mut tested = found.outcome;
-        let small = RunDir::within(dir.join(SMALLEST))?;
-        let small = small.path();
-        adopt_logs(&mut tested, &self.logs.shrinking_dir(), small)?;
-        self.write(&tested, small, true, None)?;
-        report::link_smallest(dir, &size)?;
-        let mut text = format!(
-            "{size}\n{}{}\n{}\nReport: {}\nTo repeat this run:\n  {}",
-            tested.why(),
-            explain::diagram(&tested, small),
-            self.way_to_smaller(found.is_smallest, dir),
-            small.join("index.html").display(),
-            self.command(&tested, small)
-        );
-        // A test cannot run the program of `--always` or `--eventually`, and would pass.
-        if let NodeKind::Processes(launch) = self.nodes
-            && is_built_by_cargo(&launch.program)
-            && self.case.state_checks().next().is_none()
-            && let Some(test) = tested.case.as_test(&self.workload, Path::new(KEPT))
-        {
-            let schedule = small.join(SCHEDULE);
-            text += &format!(
-                "\nTo keep it as a test, copy {} to {KEPT}:\n  {test}",
-                schedule.display()
-            );
+        if let Ok(found) = smallest {
+            let small = RunDir::within(dir.join(SMALLEST))?;
+            adopt_logs(&mut found.outcome, &self.logs.shrinking_dir(), small.path())?;
+            self.write(&found.outcome, small.path(), true, None)?;
+            report::link_smallest(dir, &found.to_string())?;
         }
-        Ok(text)
-    }
-
-    /// Returns the lines with the command that shrinks a run further, if that is possible.
-    fn way_to_smaller(&self, is_smallest: bool, dir: &Path) -> String {
-        if is_smallest || self.is_interrupted() {
-            return String::new();
-        }
-        let limit = self.output.shrink_limit.saturating_mul(4).max(SHRINK_LIMIT);
-        let words = vec!["shrink".to_owned(), dir.display().to_string()];
-        let command = shell_command(&[this_program(), words, option("limit", limit)].concat());
-        format!("\nTo shrink it with a higher limit:\n  {command}")
+        remove(&self.logs.shrinking_dir())
     }
 
     /// Returns the command that reproduces the run in `dir`.
@@ -290,14 +237,6 @@ fn with_drawn_choices(tested: &Tested) -> Case {
             .or_insert(value.to_owned());
     }
     case
-}
-
-/// Returns whether a program is in the folder where Cargo builds programs or examples.
-fn is_built_by_cargo(program: &Path) -> bool {
-    let folders = program.ancestors().skip(1).take(2);
-    folders
-        .into_iter()
-        .any(|folder| folder.join(".cargo-lock").exists())
 }
 
 /// Copies the logs and disks of a run into its folder, and points its problem to the copy.

@@ -47,14 +47,14 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         began: Instant::now(),
         shown: Instant::now(),
         needs_advice: false,
+        last_failure: None,
     };
     let ended = search.run(indices, &|index| job.input(seeds.at(index)), &mut printer);
     job.progress.clear();
-    ended?;
+    ended.inspect_err(|_| printer.flush())?;
     let summary = search.summary();
     if summary.tally.is_interrupted {
-        job.progress
-            .print_always("\nThe search was interrupted. Its results until then:");
+        job.progress.print_always(&fitted(interruption(&summary)));
     }
     job.progress
         .print_always(&fitted(totals(&summary, printer.began).join("\n")));
@@ -64,6 +64,10 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     }
     if printer.needs_advice {
         job.advise_on_workload()?;
+    }
+    printer.flush();
+    if let Some(both) = summary.mixed_failures() {
+        job.progress.print_always(&fitted(both));
     }
     if !job.output.json {
         Paint::for_stdout().print_closing(&summary)?;
@@ -81,6 +85,8 @@ struct Printer<'a> {
     shown: Instant,
     /// Whether the nodes may speak another workload.
     needs_advice: bool,
+    /// The text of the last kind of failure. It waits for the next kind, so that the search can end with it.
+    last_failure: Option<String>,
 }
 
 fn is_stored(step: &Step) -> bool {
@@ -90,6 +96,10 @@ fn is_stored(step: &Step) -> bool {
 impl Observer for Printer<'_> {
     fn shows(&self, step: &Step) -> bool {
         is_stored(step)
+    }
+
+    fn meets_new_kind(&mut self) {
+        self.flush();
     }
 
     fn ran(&mut self, step: &mut Step) -> io::Result<()> {
@@ -104,8 +114,10 @@ impl Observer for Printer<'_> {
         if job.output.json {
             terminal::print(&serde_json::to_string(&step.tested.results.map)?)?;
         }
-        if step.tested.has_failed() {
+        if step.of_its_kind == 1 {
             self.saver.examined(step)?;
+        }
+        if step.tested.has_failed() {
             self.needs_advice |= job.may_speak_another_workload(&step.tested);
             self.print_failure(step);
         }
@@ -122,54 +134,40 @@ impl Observer for Printer<'_> {
 }
 
 impl Printer<'_> {
-    fn print_failure(&self, step: &Step) {
-        let Saver {
-            job, dir, smallest, ..
-        } = &self.saver;
+    fn print_failure(&mut self, step: &Step) {
+        let job = self.saver.job;
         let tested = &step.tested;
-        let location = is_stored(step).then(|| format!(", in {}", dir.display()));
-        let problem = if tested.fails_with_any_seed() {
-            tested.run.problem.as_ref()
-        } else {
-            None
-        };
-        // The first run of each kind has its reason, even if it could not be shrunk.
-        let why = (step.of_its_kind == 1 && problem.is_none()).then(|| {
-            format!(
-                "{}\nTo repeat this run:\n  {}",
-                tested.why(),
-                job.command(tested, dir)
-            )
-        });
-        let unrepeatable = if step.of_its_kind == 1 {
-            tested
-                .run
-                .timing
-                .unrepeatable()
-                .map(|why| format!("seed {}: {why}", tested.seed))
-        } else {
-            None
-        };
-        let explanation = if job.output.json {
-            None
-        } else {
-            smallest.clone().or(why).map(|text| format!("\n{text}\n"))
-        };
+        let is_first = step.of_its_kind == 1;
+        let problem = tested
+            .run
+            .problem
+            .as_ref()
+            .filter(|_| tested.fails_with_any_seed());
+        let location = is_stored(step).then(|| format!(", in {}", self.saver.dir.display()));
+        let unrepeatable = tested.run.timing.unrepeatable().filter(|_| is_first);
         let texts = [
             problem.map(|problem| format!("\n{problem}")),
             (!job.output.quiet).then(|| {
-                format!(
-                    "{}: {}{}",
-                    seed(tested),
-                    tested.main_failure(),
-                    location.unwrap_or_default()
-                )
+                let what = tested.main_failure();
+                format!("{}: {what}{}", seed(tested), location.unwrap_or_default())
             }),
-            explanation,
-            unrepeatable,
+            unrepeatable.map(|why| format!("seed {}: {why}", tested.seed)),
         ];
         for text in texts.into_iter().flatten() {
             job.progress.print_always(&fitted(text));
+        }
+        if is_first && problem.is_none() && !job.output.json {
+            // The lines of other runs may come in between.
+            let failure = self.saver.failure.take();
+            self.last_failure =
+                failure.map(|failure| format!("The failure of seed {}:\n{failure}", tested.seed));
+        }
+    }
+
+    fn flush(&mut self) {
+        if let Some(failure) = self.last_failure.take() {
+            let progress = &self.saver.job.progress;
+            progress.print_always(&fitted(format!("\n{failure}")));
         }
     }
 
@@ -183,7 +181,8 @@ impl Printer<'_> {
             let (dir, _) = job.store(&mut tested, 0)?;
             self.needs_advice |= job.may_speak_another_workload(&tested);
             lines.push(format!("{}, in {}", seed(&tested), dir.display()));
-            lines.extend([Failures::of(&tested.run.history).to_string(), tested.why()]);
+            lines.push(Failures::of(&tested.run.history).to_string());
+            self.last_failure = Some(job.layout(&tested, None, &dir));
         }
         for line in lines {
             job.progress.print_unless_empty(&fitted(line));
@@ -202,6 +201,20 @@ impl Printer<'_> {
         let left = total.saturating_sub(done) as f64 / rate;
         format!("{done} of {total} runs | {counts} | {rate:.1} per s | {left:.0} s left")
     }
+}
+
+/// Says that the search was interrupted, and in which runs.
+fn interruption(summary: &Summary) -> String {
+    let mut lines = vec![String::new()];
+    for (seed, warning) in &summary.interrupted {
+        let warning = warning.as_ref().map(|warning| format!(": {warning}"));
+        lines.push(format!(
+            "seed {seed} was still running{}",
+            warning.unwrap_or_default()
+        ));
+    }
+    lines.push("The search was interrupted. Its results until then:".to_owned());
+    lines.join("\n")
 }
 
 /// Names the seed of a run, with what it drew.

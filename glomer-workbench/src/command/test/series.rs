@@ -8,12 +8,12 @@ use glomer_test::internal::search::summary::Summary;
 use glomer_test::internal::search::{Observer, Step};
 
 use super::job::Job;
-use super::output::{explain, show};
+use super::output::show;
 use super::saving::Saver;
 use super::seeds::Seeds;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
-use crate::command::terminal::layout::{fitted, print, print_error};
+use crate::command::terminal::layout::print_error;
 use crate::drivers::NodeKind;
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
@@ -71,10 +71,10 @@ impl Observer for Series<'_> {
         } = self.saver.job;
         progress.clear();
         show(output, step.place, &step.tested, progress)?;
-        // The smallest run has the better explanation.
-        self.saver.is_explained = !output.json && !step.is_shrunk;
+        // A failure closes after shrinking, since the smallest run has the better explanation.
+        self.saver.is_explained = !output.json && step.tested.ending() == Ending::Valid;
         if self.saver.is_explained {
-            explain(&step.tested)?;
+            Paint::for_stdout().print_closing(&Summary::from_run(&step.tested))?;
         }
         self.saver.ran(step)
     }
@@ -86,43 +86,31 @@ impl Observer for Series<'_> {
         if job.output.json {
             return Ok(());
         }
-        if let Some(smallest) = &self.saver.smallest {
-            let paint = Paint::for_stdout();
-            paint.print_why(smallest)?;
-            print("")?;
-            paint.print_closing(&Summary::from_run(tested))?;
-        } else if step.is_shrunk {
-            explain(tested)?;
-        }
         if let Some(difference) = &self.saver.difference {
             job.progress.print_always(difference);
         }
+        if step.place == 0 && job.may_speak_another_workload(tested) {
+            job.advise_on_workload()?;
+        }
+        if let Some(failure) = &self.saver.failure {
+            let paint = Paint::for_stdout();
+            if tested.ending() == Ending::Broken {
+                print_error(failure);
+            } else {
+                paint.print_why(failure)?;
+            }
+            return paint.print_closing(&Summary::from_run(tested));
+        }
+
         let repeat = if self.prints_command {
             format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir))
         } else {
             format!(". To repeat the run, add --seed {}", tested.seed)
         };
-        let lines = [
-            Some(format!(
-                "Full report: {}{repeat}",
-                dir.join("index.html").display()
-            )),
-            // The problem that ended the run is the first and the last message.
-            tested
-                .run
-                .problem
-                .as_ref()
-                .map(|problem| problem.headline()),
-            tested
-                .results
-                .delivery
-                .map(|delivery| format!("Delivery was {delivery}.")),
-        ];
-        for line in lines.into_iter().flatten() {
-            job.progress.print_always(&fitted(line));
-        }
-        if step.place == 0 && job.may_speak_another_workload(tested) {
-            job.advise_on_workload()?;
+        let report = dir.join("index.html");
+        print_error(&format!("Full report: {}{repeat}", report.display()));
+        if let Some(delivery) = tested.results.delivery {
+            print_error(&format!("Delivery was {delivery}."));
         }
         Ok(())
     }

@@ -1,0 +1,188 @@
+//! The layout of a failure in the terminal, for `Test` and for all commands.
+//!
+//! People read a terminal from the bottom. So the details come first, and the end has *Why*, its trail, one report
+//! and one command. `glomer explain` prints what the layout leaves out.
+
+mod screen;
+
+use std::fmt;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::verdict::Validity;
+
+use crate::checks::finding::{Finding, Kind};
+use crate::diagram::Diagram;
+use crate::explanation::incident::errors_by_cause;
+use crate::results::tested::Tested;
+use crate::search::shrink::Smallest;
+
+/// Number of rows up to which further messages fill a diagram.
+const DIAGRAM_ROWS: usize = 20;
+/// Maximum number of figures of a checker that gives no reason.
+const MAX_FIGURES: usize = 12;
+
+/// A run that is not valid, and the ways to go on from it.
+#[derive(Debug)]
+pub struct Layout<'a> {
+    /// The run.
+    pub whole: &'a Tested,
+    /// The result of shrinking it, if any.
+    pub smallest: Option<&'a Smallest>,
+    /// Further advice, such as how to shrink the run further.
+    pub hints: Vec<String>,
+    /// The sentence that follows the messages which the diagram leaves out.
+    pub way_to_all: String,
+    /// The line with the report of the [`shown`] run.
+    pub report: String,
+    /// The lines with the command that reproduces the failure.
+    pub command: String,
+    /// Number of columns of the diagram.
+    pub width: usize,
+    /// Number of rows that the terminal shows below this text, such as the closing line and the prompt.
+    pub rows_below: usize,
+}
+
+/// Returns the run that a failure shows: the smallest one, or else the whole one.
+pub fn shown<'a>(whole: &'a Tested, smallest: Option<&'a Smallest>) -> &'a Tested {
+    match smallest {
+        Some(Ok(smallest)) => &smallest.outcome,
+        _ => whole,
+    }
+}
+
+impl Layout<'_> {
+    fn shown(&self) -> &Tested {
+        shown(self.whole, self.smallest)
+    }
+
+    /// Returns the paragraphs above the end.
+    fn details(&self) -> Vec<String> {
+        let shown = self.shown();
+        let size = self.smallest.map(|smallest| match smallest {
+            Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
+            Err(not_shrunk) => not_shrunk.to_string(),
+        });
+        let heading = [self.errors_of_whole_run(), size].into_iter().flatten();
+        let heading: Vec<String> = heading.chain(self.hints.clone()).collect();
+
+        let mut details = vec![heading.join("\n")];
+        details.extend(
+            [self.end_of_node(), self.diagram(), self.figures()]
+                .into_iter()
+                .flatten(),
+        );
+        details.push(shown.remarks.notes.join("\n"));
+        details
+    }
+
+    /// Returns the problem of a node that ended after a panic, if that has more than *Why*: the advice for a node
+    /// that cannot start, or log lines that follow its exception.
+    fn end_of_node(&self) -> Option<String> {
+        let finding = self.shown().failures().next()?;
+        let Finding::EarlyEnd {
+            problem,
+            panic: Some(_),
+            ..
+        } = finding
+        else {
+            return None;
+        };
+        let last_line = problem.stderr.last().map_or("", String::as_str);
+        let has_later_lines = finding
+            .exception()
+            .is_some_and(|class| !last_line.contains(class));
+        (problem.is_before_start() || has_later_lines)
+            .then(|| problem.to_string().trim_end().to_owned())
+    }
+
+    /// Returns the errors and the panic that the whole run had, and that shrinking has removed.
+    fn errors_of_whole_run(&self) -> Option<String> {
+        let kept = &self.shown().run.node_errors.causes;
+        let causes = self.whole.run.node_errors.causes.iter();
+        let removed = causes.filter(|cause| kept.iter().all(|other| other.cause != cause.cause));
+        let errors = self
+            .whole
+            .has_reason(Kind::NodeError)
+            .then(|| errors_by_cause(removed));
+        let panic = self
+            .whole
+            .panic()
+            .filter(|_| self.shown().run.journal.stderr.panics.is_empty());
+        let lines = [errors, panic]
+            .into_iter()
+            .flatten()
+            .filter(|text| !text.is_empty());
+        let lines: Vec<String> = lines.collect();
+        (!lines.is_empty()).then(|| format!("In the whole run, {}", lines.join("\n")))
+    }
+
+    fn diagram(&self) -> Option<String> {
+        let shown = self.shown();
+        let has_order = shown.case.is_virtual() && !shown.fails_with_any_seed() && !shown.hangs();
+        if !has_order || shown.run.explains_itself() {
+            return None;
+        }
+        let diagram = Diagram::of(shown, self.width);
+        diagram
+            .adds_to_reason()
+            .then(|| diagram.in_lines(DIAGRAM_ROWS, &self.way_to_all))
+    }
+
+    /// Returns the figures of a checker that gives no reason.
+    fn figures(&self) -> Option<String> {
+        let shown = self.shown();
+        let workload = &shown.results.checked.workload;
+        if workload.validity() != Validity::False || !workload.reasons().is_empty() {
+            return None;
+        }
+        let Edn::Map(figures) = workload.to_edn(&shown.run.history) else {
+            return None;
+        };
+        let lines = figures
+            .iter()
+            .take(MAX_FIGURES)
+            .filter_map(|(name, value)| {
+                let value = serde_json::to_string(&value.shortened()).ok()?;
+                Some(format!("\n  {}: {value}", name.name()?))
+            });
+        Some(format!(
+            "The checker's figures:{}",
+            String::from_iter(lines)
+        ))
+    }
+}
+
+impl fmt::Display for Layout<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for paragraph in self.details().iter().filter(|text| !text.is_empty()) {
+            write!(f, "{paragraph}\n\n")?;
+        }
+
+        let shown = self.shown();
+        let explanation = &shown.results.why;
+        let mut why = shown
+            .problem_as_why()
+            .unwrap_or_else(|| explanation.for_screen(has_one_cause(shown)));
+        why.extend(
+            explanation
+                .trails
+                .iter()
+                .map(|trail| format!("\n{}", trail.brief())),
+        );
+        let ways = format!("{}\n{}", self.report, self.command);
+        f.write_str(&screen::end(&why, &ways, self.rows_below))
+    }
+}
+
+/// Returns whether the other reasons only follow from the first: from errors of nodes, from a request that
+/// nodes do not understand, or from a stuck node.
+fn has_one_cause(tested: &Tested) -> bool {
+    let is_of_errors = tested.shows_only_errors() && !tested.has_reason(Kind::CutShort);
+    let is_of_request = tested.judged.answers.is_rejected()
+        && tested.results.why.decisive == 0
+        && !tested.has_reason(Kind::BrokenPromise);
+    let mut reasons = tested.judged.at(&tested.judged.judgement.reasons);
+    let is_of_stuck_node = matches!(reasons.next(), Some(Finding::Stuck { .. }))
+        && reasons.all(|finding| finding.kind() >= Kind::NeverSucceeded);
+    is_of_errors || is_of_request || is_of_stuck_node
+}

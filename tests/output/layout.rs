@@ -1,0 +1,129 @@
+//! All failures have one layout, whose end fits on a screen.
+
+use glomer_runtime::sim::secs;
+use glomer_workbench::faults::Partition;
+use glomer_workbench::workloads::{Broadcast, UniqueIds};
+use glomer_workbench::{Test, Tests};
+
+use super::{bugs, failure, in_one_line, in_terminal};
+
+/// The rows that the prompt takes below a command, and that Cargo adds below a test.
+const PROMPT: usize = 1;
+const CARGO: usize = 10;
+
+#[track_caller]
+fn assert_why_is_on_the_last_screen(text: &str, rows_below: usize) {
+    let end = &text[text.rfind("\nWhy").expect(text) + 1..];
+    let rows = end
+        .lines()
+        .map(|line| line.chars().count().div_ceil(80).max(1));
+    assert!(rows.sum::<usize>() + rows_below <= 24, "{text}");
+}
+
+/// Returns the output with each command in one line, and without what depends on the machine and the day.
+fn stable(text: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    let mut is_command = false;
+    for line in text.lines() {
+        // The length of a path decides where a command breaks.
+        is_command = line.starts_with("  ./glomer ") || is_command && line.starts_with("    ");
+        match lines.last_mut() {
+            Some(last) if is_command && last.ends_with('\\') => {
+                last.pop();
+                last.push_str(line.trim_start());
+            }
+            _ => lines.push(line.to_owned()),
+        }
+    }
+    let stable_word = |word: &str| match word.split_once("store/") {
+        Some(("", rest)) => {
+            let mut parts: Vec<&str> = rest.split('/').collect();
+            parts[1] = "TIME";
+            format!("store/{}", parts.join("/"))
+        }
+        _ if word.starts_with('/') => format!("/…/{}", word.rsplit('/').next().unwrap()),
+        _ => word.to_owned(),
+    };
+    // The speed of a search and the rows of a path depend on the machine.
+    let lines = lines
+        .iter()
+        .filter(|line| !line.ends_with(" per s)") && !line.starts_with("Why, in short: "));
+    let lines = lines.map(|line| line.trim_end_matches(" (found by an earlier run of this test)"));
+    let lines = lines.map(|line| Vec::from_iter(line.split(' ').map(stable_word)).join(" "));
+    Vec::from_iter(lines).join("\n")
+}
+
+fn command(args: &str) -> String {
+    let text = in_terminal(args);
+    assert_why_is_on_the_last_screen(&text, PROMPT);
+    text
+}
+
+fn test(test: Test, bug: &str) -> String {
+    let tests: Tests = test.run_programs(|node| bugs::program(bug, node));
+    let text = failure(tests);
+    assert_why_is_on_the_last_screen(&text, CARGO);
+    text
+}
+
+#[test]
+fn a_challenge_ends_with_why_and_a_hash_set_costs_one_sentence() {
+    let text =
+        command("challenge 3b -q --clock virtual --seed 1 --bin ./learner -- never-forwards");
+    insta::assert_snapshot!(stable(&text));
+}
+
+#[test]
+fn a_run_has_its_diagram_above_the_end() {
+    let text = command(
+        "test -q -w broadcast --bin ./flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
+         --nemesis partition --nemesis-interval 1 --clock virtual --seed 1",
+    );
+    insta::assert_snapshot!(stable(&text));
+}
+
+#[test]
+fn a_search_ends_with_its_failure_and_quotes_a_wrong_field_once() {
+    let text = command(
+        "test -q -w echo --bin ./learner --node-count 1 --time-limit 3 --clock virtual --seed 1 --runs 3 \
+         -- wrong-field",
+    );
+    insta::assert_snapshot!(stable(&text));
+}
+
+#[test]
+fn a_skeleton_names_its_todos_and_nothing_that_follows_from_them() {
+    let search = Test::new(Broadcast::default()).nemesis(Partition);
+    let text = test(
+        search.require_progress().time_limit(secs(5)).seeds([0]),
+        "skeleton",
+    );
+    insta::assert_snapshot!(stable(&text));
+}
+
+#[test]
+fn the_advice_for_another_role_is_whole() {
+    let search = Test::new(UniqueIds).nodes(2).require_progress();
+    let text = test(search.time_limit(secs(2)), "two-roles");
+    assert!(text.contains("`.client_nodes`"), "{text}");
+
+    let args = "test -q -w unique-ids --bin ./learner --node-count 3 --time-limit 2 --clock virtual -- two-roles";
+    let text = in_one_line(&in_terminal(args));
+    assert!(text.contains("`--client-nodes`"), "{text}");
+    assert!(!text.contains("[:"), "{text}");
+}
+
+#[test]
+fn a_long_reason_loses_no_line_and_its_headline_comes_again() {
+    let lines = Vec::from_iter((0..60).map(|number| format!("line {number};")));
+    let message = format!("a long story\n{}", lines.join("\n"));
+    let search = Test::new(UniqueIds).nodes(1).time_limit(secs(1));
+    let text = test(search.judge(move |_| panic!("{message}")), "two-roles");
+    for line in lines {
+        assert_eq!(text.matches(&line).count(), 1, "{text}");
+    }
+    assert!(
+        text.contains("line 59;\nWhy, in short: a long story"),
+        "{text}"
+    );
+}

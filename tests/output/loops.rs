@@ -1,0 +1,144 @@
+//! A node in a loop gets a verdict soon, which says what repeats. Other repetitions are no loops.
+
+use std::sync::{Arc, Mutex};
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, Program, ms, secs};
+use glomer_test_machine::with_clock_protocol;
+use glomer_tests::sandbox::Sandbox;
+use glomer_workbench::Test;
+use glomer_workbench::workloads::{Echo as Echoes, GCounter};
+
+use super::{bugs, failure, glomer};
+
+#[test]
+fn an_endless_cas_is_quoted_with_its_error_and_the_run_stays_small() {
+    let test = Test::new(GCounter).nodes(1).concurrency(3).rate(20.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    let test = test.time_limit(secs(3)).require_progress().seeds([1]);
+    let tests = test.run_programs(|node| bugs::program("never-creates", node));
+
+    let run = &tests.refused().unwrap().run;
+    // At full speed, the loops would send more than a million messages.
+    assert!(run.journal.total() < 200_000, "{}", run.journal.total());
+    assert!(tests.smallest().is_none());
+    let text = failure(tests);
+    let (_, why) = text.split_once("Why: n0 is stuck").expect(&text);
+    let (_, repeated) = why.split_once("the same `cas` to seq-kv ").expect(&text);
+    assert!(
+        repeated.contains("times (error 20: key does not exist)"),
+        "{text}"
+    );
+}
+
+/// Forwards each request to itself, in the name of its client. It may first interrupt the command.
+const FORWARDS: &str = r#"
+import os
+for count, line in enumerate(sys.stdin):
+    message = json.loads(line)
+    body = message["body"]
+    if body["type"] == "init":
+        message = {"src": message["dest"], "dest": message["src"], "body": {"type": "init_ok", "in_reply_to": body["msg_id"]}}
+    if count == 8000 and "interrupts" in sys.argv:
+        os.kill(os.getppid(), 2)
+    print(json.dumps({key: message[key] for key in ["src", "dest", "body"]}), flush=True)
+"#;
+
+const TEST: &str = "test -w lin-kv --bin node.py --clock virtual --node-count 1 --concurrency 2 --rate 10 \
+                    --time-limit 2 --latency 0 --turn-latency 2 --seed 7";
+
+#[test]
+fn a_forwarding_loop_is_named_while_it_runs_and_an_interrupted_search_names_its_seed() {
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(FORWARDS));
+    let (_, text) = glomer(&sandbox, &format!("{TEST} -- interrupts"));
+    assert!(
+        text.contains("n0 is in a loop: it has sent the same `"),
+        "{text}"
+    );
+    assert!(text.contains("` to n0 1000 times"), "{text}");
+
+    let (code, text) = glomer(&sandbox, &format!("{TEST} --runs 5 --jobs 1 -- interrupts"));
+    assert_eq!(code, Some(255), "{text}");
+    assert!(
+        text.contains("seed 7 was still running: n0 is in a loop"),
+        "{text}"
+    );
+}
+
+/// Serves no client for 9 s, and meanwhile sends heartbeats and polls a store.
+#[derive(Debug, Default)]
+struct Waiting;
+
+#[handler("echo", reply = "echo")]
+async fn echo(_: &Shared<Waiting>, cx: &Context, echo: String) -> Result<String, Error> {
+    while cx.now() < secs(9) {
+        cx.lin_kv().read_or("ready", false).await?;
+        cx.sleep(ms(1)).await;
+    }
+    Ok(echo)
+}
+
+#[every("2ms")]
+fn heartbeat(_: &Waiting, cx: &Context) {
+    if cx.now() < secs(9) {
+        cx.peers().for_each(|peer| cx.send(peer, Ping {}));
+    }
+}
+
+#[handler("ping")]
+fn ping(_: &Waiting, cx: &Context) {
+    cx.send(cx.sender(), Pong {});
+}
+
+#[handler("pong")]
+fn pong(_: &Waiting) {}
+
+#[test]
+fn heartbeats_and_polling_are_no_loops_even_while_clients_time_out() {
+    let warnings = Arc::new(Mutex::new(None));
+    let seen = Arc::clone(&warnings);
+    let test = Test::new(Echoes).nodes(2).concurrency(2).rate(5.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(1));
+    let test = test.time_limit(secs(10)).require_progress().seeds([1]);
+    test.judge(move |tested| {
+        let mut operations = tested.run.history.client_ops();
+        assert!(operations.any(|op| op.error.is_some()));
+        *seen.lock().unwrap() = Some(tested.run.warnings.clone());
+    })
+    .run_programs(|_| Program::of::<Waiting>())
+    .assert_valid();
+    assert_eq!(*warnings.lock().unwrap(), Some(Vec::new()));
+}
+
+mod spinning {
+    use glomer_runtime::prelude::*;
+
+    /// Spins on a key until a timer creates it, after 7 s.
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[handler("echo", reply = "echo")]
+    async fn echo(_: &Shared<State>, cx: &Context, echo: String) -> String {
+        while cx.lin_kv().cas("open", true, true).await.is_err() {}
+        echo
+    }
+
+    #[every("1s")]
+    async fn open(_: &Shared<State>, cx: &Context) -> Result<(), Error> {
+        if cx.now().as_secs() >= 7 {
+            cx.lin_kv().write("open", true).await?;
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn a_node_that_leaves_its_loop_still_passes() {
+    let test = Test::new(Echoes).nodes(1).concurrency(2).rate(5.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    let test = test.time_limit(secs(9)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::of::<spinning::State>());
+    assert!(tests.warnings().concat().contains("n0 is in a loop"));
+    tests.assert_valid();
+}

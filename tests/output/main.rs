@@ -1,0 +1,54 @@
+//! What a failure prints: its layout, loops, and crashed nodes.
+//!
+//! `INSTA_UPDATE=always cargo test-all --test output` rewrites the snapshots.
+
+#[path = "../nodes/learner/bugs.rs"]
+mod bugs;
+mod crashes;
+mod layout;
+mod loops;
+
+use std::os::unix::fs::symlink;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::Command;
+
+use glomer_tests::sandbox::{Sandbox, TERMINAL};
+use glomer_workbench::Tests;
+
+/// Returns the output of `glomer` in a terminal of 80 by 24. `learner` and `flood` are nodes there.
+fn in_terminal(args: &str) -> String {
+    let sandbox = Sandbox::new();
+    let dir = sandbox.0.path();
+    symlink(env!("CARGO_BIN_EXE_workbench"), dir.join("glomer")).unwrap();
+    // A printed command has the path of the program, whose length would move the line breaks.
+    for (name, program) in [
+        ("learner", env!("CARGO_BIN_EXE_learner")),
+        ("flood", env!("CARGO_BIN_EXE_flood")),
+    ] {
+        symlink(program, dir.join(name)).unwrap();
+    }
+    let output = Command::new("python3")
+        .args(["-c", TERMINAL, "80", "./glomer"])
+        .args(args.split_whitespace())
+        .env("NO_COLOR", "1")
+        .env_remove("RUST_BACKTRACE")
+        .current_dir(dir)
+        .output()
+        .unwrap();
+    String::from_utf8(output.stdout).unwrap().replace('\r', "")
+}
+
+/// Returns the exit code and the output of `glomer` in a folder.
+fn glomer(sandbox: &Sandbox, args: &str) -> (Option<i32>, String) {
+    sandbox.glomer(&Vec::from_iter(args.split_whitespace()))
+}
+
+fn failure(tests: Tests) -> String {
+    let panic = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
+    *panic.downcast().unwrap()
+}
+
+/// Returns the text with single spaces between its words.
+fn in_one_line(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
