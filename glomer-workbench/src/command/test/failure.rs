@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use glomer_test::internal::case::option;
+use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::layout::{self, Layout};
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::Nodes;
@@ -45,13 +46,19 @@ impl Job<'_> {
             hints.push(self.way_to_smaller(dir));
         }
 
+        // A run that is inconclusive in a search may be valid alone, so its command would only mislead.
+        let command = if shown.case.rules.role == Role::Search && !shown.has_failed() {
+            explain::way_to_all(&shown_dir)
+        } else {
+            format!("To repeat this run:\n  {}", self.command(shown, &shown_dir))
+        };
         let layout = Layout {
             whole,
             smallest,
             hints,
             way_to_all: explain::way_to_all(&shown_dir),
             report: format!("Report: {}", shown_dir.join("index.html").display()),
-            command: format!("To repeat this run:\n  {}", self.command(shown, &shown_dir)),
+            command,
             width: width(),
             rows_below: ROWS_BELOW,
         };
