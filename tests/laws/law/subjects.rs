@@ -68,7 +68,15 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         return;
     };
     let subjects = Subjects::new(run);
-    let diagram = trial.diagram();
+    // The terminal leaves a diagram to `glomer explain` if it would only repeat *Why*.
+    let explained;
+    let diagram = match trial.diagram() {
+        None => {
+            explained = trial.sandbox.run_on("explain", &run.folder, "");
+            terminal::diagrams(&explained.text).pop()
+        }
+        printed => printed,
+    };
     let shown = |what: String| format!("The diagram lacks {what}.\n{}", trial.outcome.shown());
     if !run.operations.is_empty() {
         tally.check(Check::SmallestRunHasDiagram, diagram.is_some(), || {
