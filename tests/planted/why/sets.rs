@@ -141,7 +141,7 @@ fn explains_a_value_that_was_refused_and_is_read() {
         .concurrency(1);
     assert_eq!(why::<Refusing>(test.time_limit(secs(5))), "\
 Why: value 2 was read, but its addition failed.
-  n0 refused it with [:temporarily-unavailable \"later\"] at 0.514 s (operation 6). A definite error guarantees that nothing changed.
+  n0 refused it (temporarily-unavailable: later) at 0.514 s (operation 6). A definite error guarantees that nothing changed.
   A client read it from n0 at 15.000 s (operation 52).
   Maelstrom would accept this.");
 }
