@@ -37,6 +37,7 @@ mod alone {
     }
 }
 
+#[expect(clippy::todo, reason = "a skeleton has them")]
 mod skeleton {
     use glomer_runtime::prelude::*;
 
