@@ -182,7 +182,13 @@ fn has_one_cause(tested: &Tested) -> bool {
         && tested.results.why.decisive == 0
         && !tested.has_reason(Kind::BrokenPromise);
     let mut reasons = tested.judged.at(&tested.judged.judgement.reasons);
-    let is_of_stuck_node = matches!(reasons.next(), Some(Finding::Stuck { .. }))
-        && reasons.all(|finding| finding.kind() >= Kind::NeverSucceeded);
+    // Unless the user requires progress, only the function that never succeeded makes such a run invalid.
+    let is_of_stuck_node = matches!(
+        reasons.next(),
+        Some(Finding::Stuck {
+            requires_progress: true,
+            ..
+        })
+    ) && reasons.all(|finding| finding.kind() >= Kind::NeverSucceeded);
     is_of_errors || is_of_request || is_of_stuck_node
 }
