@@ -3,7 +3,7 @@
 //! Each attempt costs a whole run, so the cheap, large steps come first:
 //!
 //! 1. Cut the run: keep what the reason cites, and find the shortest failing prefix.
-//! 2. If much remains, look for the same failure in [short runs](short_runs) with fewer nodes. In a consensus
+//! 2. If much remains, look for the same failure in short runs with fewer nodes. In a consensus
 //!    protocol, each removal shifts all later elections, so a long run hardly shrinks.
 //! 3. Remove faults, operations, clients and nodes by delta debugging (Zeller and Hildebrandt, Simplifying and
 //!    Isolating Failure-Inducing Input, 2002). Each accepted candidate is cut at its violation.
