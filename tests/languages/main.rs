@@ -431,11 +431,12 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
         printed.contains("the nodes are not deterministic"),
         "{printed}"
     );
+    // The terminal omits that sentence if each run failed.
+    let page = fs::read_to_string(sandbox.path("store/latest/index.html")).unwrap();
     assert!(
-        printed.contains("Runs with this schedule differ: "),
+        page.contains("Runs with this schedule differ: "),
         "{printed}"
     );
-    assert!(printed.contains(" failed.\n"), "{printed}");
 }
 
 #[test]

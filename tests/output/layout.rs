@@ -48,6 +48,7 @@ fn stable(text: &str) -> String {
     let lines = lines
         .iter()
         .filter(|line| !line.ends_with(" per s)") && !line.starts_with("Why, in short: "));
+    let lines = lines.map(|line| line.trim_end_matches(" -- --include-ignored"));
     let lines = lines.map(|line| line.trim_end_matches(" (found by an earlier run of this test)"));
     let lines = lines.map(|line| Vec::from_iter(line.split(' ').map(stable_word)).join(" "));
     Vec::from_iter(lines).join("\n")

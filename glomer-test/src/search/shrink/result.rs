@@ -60,10 +60,11 @@ impl<T> Shrunk<T> {
 
     /// Shows the sizes, and only what is unusual about the search.
     pub(crate) fn brief(&self) -> String {
-        self.describe(None)
+        let frequency = self.frequency.filter(|frequency| !frequency.is_always());
+        self.describe(None, frequency)
     }
 
-    fn describe(&self, cost: Option<String>) -> String {
+    fn describe(&self, cost: Option<String>, frequency: Option<Frequency>) -> String {
         let source = if self.is_remembered {
             Some("found by an earlier run of this test".to_owned())
         } else {
@@ -84,7 +85,6 @@ impl<T> Shrunk<T> {
             text += &format!(" ({})", notes.join("; "));
         }
         text.extend(self.origin.map(|origin| format!("\n{origin}")));
-        let frequency = self.frequency.filter(|frequency| !frequency.is_always());
         text.extend(frequency.map(|frequency| format!("\n{frequency}")));
         text
     }
@@ -95,7 +95,8 @@ impl<T> fmt::Display for Shrunk<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let runs = counted(self.runs as usize, "run");
         let seconds = self.took.as_secs_f64();
-        f.write_str(&self.describe(Some(format!("{runs} in {seconds:.1} s"))))
+        let cost = format!("{runs} in {seconds:.1} s");
+        f.write_str(&self.describe(Some(cost), self.frequency))
     }
 }
 
