@@ -189,15 +189,18 @@ impl Job<'_> {
         };
         remove(&again)?;
 
+        let Some(difference) = found else {
+            return Ok(None);
+        };
         let is_traced = self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan);
         // The tracer seeds hash tables, too.
-        let order = difference::in_order_of_items(&tested.run, &second).filter(|_| !is_traced);
-        Ok(found.map(|difference| {
-            order.unwrap_or_else(|| format!(
-                "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
-                causes_in_process(is_traced)
-            ))
-        }))
+        if !is_traced && let Some(why) = difference::in_order_of_items(&tested.run, &second) {
+            return Ok(Some(why));
+        }
+        Ok(Some(format!(
+            "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
+            causes_in_process(is_traced)
+        )))
     }
 
     /// Runs a plan, and judges the run. `states` says whether to record the states of nodes for a page.
