@@ -240,7 +240,7 @@ fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
     };
     let text = with_subjects(sets().nemesis(LateCopy).eventually(once).run::<Offering>());
     let parts = [
-        " → 1 operation, 1 fault (",
+        " → 1 operation, 1 fault\n",
         " s  late-copy until ",
         ": add ",
         "== late-copy ends ==",
@@ -409,7 +409,8 @@ fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
 #[test]
 fn a_line_says_that_the_limit_left_the_run_whole() {
     let test = sets().seeds([0]).shrink(Duration::from_micros(4));
-    let test = test.judge(|tested| assert!(tested.run.schedule.operations.is_empty()));
+    // The limit allows one attempt, which removes more than this failure can spare.
+    let test = test.judge(|tested| assert!(tested.run.schedule.operations.len() < 20));
     let parts = [
         "\nNot shrunk: the search reached its limit before it could remove anything (",
         "raise the limit with `Test::shrink`.",
