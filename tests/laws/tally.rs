@@ -45,10 +45,11 @@ checks! {
     2: InitIsFirst EventsHaveOrderOfNode DiagramHasOrderOfNode PageHasOrderOfNode;
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
-       SeedOfTestPassesAfterFix CallsRepeat CallsPassAfterFix;
+       SeedOfTestPassesAfterFix NeighboursPassAfterFix CallsRepeat CallsPassAfterFix;
     5: ReplayAgrees ExplainAgrees ExplainClosesAlike FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
        ReplayHasSameCalls;
-    6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject;
+    6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject
+       FailureHasNoRawEdn;
     7: OperationIsAsCited MessageWasSent MessageWasNotSent ChangeMakesRunValid ChangeMakesTestPass TrailHasRealTurns;
     8: WordsKeepVerdict WordsKeepSmallestRun;
     9: ClocksAgreeOnVerdict VirtualTimeIsNotSlower NatsAgreesOnVerdict;

@@ -22,6 +22,11 @@ pub(crate) fn calls_stuck(text: &str) -> bool {
     text.contains(phrases::IS_STUCK) || text.contains(phrases::ARE_STUCK)
 }
 
+/// Returns whether an output has a vector or a map of EDN with a keyword or `nil`.
+pub(crate) fn has_edn(text: &str) -> bool {
+    ["[:", "{:", " nil]"].iter().any(|edn| text.contains(edn))
+}
+
 /// Returns the printed commands of `glomer test`.
 pub(crate) fn commands(text: &str) -> Vec<&str> {
     let program = GLOMER.rsplit('/').next().unwrap_or_default();

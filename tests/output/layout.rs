@@ -1,11 +1,14 @@
 //! All failures have one layout, whose end fits on a screen.
 
+use std::process::Command;
+
 use glomer_runtime::sim::secs;
+use glomer_tests::sandbox::{Sandbox, TERMINAL, stdout};
 use glomer_workbench::faults::Partition;
 use glomer_workbench::workloads::{Broadcast, UniqueIds};
 use glomer_workbench::{Test, Tests};
 
-use super::{bugs, failure, in_one_line, in_terminal};
+use super::{bugs, failure, glomer, in_one_line, in_terminal};
 
 /// The rows that the prompt takes below a command, and that Cargo adds below a test.
 const PROMPT: usize = 1;
@@ -125,6 +128,48 @@ fn a_long_reason_loses_no_line_and_its_headline_comes_again() {
     }
     assert!(
         text.contains("line 59;\nWhy, in short: a long story"),
+        "{text}"
+    );
+}
+
+#[test]
+fn values_of_operations_are_json_as_in_their_messages() {
+    let sandbox = Sandbox::new();
+    let test = "test -q -w txn-rw-register --node-count 1 --time-limit 2 --clock virtual --seed 1 --require-progress";
+    let node = [
+        "--bin",
+        env!("CARGO_BIN_EXE_learner"),
+        "--",
+        "stores-nothing",
+    ];
+    let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ').chain(node)));
+    assert_eq!(code, Some(1), "{text}");
+
+    let (_, text) = glomer(&sandbox, "explain store/latest/smallest");
+    let operations = text.lines().filter(|line| line.contains(": txn "));
+    insta::assert_snapshot!(Vec::from_iter(operations).join("\n"));
+}
+
+#[test]
+#[ignore = "fails on purpose; the next test runs it in a terminal"]
+fn loses_values() {
+    let search = Test::new(Broadcast::default()).nodes(2).seeds([0]);
+    let tests = search.run_programs(|node| bugs::program("never-forwards", node));
+    tests.assert_valid();
+}
+
+#[test]
+fn a_test_names_its_failure_in_the_terminal_before_it_shrinks_and_ends() {
+    let output = Command::new("python3")
+        .args(["-c", TERMINAL, "80"])
+        .arg(std::env::current_exe().unwrap())
+        .args(["layout::loses_values", "--exact", "--ignored"])
+        .env_remove("RUST_TEST_NOCAPTURE")
+        .output();
+    let text = stdout(&output.unwrap());
+    let (running, _) = text.split_once("FAILED").expect(&text);
+    assert!(
+        running.contains("layout::loses_values: The run with seed 0 is invalid: "),
         "{text}"
     );
 }

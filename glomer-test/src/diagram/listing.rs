@@ -110,14 +110,17 @@ impl Diagram<'_> {
         self.truncate(&starts.collect::<String>(), EFFECT)
     }
 
-    /// Describes an operation: `operation 2 at n0: read → ok [7] at 0.514 s`.
+    /// Describes an operation: `operation 2 at n0: read → ok [7] at 0.514 s`. Values are JSON, as in messages.
     pub(super) fn operation(&self, begun: &Op, ended: Option<&Op>) -> String {
         let cast = self.tested.plan.setting.cast();
         let node = cast.node_of(begun, ended);
         let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
         let value = |value: &Edn| match value {
             Edn::Nil => String::new(),
-            _ => format!(" {}", self.truncate(&value.to_string(), VALUE)),
+            _ => {
+                let json = serde_json::to_string(value).unwrap_or_else(|_| value.to_string());
+                format!(" {}", self.truncate(&json, VALUE))
+            }
         };
         let result = ended.map_or("no result".to_owned(), |ended| {
             let error = || match ended.error.as_ref().map(error_in_words) {

@@ -41,6 +41,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
                 fixed.code != 255 && !blames(&fixed)
             };
             tally.check(Check::CommandPassesAfterFix, passes, || show(&fixed));
+            if printed.contains(" --schedule ") {
+                let with_runs = command.replacen(" --schedule ", " --runs 4 --schedule ", 1);
+                let others = sandbox.run(&format!("{fix} {with_runs}"));
+                let passes = others.code == 0;
+                tally.check(Check::NeighboursPassAfterFix, passes, || show(&others));
+            }
         }
     }
     if let Some(line) = terminal::test_line(&outcome.text, sandbox.path())

@@ -61,6 +61,11 @@ impl Subjects<'_> {
 }
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
+    let Trial { case, outcome, .. } = trial;
+    if outcome.code != 0 && !case.has("results") {
+        let is_plain = !terminal::has_edn(&outcome.text);
+        tally.check(Check::FailureHasNoRawEdn, is_plain, || outcome.shown());
+    }
     for run in trial.runs().filter(|run| run.is_invalid()) {
         check_page(run, tally);
     }

@@ -9,6 +9,7 @@ pub(crate) fn program(bug: &str, node: usize) -> Program {
         ("skeleton", _) => Program::of::<skeleton::State>(),
         ("wrong-field", _) => Program::of::<wrong_field::State>(),
         ("never-creates", _) => Program::of::<counter::State>(),
+        ("stores-nothing", _) => Program::of::<forgetful::State>(),
         ("two-roles", 0) => Program::of::<coordinator::State>(),
         ("two-roles", _) => Program::of::<wrong_field::State>(),
         _ => panic!("no bug is called {bug}"),
@@ -89,6 +90,22 @@ mod counter {
     #[handler("read", reply = "value")]
     async fn read(_: &Shared<State>, cx: &Context) -> Result<u64, Error> {
         cx.seq_kv().read_or("sum", 0).await
+    }
+}
+
+mod forgetful {
+    use glomer_runtime::prelude::*;
+    use serde_json::Value;
+
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[handlers]
+    impl State {
+        #[handler("txn", reply = "txn")]
+        fn txn(&self, txn: Value) -> Value {
+            txn
+        }
     }
 }
 

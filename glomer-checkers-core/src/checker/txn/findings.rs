@@ -614,7 +614,13 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
     let Some(reader) = end("op") else {
         return Evidence::Text(Sentence::new(shown("op"), Vec::new(), None));
     };
-    let key = case.get("mop").and_then(|mop| mop.as_seq()?.get(1));
+    let part = |index| case.get("mop").and_then(|mop| mop.as_seq()?.get(index));
+    let key = part(1);
+    let read = format!(
+        "T{reader} read key {} as {}",
+        Excerpt(key.unwrap_or(&Edn::Nil)),
+        Excerpt(part(2).unwrap_or(&Edn::Nil))
+    );
     match end("writer") {
         Some(writer) => {
             // `writer` is the start of the transaction.
@@ -625,16 +631,13 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
                 .map(|end| end.at.index);
             let writer = end.unwrap_or(writer);
             let text = format!(
-                "T{reader} read {}, which T{writer} was asked to overwrite, but its result does not \
-                 show that",
-                shown("mop")
+                "{read}, which T{writer} was asked to overwrite, but its result does not show that"
             );
             Evidence::Text(Sentence::new(text, vec![reader, writer], key))
         }
         None => {
             let text = format!(
-                "T{reader} read {}, but its own earlier reads and writes imply {}",
-                shown("mop"),
+                "{read}, but its own earlier reads and writes imply {}",
                 shown("expected")
             );
             Evidence::Text(Sentence::new(text, vec![reader], key))
