@@ -153,7 +153,10 @@ impl Loops {
         };
         self.depths.insert(id, depth.saturating_add(1));
 
-        let Some(stalled) = self.stalled.get_mut(&sender).filter(|_| depth >= DEPTH) else {
+        if depth < DEPTH {
+            return false;
+        }
+        let Some(stalled) = self.stalled.get_mut(&sender) else {
             return false;
         };
         stalled.is_in_loop |= stalled.count(dest, body) >= Some(REPEATS);
@@ -235,8 +238,10 @@ impl Stalled {
         }
         let reply: Reply = serde_json::from_str(body).ok()?;
         let key = self.requests.remove(&reply.in_reply_to)?;
-        let code = reply.code.filter(|_| reply.kind == "error");
-        self.types.get_mut(&key)?.error = code.map(|code| (code, excerpt(reply.text.as_bytes())));
+        self.types.get_mut(&key)?.error = match (reply.kind.as_str(), reply.code) {
+            ("error", Some(code)) => Some((code, excerpt(reply.text.as_bytes()))),
+            _ => None,
+        };
         Some(())
     }
 }

@@ -100,19 +100,14 @@ impl Layout<'_> {
         let kept = &self.shown().run.node_errors.causes;
         let causes = self.whole.run.node_errors.causes.iter();
         let removed = causes.filter(|cause| kept.iter().all(|other| other.cause != cause.cause));
-        let errors = self
-            .whole
-            .has_reason(Kind::NodeError)
-            .then(|| errors_by_cause(removed));
-        let panic = self
-            .whole
-            .panic()
-            .filter(|_| self.shown().run.journal.stderr.panics.is_empty());
-        let lines = [errors, panic]
-            .into_iter()
-            .flatten()
-            .filter(|text| !text.is_empty());
-        let lines: Vec<String> = lines.collect();
+        let mut lines = Vec::new();
+        if self.whole.has_reason(Kind::NodeError) {
+            lines.push(errors_by_cause(removed));
+        }
+        if self.shown().run.journal.stderr.panics.is_empty() {
+            lines.extend(self.whole.panic());
+        }
+        lines.retain(|line| !line.is_empty());
         (!lines.is_empty()).then(|| format!("In the whole run, {}", lines.join("\n")))
     }
 

@@ -8,7 +8,7 @@ use std::{fs, process};
 use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use super::shrink::{Origin, Smallest};
+use super::shrink::{Origin, Smallest, is_complete};
 use crate::checks::finding::Identity;
 
 /// The file with the smallest run of a test, and the failure that the run must have.
@@ -57,10 +57,7 @@ impl SearchCache {
         let shrunk = smallest.as_ref().ok();
         let found = CachedSearch {
             failure: self.failure,
-            is_smallest: match smallest {
-                Ok(shrunk) => shrunk.is_smallest,
-                Err(whole) => whole.is_smallest,
-            },
+            is_smallest: is_complete(smallest),
             schedule: shrunk.map(|shrunk| shrunk.schedule.clone()),
             origin: shrunk.and_then(|shrunk| shrunk.origin),
         };

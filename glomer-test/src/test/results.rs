@@ -19,7 +19,7 @@ use crate::judge::Shortfall;
 use crate::layout::{self, Layout};
 use crate::printable::printable;
 use crate::results::tested::{Tested, WIDTH};
-use crate::search::shrink::{Shrunk, Smallest};
+use crate::search::shrink::{Shrunk, Smallest, is_complete};
 use crate::search::summary::Summary;
 
 /// Maximum number of warnings of single runs.
@@ -189,11 +189,7 @@ impl Tests {
 
     fn hints(&self, whole: &Tested, shown: &Tested) -> Vec<String> {
         let mut hints = Vec::new();
-        let is_smallest = self.shrunk.as_deref().map(|smallest| match smallest {
-            Ok(smallest) => smallest.is_smallest,
-            Err(not_shrunk) => not_shrunk.is_smallest,
-        });
-        if is_smallest == Some(false) {
+        if !self.shrunk.as_deref().is_none_or(is_complete) {
             hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
         }
         hints.extend(stored_run::smallest_schedule().and_then(|file| shown.way_to_remedy(&file)));

@@ -20,7 +20,7 @@ fn kind(line: &str) -> Vec<u8> {
         let (before, after) = line.split_once(key)?;
         // A plain line may quote a message with such a key.
         let is_own_key = line.starts_with('{') || !before.contains(['{', '"', '\'']);
-        after.trim_start().strip_prefix('"').filter(|_| is_own_key)
+        is_own_key.then_some(after.trim_start().strip_prefix('"')?)
     });
     let (text, ends): (&str, &[u8]) = match (structured, line.strip_prefix('{')) {
         (Some(text), _) => (text, b"{\"'"),

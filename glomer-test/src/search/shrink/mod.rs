@@ -40,7 +40,7 @@ use self::budget::Budget;
 pub use self::budget::{Headway, Limits, TURNS};
 pub(crate) use self::budget::{TURNS_IN_PROCESS, USUAL_LIMIT};
 use self::passes::Shrinker;
-pub use self::result::{NotShrunk, Shrunk, Smallest};
+pub use self::result::{NotShrunk, Shrunk, Smallest, is_complete};
 pub(super) use self::runner::Base;
 pub(crate) use self::short_runs::Origin;
 

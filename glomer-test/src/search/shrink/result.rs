@@ -103,6 +103,14 @@ impl<T> fmt::Display for Shrunk<T> {
 /// The result of shrinking.
 pub type Smallest = Result<Shrunk<Tested>, NotShrunk>;
 
+/// Returns whether shrinking ended by itself, so that a higher limit would find nothing smaller.
+pub fn is_complete(smallest: &Smallest) -> bool {
+    match smallest {
+        Ok(shrunk) => shrunk.is_smallest,
+        Err(not_shrunk) => not_shrunk.is_smallest,
+    }
+}
+
 /// A search that could leave out no part of a run.
 #[derive(Clone, Debug)]
 pub struct NotShrunk {

@@ -7,7 +7,7 @@ use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::layout::{self, Layout};
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::Nodes;
-use glomer_test::internal::search::shrink::Smallest;
+use glomer_test::internal::search::shrink::{Smallest, is_complete};
 use glomer_test::internal::stored::folder::{SCHEDULE, SMALLEST};
 
 use super::job::Job;
@@ -30,19 +30,14 @@ impl Job<'_> {
         let shown = layout::shown(whole, smallest);
         let mut hints = Vec::new();
         let mut shown_dir = dir.to_owned();
-        let is_smallest = match smallest {
-            Some(Ok(found)) => {
-                shown_dir.push(SMALLEST);
-                if found.is_of_another_run() {
-                    hints.push(format!("The original run is in {}.", dir.display()));
-                }
-                hints.extend(self.way_to_test(shown, &shown_dir));
-                found.is_smallest
+        if let Some(Ok(found)) = smallest {
+            shown_dir.push(SMALLEST);
+            if found.is_of_another_run() {
+                hints.push(format!("The original run is in {}.", dir.display()));
             }
-            Some(Err(not_shrunk)) => not_shrunk.is_smallest,
-            None => true,
-        };
-        if !is_smallest && !self.is_interrupted() {
+            hints.extend(self.way_to_test(shown, &shown_dir));
+        }
+        if !smallest.is_none_or(is_complete) && !self.is_interrupted() {
             hints.push(self.way_to_smaller(dir));
         }
 

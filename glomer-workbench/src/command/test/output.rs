@@ -66,7 +66,9 @@ pub(super) fn show(
         }
     }
     // Other output has the problem in *Why*.
-    if let Some(problem) = tested.detailed_problem().filter(|_| options.json) {
+    if options.json
+        && let Some(problem) = tested.detailed_problem()
+    {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
     if !tested.case.drawn.is_empty() {

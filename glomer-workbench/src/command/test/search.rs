@@ -138,24 +138,25 @@ impl Printer<'_> {
         let job = self.saver.job;
         let tested = &step.tested;
         let is_first = step.of_its_kind == 1;
-        let problem = tested
-            .run
-            .problem
-            .as_ref()
-            .filter(|_| tested.fails_with_any_seed());
-        let location = is_stored(step).then(|| format!(", in {}", self.saver.dir.display()));
-        let unrepeatable = tested.run.timing.unrepeatable().filter(|_| is_first);
-        let texts = [
-            problem.map(|problem| format!("\n{problem}")),
-            (!job.output.quiet).then(|| {
-                let what = tested.main_failure();
-                format!("{}: {what}{}", seed(tested), location.unwrap_or_default())
-            }),
-            unrepeatable.map(|why| format!("seed {}: {why}", tested.seed)),
-        ];
-        for text in texts.into_iter().flatten() {
-            job.progress.print_always(&fitted(text));
+        let print = |text: String| job.progress.print_always(&fitted(text));
+        let problem = match &tested.run.problem {
+            Some(problem) if tested.fails_with_any_seed() => Some(problem),
+            _ => None,
+        };
+        if let Some(problem) = problem {
+            print(format!("\n{problem}"));
         }
+        if !job.output.quiet {
+            let mut line = format!("{}: {}", seed(tested), tested.main_failure());
+            if is_stored(step) {
+                line += &format!(", in {}", self.saver.dir.display());
+            }
+            print(line);
+        }
+        if is_first && let Some(why) = tested.run.timing.unrepeatable() {
+            print(format!("seed {}: {why}", tested.seed));
+        }
+
         if is_first && problem.is_none() && !job.output.json {
             // The lines of other runs may come in between.
             let failure = self.saver.failure.take();
