@@ -762,7 +762,7 @@ fn unwritten_values_of_registers_cause_a_warning() {
     assert_has(&results, "{:valid? true}");
     assert_eq!(
         warning(&results),
-        "reads returned values that were never written (2 reads, the first is [:r 1 0] in \
+        "reads returned values that were never written (2 reads, the first is 0 for key 1 in \
          operation 1): return null for a register without a write (Maelstrom accepts this)"
     );
     assert_eq!(

@@ -273,8 +273,9 @@ impl Findings {
             }
         };
         let text = format!(
-            "T{end} read {}, but no transaction {wrote} {} to that key",
-            Excerpt(&mop.to_edn(txns.write)),
+            "T{end} read key {} as {}, but no transaction {wrote} {} to that key",
+            Excerpt(&mop.key),
+            Excerpt(&mop.value),
             Excerpt(value)
         );
         let cases = unwritten.iter().map(|(ok, mop, value)| {
@@ -381,8 +382,10 @@ impl Findings {
         let kind = "unrequested-result";
         let end = ok.at.index;
         let text = format!(
-            "the result of T{end} has {}, which is not in the request",
-            Excerpt(&mop.to_edn(txns.write))
+            "the result of T{end} has `{} {} {}`, which is not in the request",
+            if mop.is_write { txns.write } else { "r" },
+            Excerpt(&mop.key),
+            Excerpt(&mop.value)
         );
         let cases = unrequested.iter().map(|(ok, mop)| {
             Edn::map([("op", entry(ok.at.index)), ("mop", mop.to_edn(txns.write))])

@@ -152,14 +152,15 @@ fn default_warning(txns: &TxnHistory<'_>, is_foreign: bool) -> Option<String> {
     let is_default =
         unwritten.iter().all(|(_, _, other)| *other == value) && !txns.follows_a_write(first, mop);
     let value = Excerpt(value);
-    let mop = mop.to_edn(txns.write);
     let what = if is_default {
         format!(
             "{value} for registers that were never written ({reads}, the first in operation {at})"
         )
     } else {
-        let mop = Excerpt(&mop);
-        format!("values that were never written ({reads}, the first is {mop} in operation {at})")
+        let key = Excerpt(&mop.key);
+        format!(
+            "values that were never written ({reads}, the first is {value} for key {key} in operation {at})"
+        )
     };
     let remedy = match (is_foreign, is_default) {
         (true, _) => {
