@@ -142,3 +142,68 @@ fn a_node_that_leaves_its_loop_still_passes() {
     assert!(tests.warnings().concat().contains("n0 is in a loop"));
     tests.assert_valid();
 }
+
+mod burst {
+    use glomer_runtime::prelude::*;
+
+    /// The number of reads that it has yet to make.
+    #[derive(Debug)]
+    pub(super) struct State(pub(super) u32);
+
+    #[handler("echo", reply = "echo")]
+    async fn echo(state: &Shared<State>, cx: &Context, echo: String) -> Result<String, Error> {
+        while state.with(|state| state.0) > 0 {
+            state.with(|state| state.0 -= 1);
+            cx.lin_kv().read_or("config", 0).await?;
+        }
+        Ok(echo)
+    }
+}
+
+#[test]
+fn a_burst_of_equal_messages_is_not_delayed_and_so_ends_in_time() {
+    let test = Test::new(Echoes).nodes(1).concurrency(1).rate(5.0);
+    let test = test.latency(Latency::constant(ms(2))).turn_latency(ms(0));
+    let test = test.time_limit(secs(20)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::with(|_| burst::State(4_000)));
+    assert!(tests.warnings().concat().contains("n0 is in a loop"));
+    tests.assert_valid();
+}
+
+mod circle {
+    use glomer_runtime::prelude::*;
+
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[handler("echo")]
+    async fn echo(_: &Shared<State>, cx: &Context) {
+        cx.peers().for_each(|peer| cx.send(peer, Pass { hops: 0 }));
+        std::future::pending().await
+    }
+
+    #[handler("pass")]
+    fn pass(_: &State, cx: &Context, hops: u64) {
+        cx.send(cx.sender(), Pass { hops: hops + 1 });
+    }
+}
+
+#[test]
+fn a_loop_whose_messages_differ_is_named_and_delayed_too() {
+    let test = Test::new(Echoes).nodes(2).concurrency(2).rate(5.0);
+    let test = test.latency(Latency::constant(ms(1))).turn_latency(ms(0));
+    let test = test.time_limit(secs(20)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::of::<circle::State>());
+
+    let total = tests.refused().unwrap().run.journal.total();
+    // At full speed, the loops would send more than 180,000 messages.
+    assert!(total < 150_000, "{total}");
+    let text = failure(tests);
+    let (_, why) = text.split_once("\nWhy: ").expect(&text);
+    for part in [
+        "it has sent `pass` to n",
+        " Glomer delayed all but the first ",
+    ] {
+        assert!(why.contains(part), "{text}");
+    }
+}

@@ -5,11 +5,12 @@
 //!
 //! - an operation has timed out there without a fault, and none of its function has succeeded there since. So
 //!   contended retries, which end at some time, do not count.
-//! - it has since sent the same message many times, deep within chains.
+//! - it has since sent the same message many times, deep within chains. If its messages differ, as with a counter of
+//!   hops, it takes far more of them.
 //!
 //! In virtual time, each message of a loop takes real time, and each further request of a client may start another
-//! one. So the node then handles such messages later, as over a slow link. A correct node must cope with that, and
-//! the run continues to its usual verdict.
+//! one. So past [`MAX_MESSAGES`], such nodes handle their chains later, as over a slow link, and the run continues to
+//! its usual verdict. Until then, the run is unchanged, because a delay may keep a long loop from ending in time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher;
@@ -26,12 +27,16 @@ use crate::workloads::text::excerpt;
 const DEPTH: u32 = 100;
 /// Number of equal messages that make a loop.
 const REPEATS: u64 = 1_000;
-/// The further delay of each message in a loop.
+/// Number of messages, equal or not, that the loops of all nodes may send at full speed.
+const MAX_MESSAGES: u64 = 20_000;
+/// The further delay of each later message.
 const DELAY: Duration = Duration::from_millis(200);
 /// Maximum number of entries in each table of a node. Messages that never repeat must not fill the memory.
 const MAX_ENTRIES: usize = 4_096;
 /// Maximum number of types that describe a loop.
 const MAX_TYPES: usize = 3;
+/// A message or a type does not describe a loop if it is rarer than one in this many.
+const RARE: u64 = 20;
 
 /// A node that repeats messages without end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +45,8 @@ pub struct Loop {
     pub node: String,
     /// The messages, the most frequent type first.
     messages: Vec<Repeated>,
+    /// Whether the loop went past [`MAX_MESSAGES`].
+    is_delayed: bool,
 }
 
 /// The messages of one type to one receiver.
@@ -47,6 +54,7 @@ pub struct Loop {
 struct Repeated {
     kind: String,
     dest: String,
+    total: u64,
     /// The number of the most frequent message.
     count: u64,
     /// The code and the text of the last reply, if that was an error.
@@ -55,7 +63,18 @@ struct Repeated {
 
 impl Loop {
     pub(super) fn warning(&self) -> String {
-        format!("{self}; Glomer delays these messages by {DELAY:?}, so that the run ends")
+        format!(
+            "{self}; past {MAX_MESSAGES} such messages, Glomer delays them by {DELAY:?}, so that the run ends"
+        )
+    }
+
+    /// Describes the loop of a stuck node. The delay may be what keeps it from ending.
+    pub fn explanation(&self) -> String {
+        if self.is_delayed {
+            format!("{self}. Glomer delayed all but the first {MAX_MESSAGES} such messages.")
+        } else {
+            format!("{self}.")
+        }
     }
 }
 
@@ -65,9 +84,17 @@ impl fmt::Display for Loop {
         for (number, message) in self.messages.iter().enumerate() {
             let and = if number > 0 { ", and" } else { "" };
             let Repeated {
-                kind, dest, count, ..
+                kind,
+                dest,
+                total,
+                count,
+                ..
             } = message;
-            write!(f, "{and} the same `{kind}` to {dest} {count} times")?;
+            if *count >= total / RARE {
+                write!(f, "{and} the same `{kind}` to {dest} {count} times")?;
+            } else {
+                write!(f, "{and} `{kind}` to {dest} {total} times without a pause")?;
+            }
             match &message.error {
                 Some((code, text)) if text.is_empty() => write!(f, " (error {code})")?,
                 Some((code, text)) => write!(f, " (error {code}: {text})")?,
@@ -87,13 +114,15 @@ pub(super) struct Loops {
     /// For each node and service: the time and the depth of its last message.
     received: FxHashMap<usize, (Duration, u32)>,
     has_found_loop: bool,
+    has_delayed: bool,
 }
 
 /// A node at which operations time out.
 #[derive(Default)]
 struct Stalled {
     functions: BTreeSet<String>,
-    is_in_loop: bool,
+    /// The number of its messages deep within chains, apart from replies.
+    sent: u64,
     /// The number of each message, by the hash of its receiver and content.
     counts: FxHashMap<u64, u64>,
     /// By receiver and type.
@@ -159,16 +188,22 @@ impl Loops {
         let Some(stalled) = self.stalled.get_mut(&sender) else {
             return false;
         };
-        stalled.is_in_loop |= stalled.count(dest, body) >= Some(REPEATS);
-        stalled.is_in_loop && !mem::replace(&mut self.has_found_loop, true)
+        let has_repeated = stalled.count(dest, body) >= Some(REPEATS);
+        let is_too_long = self.is_too_long();
+        self.has_delayed |= is_too_long;
+        (has_repeated || is_too_long && self.stalled[&sender].takes_part())
+            && !mem::replace(&mut self.has_found_loop, true)
     }
 
-    /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no loop.
+    fn is_too_long(&self) -> bool {
+        self.stalled.values().map(|node| node.sent).sum::<u64>() >= MAX_MESSAGES
+    }
+
+    /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no delay.
     pub(super) fn delay(&self, id: u64, node: usize) -> Option<Duration> {
-        self.has_found_loop.then(|| {
-            let is_in_loop = self.stalled.get(&node).is_some_and(|node| node.is_in_loop);
+        self.has_delayed.then(|| {
             let is_deep = self.depths.get(&id).is_some_and(|depth| *depth >= DEPTH);
-            if is_in_loop && is_deep {
+            if is_deep && self.is_delayed(node) {
                 DELAY
             } else {
                 Duration::ZERO
@@ -176,24 +211,38 @@ impl Loops {
         })
     }
 
+    fn is_delayed(&self, node: usize) -> bool {
+        self.stalled.get(&node).is_some_and(Stalled::takes_part) && self.is_too_long()
+    }
+
     /// Returns the loop of a node, if it is in one.
     pub(super) fn at(&self, node: usize, name: &str) -> Option<Loop> {
         let types = self.stalled.get(&node)?.types.values();
         let mut messages: Vec<Repeated> = types.cloned().collect();
-        messages.sort_by_key(|message| std::cmp::Reverse(message.count));
-        let max = messages.first()?.count;
+        let is_delayed = self.is_delayed(node);
+        if !is_delayed && messages.iter().all(|message| message.count < REPEATS) {
+            return None;
+        }
 
-        // A loop may have several messages, such as a `read` and a `cas` with a few different values.
-        messages.retain(|message| message.count >= max / 20);
+        // A loop may have several messages, such as a `read` and a `cas`.
+        messages.sort_by_key(|message| std::cmp::Reverse(message.total));
+        let max = messages.first()?.total;
+        messages.retain(|message| message.total >= max / RARE);
         messages.truncate(MAX_TYPES);
-        (max >= REPEATS).then(|| Loop {
+        Some(Loop {
             node: name.to_owned(),
             messages,
+            is_delayed,
         })
     }
 }
 
 impl Stalled {
+    /// Returns whether the node keeps chains going, and has not only met those of others a few times.
+    fn takes_part(&self) -> bool {
+        self.sent >= u64::from(DEPTH)
+    }
+
     /// Returns how often the node has sent this message. Replies only follow the requests that go round.
     fn count(&mut self, dest: &str, body: &str) -> Option<u64> {
         let mut fields: Map<String, Value> = serde_json::from_str(body).ok()?;
@@ -206,6 +255,8 @@ impl Stalled {
 
         if self.counts.len() >= MAX_ENTRIES {
             self.counts.clear();
+        }
+        if self.types.len() >= MAX_ENTRIES {
             self.types.clear();
         }
         if self.requests.len() >= MAX_ENTRIES {
@@ -223,6 +274,8 @@ impl Stalled {
             ..Repeated::default()
         });
         repeated.count = repeated.count.max(*count);
+        repeated.total += 1;
+        self.sent += 1;
         Some(*count)
     }
 

@@ -84,7 +84,7 @@ pub(super) fn stuck(
             let reason = reason.because(text, [first.index]);
             // The last event of a loop says nothing.
             match run.epilogue.loops.iter().find(|found| found.node == *node) {
-                Some(found) => reason.because(format!("{found}."), []),
+                Some(found) => reason.because(found.explanation(), []),
                 None => {
                     let until = ended.unwrap_or(last).time;
                     with_last_event(reason, first, Some(symptom), until, run, plan)
