@@ -164,7 +164,10 @@ fn traceback(text: &str) -> Option<Report> {
     let frames = lines[..end.unwrap_or(lines.len())]
         .iter()
         .filter_map(|line| frame(line));
-    let place = frames.max_by_key(|file| !file.contains("/lib/python"));
+    let is_own = |file: &String| !file.contains("/lib/python");
+    // Other output may have hidden the program's own frames, and one of a library would then mislead.
+    let frames = frames.filter(|file| end.is_some() || is_own(file));
+    let place = frames.max_by_key(is_own);
     let message = match end {
         Some(end) => lines[end].to_owned(),
         None => {
@@ -414,6 +417,19 @@ mod tests {
         ] {
             assert_eq!(find("n0", handled, Fate::Stuck), []);
         }
+    }
+
+    #[test]
+    fn a_traceback_that_another_one_interrupts_is_not_placed_in_a_library() {
+        let log = format!(
+            "Exception in thread a:\n{TRACEBACK}  File \"/usr/lib/python3.11/threading.py\", line 975, in run\n\
+             Exception in thread b:\n{TRACEBACK}"
+        );
+        let panics = find("n0", &log, Fate::Served);
+        assert_eq!(
+            Vec::from_iter(panics.iter().map(|panic| &panic.place)),
+            [&None]
+        );
     }
 
     #[test]
