@@ -1254,7 +1254,7 @@ fn replies_that_differ_from_the_request_cause_a_warning() {
     assert_eq!(
         warning.name().unwrap(),
         "the results of 2 transactions differ from the requests, first in operation 1: the \
-         request is [[:w 1 1] [:r 2 nil]], the result [[:w 1 1]]. A result must repeat the \
+         request is `w 1 1, r 2 nil`, the result `w 1 1`. A result must repeat the \
          request, with the values of its reads"
     );
 }
@@ -1293,7 +1293,8 @@ fn function_key_and_value_of_a_reply_must_match_the_request() {
         let lines = format!("0 invoke txn [{asked}]\n0 ok txn [{answered}]");
         let results = txn("txn-rw-register", "read-uncommitted", &lines);
         let warnings = results.get("warnings").and_then(Edn::as_seq).unwrap_or(&[]);
-        let replies = format!("the request is [{asked}], the result [{answered}]");
+        let [request, result] = [asked, answered].map(|mop| mop.trim_matches(['[', ':', ']']));
+        let replies = format!("the request is `{request}`, the result `{result}`");
         assert!(
             warnings
                 .iter()

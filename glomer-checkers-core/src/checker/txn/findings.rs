@@ -382,10 +382,8 @@ impl Findings {
         let kind = "unrequested-result";
         let end = ok.at.index;
         let text = format!(
-            "the result of T{end} has `{} {} {}`, which is not in the request",
-            if mop.is_write { txns.write } else { "r" },
-            Excerpt(&mop.key),
-            Excerpt(&mop.value)
+            "the result of T{end} has `{}`, which is not in the request",
+            mop.in_words(txns.write)
         );
         let cases = unrequested.iter().map(|(ok, mop)| {
             Edn::map([("op", entry(ok.at.index)), ("mop", mop.to_edn(txns.write))])

@@ -4,8 +4,8 @@ use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
 use crate::edn::Edn;
-use crate::history::OpType;
 use crate::history::typed::{Moment, Outcome, TypedHistory};
+use crate::history::{Excerpt, OpType};
 
 /// An operation of a transaction on one of several lists.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -42,6 +42,12 @@ impl Mop {
     pub(super) fn to_edn(&self, write: &str) -> Edn {
         let f = if self.is_write { write } else { "r" };
         Edn::vector([Edn::kw(f), self.key.clone(), self.value.clone()])
+    }
+
+    /// Returns the micro-operation as reasons quote it, such as `append 3 1`.
+    pub(super) fn in_words(&self, write: &str) -> String {
+        let f = if self.is_write { write } else { "r" };
+        format!("{f} {} {}", Excerpt(&self.key), Excerpt(&self.value))
     }
 
     /// Returns whether a result repeats this request, with any value for a read.

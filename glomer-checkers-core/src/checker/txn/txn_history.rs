@@ -11,10 +11,13 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::edn::Edn;
 use crate::history::{Excerpt, OpType};
-use crate::words::{counted, entry};
+use crate::words::{counted, entry, shortened};
 
 use super::transactions::{Entry, Mop, Transaction};
 use super::why::Sentence;
+
+/// Maximum number of characters of a quoted transaction.
+const MAX_QUOTED: usize = 200;
 
 /// A key and the value written to it.
 type WrittenValue<'a> = (&'a Edn, &'a Edn);
@@ -416,17 +419,17 @@ impl<'a> TxnHistory<'a> {
         let others: Vec<_> = self.results().filter(other).collect();
         let (requested, returned) = others.first()?;
         let shown = |entry: &Entry| {
-            let mops = entry.mops.iter();
-            Edn::vector(mops.map(|mop| mop.to_edn(self.write)))
+            let mops = entry.mops.iter().map(|mop| mop.in_words(self.write));
+            shortened(&Vec::from_iter(mops).join(", "), MAX_QUOTED)
         };
         Some(format!(
             "the results of {} differ from the requests, first in operation {}: the \
-             request is {}, the result {}. A result must repeat the request, with the values of \
+             request is `{}`, the result `{}`. A result must repeat the request, with the values of \
              its reads",
             counted(others.len(), "transaction"),
             returned.at.index,
-            Excerpt(&shown(requested)),
-            Excerpt(&shown(returned))
+            shown(requested),
+            shown(returned)
         ))
     }
 
