@@ -9,7 +9,7 @@
 //!   hops, it takes far more of them.
 //!
 //! In virtual time, each message of a loop takes real time, and each further request of a client may start another
-//! one. So past [`MAX_MESSAGES`], such nodes handle their chains later, as over a slow link, and the run continues to
+//! one. So past `MAX_MESSAGES`, such nodes handle their chains later, as over a slow link, and the run continues to
 //! its usual verdict. Until then, the run is unchanged, because a delay may keep a long loop from ending in time.
 
 use std::collections::{BTreeMap, BTreeSet};
