@@ -349,14 +349,18 @@ fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time
         for clock in ["virtual", "real"] {
             let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
             let output = sandbox.glomer("test -w echo", &node, &options);
-            let printed = text(&output.stdout);
+            // *Why* goes to standard error only if the run could not be completed.
+            let printed = match output.status.code() {
+                Some(255) => text(&output.stderr),
+                _ => text(&output.stdout),
+            };
             assert!(printed.contains(problem), "{clock}: {printed}");
         }
     }
     // In real time, the timeout of `init` takes too long for a test.
     let node = echo(&sandbox, "print(json.dumps(message), end='', flush=True)");
     let output = sandbox.glomer("test -w echo", &node, "--node-count 1 --clock virtual");
-    let printed = text(&output.stdout);
+    let printed = text(&output.stderr);
     let problem = "n0 did not reply to `init` within 10s; it wrote ";
     assert!(printed.contains(problem), "{printed}");
     assert!(printed.contains("bytes without a line break"), "{printed}");
