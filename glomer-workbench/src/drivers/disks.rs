@@ -1,10 +1,17 @@
 //! The disks of processes: a folder for each node, which survives the end of its process.
 
-use std::fs;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::{Path, PathBuf, absolute};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use glomer_runtime::driver::NodeName;
+use glomer_test::internal::stored::folder::make_dir;
+
+use super::folders;
+
+/// The number of bytes that a copy may still write after an interruption. Most disks are smaller, and so an
+/// interrupted search keeps them.
+const MAX_BYTES_AFTER_INTERRUPT: u64 = 64 << 20;
 
 /// The disks of all nodes.
 #[derive(Debug)]
@@ -33,7 +40,7 @@ impl Disks {
     /// If the folder cannot be created.
     pub(super) fn prepare(&self, node: usize) -> io::Result<&Path> {
         let folder = &self.folders[node];
-        fs::create_dir_all(folder).map_err(|error| named(folder, error))?;
+        make_dir(folder)?;
         Ok(folder)
     }
 
@@ -42,19 +49,31 @@ impl Disks {
     /// # Errors
     /// If the folder cannot be removed.
     pub(super) fn wipe(&self, node: usize) -> io::Result<()> {
-        remove(&self.folders[node], |folder| fs::remove_dir_all(folder))
+        folders::remove(&self.folders[node])
     }
 
-    /// Copies the disks to the folders of `to`.
+    /// Copies the disks to the folders of `to`. Returns the folders that are missing because of an interruption.
     ///
     /// # Errors
     /// If a file cannot be read or written.
-    pub fn copy(&self, to: &Disks) -> io::Result<()> {
-        let folders = self.folders.iter().zip(&to.folders);
-        for (from, to) in folders.filter(|(from, _)| from.exists()) {
-            copy(from, to)?;
+    pub fn copy(&self, to: &Disks, interrupt: &AtomicBool) -> io::Result<Vec<PathBuf>> {
+        let mut late_bytes = 0;
+        let mut may_copy = |bytes| {
+            if interrupt.load(Ordering::Relaxed) {
+                late_bytes += bytes;
+            }
+            late_bytes <= MAX_BYTES_AFTER_INTERRUPT
+        };
+
+        let mut missing = Vec::new();
+        for (from, to) in self.folders.iter().zip(&to.folders) {
+            if folders::is_folder(from) && !folders::copy(from, to, &mut may_copy)? {
+                // A partial copy would look like damage that the node had caused.
+                folders::remove(to)?;
+                missing.push(to.clone());
+            }
         }
-        Ok(())
+        Ok(missing)
     }
 
     /// Removes all disks, or only the empty ones.
@@ -64,46 +83,11 @@ impl Disks {
     pub fn remove(&self, all: bool) -> io::Result<()> {
         for folder in &self.folders {
             if all {
-                remove(folder, |folder| fs::remove_dir_all(folder))?;
-            } else {
-                remove(folder, |folder| fs::remove_dir(folder))?;
+                folders::remove(folder)?;
+            } else if folders::is_folder(folder) {
+                folders::remove_if_empty(folder)?;
             }
         }
         Ok(())
     }
-}
-
-/// Copies a folder with everything in it.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to).map_err(|error| named(to, error))?;
-    for entry in fs::read_dir(from).map_err(|error| named(from, error))? {
-        let entry = entry?;
-        let kind = entry.file_type()?;
-        let path = entry.path();
-        let to = to.join(entry.file_name());
-        if kind.is_dir() {
-            copy(&path, &to)?;
-        } else if kind.is_file() {
-            fs::copy(&path, to).map_err(|error| named(&path, error))?;
-        }
-    }
-    Ok(())
-}
-
-fn remove(folder: &Path, how: impl Fn(&Path) -> io::Result<()>) -> io::Result<()> {
-    match how(folder) {
-        Err(error)
-            if !matches!(
-                error.kind(),
-                ErrorKind::NotFound | ErrorKind::DirectoryNotEmpty
-            ) =>
-        {
-            Err(named(folder, error))
-        }
-        _ => Ok(()),
-    }
-}
-
-fn named(folder: &Path, error: io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("{}: {error}", folder.display()))
 }

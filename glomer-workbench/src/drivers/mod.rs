@@ -5,6 +5,7 @@
 mod alarm;
 mod backlog;
 pub mod disks;
+pub(crate) mod folders;
 mod last_lines;
 mod log_file;
 pub mod logs;

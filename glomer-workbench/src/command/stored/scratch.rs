@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
+use crate::drivers::folders;
+
 /// A folder in the temporary directory. When this value is dropped, the folder is deleted, and so
 /// are those beside it that differ in their extension.
 pub(crate) struct Scratch {
-    _outer: TempDir,
+    outer: TempDir,
     folder: PathBuf,
 }
 
@@ -21,11 +23,18 @@ impl Scratch {
         let outer = TempDir::with_prefix("glomer-")?;
         Ok(Scratch {
             folder: outer.path().join("logs"),
-            _outer: outer,
+            outer,
         })
     }
 
     pub(crate) fn path(&self) -> &Path {
         &self.folder
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        // `TempDir` would leave the read-only folders of nodes behind.
+        let _ = folders::remove(self.outer.path());
     }
 }

@@ -20,6 +20,7 @@ use super::job::{Job, Logs};
 use crate::command::stored::live;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::disks::Disks;
+use crate::drivers::folders::remove;
 use crate::drivers::process::{cores, stay_on_one_core};
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::{self, RunControl, StateUse};
@@ -284,13 +285,4 @@ impl Job<'_> {
 /// Returns whether even nodes that speak the clock protocol run under the tracer.
 fn needs_tracer(case: &Case, plan: &Plan) -> bool {
     case.traced == Some(true) || plan.fault_for_tracer().is_some()
-}
-
-/// Removes a folder, if it exists.
-pub(super) fn remove(folder: &Path) -> io::Result<()> {
-    if folder.exists() {
-        fs::remove_dir_all(folder)
-    } else {
-        Ok(())
-    }
 }

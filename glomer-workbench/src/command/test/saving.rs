@@ -20,10 +20,10 @@ use jiff::Zoned;
 
 use super::job::{Job, Logs};
 use super::output::print_verdict;
-use super::processes::remove;
 use crate::command::stored::{consent, page_cache};
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::disks::Disks;
+use crate::drivers::folders::remove;
 use crate::drivers::node_names;
 use crate::report::store::RunDir;
 use crate::report::{self, compare};
@@ -110,7 +110,7 @@ impl Job<'_> {
             Logs::InStore(dir) => locked(dir).clone(),
             Logs::Temporary(_) => {
                 let dir = self.create_dir()?;
-                adopt_logs(tested, &self.logs.thread_dir(thread), &dir)?;
+                self.adopt_logs(tested, &self.logs.thread_dir(thread), &dir)?;
                 dir
             }
         };
@@ -125,7 +125,7 @@ impl Job<'_> {
         };
         let inner = RunDir::within(dir.join(compare::ORIGINAL))?;
         let logs = self.logs.original_dir(thread);
-        adopt_logs(&mut original, &logs, inner.path())?;
+        self.adopt_logs(&mut original, &logs, inner.path())?;
         self.write(&original, inner.path(), is_shrunk, None)?;
         remove(&logs)?;
         let difference = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
@@ -155,11 +155,34 @@ impl Job<'_> {
         };
         if let Ok(found) = smallest {
             let small = RunDir::within(dir.join(SMALLEST))?;
-            adopt_logs(&mut found.outcome, &self.logs.shrinking_dir(), small.path())?;
+            self.adopt_logs(&mut found.outcome, &self.logs.shrinking_dir(), small.path())?;
             self.write(&found.outcome, small.path(), true, None)?;
             report::link_smallest(dir, &found.to_string())?;
         }
         remove(&self.logs.shrinking_dir())
+    }
+
+    /// Copies the logs and disks of a run into its folder, and points its problem to the copy.
+    fn adopt_logs(&self, tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
+        let nodes = node_names(&tested.plan)?;
+        let to = dir.join(NODE_LOGS);
+        if let Some(problem) = &mut tested.run.problem
+            && let Some(node) = nodes
+                .iter()
+                .find(|node| problem.node.as_deref() == Some(node.as_str()))
+        {
+            problem.log = Some(node.file(&to, LOG).display().to_string());
+        }
+        copy_logs(&nodes, from, &to)?;
+
+        let disks = Disks::new(from, &nodes)?;
+        for disk in disks.copy(&Disks::new(&to, &nodes)?, &self.interrupt)? {
+            self.progress.print_always(&format!(
+                "Interrupted, so the large disk {} is not stored. To get it, replay the run.",
+                disk.display()
+            ));
+        }
+        Ok(())
     }
 
     /// Returns the command that reproduces the run in `dir`.
@@ -239,35 +262,20 @@ fn with_drawn_choices(tested: &Tested) -> Case {
     case
 }
 
-/// Copies the logs and disks of a run into its folder, and points its problem to the copy.
-fn adopt_logs(tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
-    let nodes = node_names(&tested.plan)?;
-    let to = dir.join(NODE_LOGS);
-    if let Some(problem) = &mut tested.run.problem
-        && let Some(node) = nodes
-            .iter()
-            .find(|node| problem.node.as_deref() == Some(node.as_str()))
-    {
-        problem.log = Some(node.file(&to, LOG).display().to_string());
-    }
-    copy_logs(&nodes, from, &to)
-}
-
 fn copy_logs(nodes: &[NodeName], from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to)?;
-    Disks::new(from, nodes)?.copy(&Disks::new(to, nodes)?)?;
-    for name in save::HISTORIES
-        .iter()
-        .filter(|name| from.join(name).exists())
-    {
-        fs::copy(from.join(name), to.join(name))?;
+    let copy = |from: PathBuf, to: PathBuf| {
+        if from.exists() {
+            fs::copy(from, &to).map_err(folder::with_path(&to))?;
+        }
+        io::Result::Ok(())
+    };
+    folder::make_dir(to)?;
+    for name in save::HISTORIES {
+        copy(from.join(name), to.join(name))?;
     }
     for node in nodes {
         for ending in [LOG, TIMES, states::FILE] {
-            let file = node.file(from, ending);
-            if file.exists() {
-                fs::copy(file, node.file(to, ending))?;
-            }
+            copy(node.file(from, ending), node.file(to, ending))?;
         }
     }
     Ok(())

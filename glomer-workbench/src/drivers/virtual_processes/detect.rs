@@ -1,11 +1,11 @@
 //! Finds out whether the programs of a command speak the clock protocol.
 
+use std::io;
 use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::OnceLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use std::{fs, io};
 
 use glomer_clock::{Error, Program};
 use glomer_engine::faults::plan::Plan;
@@ -18,6 +18,7 @@ use serde_json::Value;
 use super::node::CLOCK;
 use super::trial::{Response, Trial};
 use super::{RunControl, StateUse, run_as};
+use crate::drivers::folders;
 use crate::drivers::logs::STDERR_LINES;
 use crate::drivers::process::{Launch, describe, empty_directory};
 use crate::drivers::stderr::last_lines;
@@ -106,7 +107,7 @@ pub fn run_any(
             return Ok(run);
         }
     };
-    fs::remove_dir_all(logs)?;
+    folders::remove(logs)?;
     // Only a run shows whether the program is a node: its `init` may need services, peers or time.
     let nodes = plan.setting.nodes.clone();
     let mut second = run_as(support, plan, turn_latency, launch, logs, control, states)?;
@@ -182,7 +183,7 @@ pub fn run_traced(
         if clock.0.get().is_none() {
             return Ok(run);
         }
-        fs::remove_dir_all(logs)?;
+        folders::remove(logs)?;
     }
     let support = match clock.0.get() {
         Some(ClockSupport::ClockProtocol) => ClockSupport::TracedProtocol,

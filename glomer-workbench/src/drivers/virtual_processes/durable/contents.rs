@@ -8,21 +8,16 @@ use std::path::Path;
 
 use glomer_runtime::Rng;
 use glomer_runtime::sim::NodeStep;
-use rustix::fs::{SeekFrom, seek};
-use rustix::io::Errno;
 use tempfile::{NamedTempFile, TempPath};
+
+use crate::drivers::folders::{CHUNK, WHOLE, data_in, open, read};
 
 /// A disk writes this many bytes atomically, and a file system writes whole pages.
 const SECTOR: u64 = 512;
 const PAGE: u64 = 4096;
 
-/// The number of bytes that are copied at once.
-const CHUNK: u64 = 256 << 10;
-
 /// More ranges of unsynced writes than this are merged into one.
 const MAX_RANGES: usize = 1_000;
-
-const WHOLE: Range<u64> = 0..u64::MAX;
 
 /// The default is a file that is empty until its first sync.
 #[derive(Default)]
@@ -89,7 +84,7 @@ impl Contents {
 
     /// Makes the content of the file at a path durable. `copies` is the folder for the copy.
     pub(super) fn sync(&mut self, path: &Path, copies: &Path) -> io::Result<()> {
-        let file = File::open(path)?;
+        let file = open(path)?;
         let copy = self.open_copy(copies)?;
         let length = file.metadata()?.len();
         let changed = self.changed();
@@ -121,7 +116,7 @@ impl Contents {
     /// Makes a random part of the unsynced changes durable: a new length or none, some sectors of overwrites,
     /// and a prefix of an appended tail.
     pub(super) fn sync_part(&mut self, path: &Path, copies: &Path, rng: &Rng) -> io::Result<()> {
-        let file = File::open(path)?;
+        let file = open(path)?;
         let copy = self.open_copy(copies)?;
         let length = file.metadata()?.len();
         let mut end = copy.metadata()?.len();
@@ -168,7 +163,7 @@ impl Contents {
 
     /// Returns the change that the file at a path has and its durable content lacks, if any.
     pub(super) fn unsynced(&self, path: &Path, name: String) -> io::Result<Option<NodeStep>> {
-        let file = File::open(path)?;
+        let file = open(path)?;
         let length = file.metadata()?.len();
         let copy = self.copy.as_ref().map(File::open).transpose()?;
         let is_same = match &copy {
@@ -191,7 +186,7 @@ impl Contents {
 
     /// Creates a file with the durable content.
     pub(super) fn restore(&self, path: &Path) -> io::Result<()> {
-        let file = File::create(path)?;
+        let file = File::create_new(path)?;
         if let Some(copy) = &self.copy {
             let copy = File::open(copy)?;
             copy_data(&copy, &file, WHOLE)?;
@@ -206,32 +201,6 @@ impl Contents {
         self.resized = None;
         self.is_mapped = false;
     }
-}
-
-/// Returns the parts of a range that are not holes of a file, in pieces of at most [`CHUNK`] bytes. Storage
-/// engines reserve gigabytes as holes.
-fn data_in(file: &File, range: Range<u64>) -> io::Result<Vec<Range<u64>>> {
-    let mut pieces = Vec::new();
-    let mut offset = range.start;
-    while offset < range.end {
-        let start = match seek(file, SeekFrom::Data(offset)) {
-            Err(Errno::NXIO) => break,
-            start => start?,
-        };
-        offset = seek(file, SeekFrom::Hole(start))?
-            .min(start + CHUNK)
-            .min(range.end);
-        if start < offset {
-            pieces.push(start..offset);
-        }
-    }
-    Ok(pieces)
-}
-
-fn read(file: &File, range: &Range<u64>) -> io::Result<Vec<u8>> {
-    let mut bytes = vec![0; (range.end - range.start) as usize];
-    file.read_exact_at(&mut bytes, range.start)?;
-    Ok(bytes)
 }
 
 fn copy_data(from: &File, to: &File, range: Range<u64>) -> io::Result<()> {

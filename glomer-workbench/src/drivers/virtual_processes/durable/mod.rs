@@ -11,19 +11,21 @@ mod names;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashSet};
-use std::fs;
-use std::io::{self, ErrorKind};
+use std::fs::{self, Metadata};
+use std::io;
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 
 use glomer_clock::Step;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::NodeStep;
+use glomer_test::internal::stored::folder::with_path;
 use tempfile::TempDir;
 
 use self::attributes::Attributes;
 use self::contents::Contents;
 use self::names::{Change, Id, Names, ROOT};
+use crate::drivers::folders;
 use crate::drivers::process::empty_directory;
 
 /// The shares of the power losses that keep nothing and everything of what was not synced. The rest keeps a part.
@@ -34,7 +36,7 @@ const KEEPS_EVERYTHING: f64 = 0.1;
 const FILES_PER_SWEEP: Id = 64;
 
 const FROM_OUTSIDE: &str = "a file that it had written outside of that folder";
-const UNSEEN_FILE: &str = "a file whose creation the tracer had not seen";
+const UNSEEN_FILE: &str = "a file whose creation, rename or removal the tracer had not seen";
 
 enum Item {
     File(Contents),
@@ -42,11 +44,21 @@ enum Item {
     Link(PathBuf),
 }
 
+impl Item {
+    fn has_type(&self, about: &Metadata) -> bool {
+        match self {
+            Item::File(_) => about.is_file(),
+            Item::Folder => about.is_dir(),
+            Item::Link(_) => about.is_symlink(),
+        }
+    }
+}
+
 /// The durable state of a disk folder. It outlasts kills.
 pub(super) struct DurableDisk {
     folder: PathBuf,
     items: BTreeMap<Id, Item>,
-    /// The attributes of files and folders at their last sync, or at the last power loss.
+    /// The attributes of each item at its creation, its last sync, or the last power loss.
     attributes: BTreeMap<Id, Attributes>,
     /// Dropped after `items`, which remove their copies.
     copies: TempDir,
@@ -94,26 +106,29 @@ impl DurableDisk {
             names: Names::default(),
             unknown: None,
         };
-        disk.add_content(Path::new(""), &mut BTreeMap::new())?;
+        let mut inodes: BTreeMap<u64, Id> = BTreeMap::new();
+        for (path, about) in folders::list(folder)? {
+            match inodes.entry(about.ino()) {
+                Entry::Occupied(known) => disk.set_name(&path, *known.get()),
+                Entry::Vacant(new) => drop(disk.add(&path)?.map(|id| new.insert(id))),
+            }
+        }
         disk.sync_all()?;
         Ok(disk)
     }
 
-    /// Adds all that is in a folder. `inodes` has the files that were added so far.
-    fn add_content(&mut self, folder: &Path, inodes: &mut BTreeMap<u64, Id>) -> io::Result<()> {
-        let entries = fs::read_dir(self.folder.join(folder))?;
-        let mut entries = entries.collect::<io::Result<Vec<_>>>()?;
-        entries.sort_by_key(|entry| entry.file_name());
-        for entry in entries {
-            let path = folder.join(entry.file_name());
-            let about = entry.metadata()?;
-            match inodes.entry(about.ino()) {
-                Entry::Occupied(known) => self.set_name(&path, *known.get()),
-                Entry::Vacant(new) => drop(self.add(&path)?.map(|id| new.insert(id))),
-            }
-            if about.is_dir() {
-                self.add_content(&path, inodes)?;
-            }
+    /// Compares the names that the steps have given with those in the real folder. The tracer may miss a call, and a
+    /// path could then lead through a link, out of the folder.
+    fn check_names(&mut self) -> io::Result<()> {
+        let real: BTreeMap<PathBuf, Metadata> = folders::list(&self.folder)?.into_iter().collect();
+        let known = self.names.current.paths();
+        let exists = |(path, id): &(PathBuf, Id)| {
+            real.get(path)
+                .is_some_and(|about| self.items[id].has_type(about))
+        };
+        let items = real.values().filter(|about| is_item(about)).count();
+        if !folders::is_folder(&self.folder) || items != known.len() || !known.iter().all(exists) {
+            self.note_unknown(UNSEEN_FILE);
         }
         Ok(())
     }
@@ -121,13 +136,13 @@ impl DurableDisk {
     /// Adds what is at a path as new and empty. Returns `None` for a socket or a pipe, which have no data.
     fn add(&mut self, path: &Path) -> io::Result<Option<Id>> {
         let real = self.folder.join(path);
-        let about = fs::symlink_metadata(&real)?;
+        let about = folders::metadata(&real)?;
         let item = if about.is_file() {
             Item::File(Contents::default())
         } else if about.is_dir() {
             Item::Folder
         } else if about.is_symlink() {
-            Item::Link(fs::read_link(&real)?)
+            Item::Link(fs::read_link(&real).map_err(with_path(&real))?)
         } else {
             return Ok(None);
         };
@@ -140,6 +155,7 @@ impl DurableDisk {
         self.last_id += 1;
         self.items.insert(self.last_id, item);
         self.set_name(path, self.last_id);
+        self.note_attributes(path, self.last_id)?;
         Ok(Some(self.last_id))
     }
 
@@ -234,31 +250,38 @@ impl DurableDisk {
             return Ok(());
         };
         self.names.sync_creation(id);
-        self.note_attributes(path, id)?;
-        match self.items.get_mut(&id) {
-            Some(Item::File(contents)) => {
-                contents.sync(&self.folder.join(path), self.copies.path())?
-            }
-            _ => self.names.sync_folder(id),
+        if !matches!(self.items.get(&id), Some(Item::File(_))) {
+            self.names.sync_folder(id);
         }
-        Ok(())
+        self.sync_item(path, id)
+    }
+
+    fn sync_item(&mut self, path: &Path, id: Id) -> io::Result<()> {
+        self.note_attributes(path, id)?;
+        let Some(Item::File(contents)) = self.items.get_mut(&id) else {
+            return Ok(());
+        };
+        let real = self.folder.join(path);
+        contents
+            .sync(&real, self.copies.path())
+            .map_err(with_path(&real))
     }
 
     fn note_attributes(&mut self, path: &Path, id: Id) -> io::Result<()> {
-        if let Some(Item::File(_) | Item::Folder) = self.items.get(&id) {
-            self.attributes
-                .insert(id, Attributes::read(&self.folder.join(path))?);
-        }
+        let real = self.folder.join(path);
+        let attributes = Attributes::read(&real).map_err(with_path(&real))?;
+        self.attributes.insert(id, attributes);
         Ok(())
     }
 
     fn sync_all(&mut self) -> io::Result<()> {
+        self.check_names()?;
+        if self.unknown.is_some() {
+            return Ok(());
+        }
         self.names.sync_first(self.names.unsynced_count());
         for (path, id) in self.names.current.paths() {
-            self.note_attributes(&path, id)?;
-            if let Some(Item::File(contents)) = self.items.get_mut(&id) {
-                contents.sync(&self.folder.join(path), self.copies.path())?;
-            }
+            self.sync_item(&path, id)?;
         }
         Ok(())
     }
@@ -266,6 +289,7 @@ impl DurableDisk {
     /// Drops what was not synced, or a part of it, from the folder of a node that does not run. What remains is
     /// durable.
     pub(super) fn lose_power(&mut self, rng: &Rng) -> io::Result<Loss> {
+        self.check_names()?;
         if let Some(what) = self.unknown {
             *self = DurableDisk::new(&self.folder)?;
             return Ok(Loss::Unknown(what));
@@ -287,12 +311,13 @@ impl DurableDisk {
                 continue;
             };
             let real = self.folder.join(path);
-            match rng.below(4) {
-                0 if keeps_part => contents.sync(&real, self.copies.path())?,
-                1 | 2 if keeps_part => contents.sync_part(&real, self.copies.path(), rng)?,
-                _ => {}
-            }
-            dropped.extend(contents.unsynced(&real, name(path))?);
+            let kept = match rng.below(4) {
+                0 if keeps_part => contents.sync(&real, self.copies.path()),
+                1 | 2 if keeps_part => contents.sync_part(&real, self.copies.path(), rng),
+                _ => Ok(()),
+            };
+            let unsynced = kept.and_then(|()| contents.unsynced(&real, name(path)));
+            dropped.extend(unsynced.map_err(with_path(&real))?);
         }
         let mut seen: HashSet<NodeStep> = dropped.iter().cloned().collect();
         for step in self.names.drop_unsynced() {
@@ -301,7 +326,8 @@ impl DurableDisk {
             }
         }
         if !dropped.is_empty() {
-            self.remove(&before)?;
+            self.note_attributes(Path::new(""), ROOT)?;
+            self.clear()?;
             self.restore()?;
         }
         for item in self.items.values_mut() {
@@ -312,23 +338,25 @@ impl DurableDisk {
         Ok(Loss::Dropped(dropped))
     }
 
-    /// Removes these paths. A folder stays if it has a socket or a pipe.
-    fn remove(&self, paths: &[(PathBuf, Id)]) -> io::Result<()> {
-        for (path, id) in paths.iter().rev() {
+    /// Empties the folder. A socket or a pipe stays if its folder is durable, and no durable item needs its name.
+    fn clear(&self) -> io::Result<()> {
+        folders::make_writable(&self.folder)?;
+        let durable = |path: &Path| self.items.get(&self.names.durable.find(path)?);
+        for (path, about) in folders::list(&self.folder)?.iter().rev() {
             let real = self.folder.join(path);
-            let removed = match self.items.get(id) {
-                Some(Item::Folder) => fs::remove_dir(real),
-                _ => fs::remove_file(real),
-            };
-            removed.or_else(|error| match error.kind() {
-                ErrorKind::DirectoryNotEmpty => Ok(()),
-                _ => Err(error),
-            })?;
+            let has_durable_folder = path.parent().is_some_and(|folder| {
+                folder.as_os_str().is_empty() || matches!(durable(folder), Some(Item::Folder))
+            });
+            if about.is_dir() {
+                folders::remove_if_empty(&real)?;
+            } else if is_item(about) || durable(path).is_some() || !has_durable_folder {
+                fs::remove_file(&real).map_err(with_path(&real))?;
+            }
         }
         Ok(())
     }
 
-    /// Creates all that is durable.
+    /// Creates all that is durable, in a folder without files and links.
     fn restore(&self) -> io::Result<()> {
         let mut files: BTreeMap<Id, PathBuf> = BTreeMap::new();
         let paths = self.names.durable.paths();
@@ -336,31 +364,40 @@ impl DurableDisk {
             let id = *id;
             let real = self.folder.join(path);
             match (self.items.get(&id), files.get(&id)) {
-                (_, Some(first)) => fs::hard_link(first, real)?,
+                (_, Some(first)) => fs::hard_link(first, &real),
                 (Some(Item::File(contents)), None) => {
-                    contents.restore(&real)?;
-                    files.insert(id, real);
+                    files.insert(id, real.clone());
+                    contents.restore(&real)
                 }
-                (Some(Item::Folder), None) => fs::create_dir_all(real)?,
-                (Some(Item::Link(target)), None) => symlink(target, real)?,
-                (None, None) => {}
+                (Some(Item::Folder), None) => fs::create_dir_all(&real),
+                (Some(Item::Link(target)), None) => symlink(target, &real),
+                (None, None) => Ok(()),
             }
+            .map_err(with_path(&real))?;
         }
-        // A folder comes last, because each new name changes its time.
-        for (path, id) in paths.iter().rev() {
-            if let Some(attributes) = self.attributes.get(id) {
-                attributes.write(&self.folder.join(path))?;
+
+        // A folder comes last, because each new name changes its time. A file with two names comes once, because it
+        // may be read-only afterwards.
+        let mut done = HashSet::new();
+        for (path, id) in paths.iter().rev().chain([&(PathBuf::new(), ROOT)]) {
+            if let Some(attributes) = self.attributes.get(id)
+                && done.insert(*id)
+            {
+                let real = self.folder.join(path);
+                attributes.write(&real).map_err(with_path(&real))?;
             }
         }
         Ok(())
     }
 }
 
+/// Returns `false` for a socket, a pipe or a device.
+fn is_item(about: &Metadata) -> bool {
+    about.is_file() || about.is_dir() || about.is_symlink()
+}
+
 /// Returns whether a path is a file or a folder that is not empty.
 fn has_data(path: &Path) -> io::Result<bool> {
-    let about = fs::symlink_metadata(path)?;
-    Ok(
-        about.is_file() && about.len() > 0
-            || about.is_dir() && fs::read_dir(path)?.next().is_some(),
-    )
+    let about = folders::metadata(path)?;
+    Ok(about.is_file() && about.len() > 0 || !folders::list(path)?.is_empty())
 }

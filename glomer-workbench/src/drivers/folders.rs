@@ -1,0 +1,154 @@
+//! Lists, copies and removes the folders that nodes have filled.
+//!
+//! Nothing here follows a symbolic link, and each error of a folder operation names its path.
+
+use std::fs::{self, File, Metadata, Permissions};
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+
+use glomer_test::internal::stored::folder::{make_dir, with_path};
+use rustix::fs::{Mode, OFlags, SeekFrom, seek};
+use rustix::io::Errno;
+
+/// The number of bytes that are copied at once.
+pub(super) const CHUNK: u64 = 256 << 10;
+
+/// All offsets of a file.
+pub(super) const WHOLE: Range<u64> = 0..u64::MAX;
+
+/// The mode with which the owner can list and change a folder.
+const OWNER_ACCESS: u32 = 0o700;
+
+pub(super) fn metadata(path: &Path) -> io::Result<Metadata> {
+    fs::symlink_metadata(path).map_err(with_path(path))
+}
+
+pub(super) fn is_folder(path: &Path) -> bool {
+    metadata(path).is_ok_and(|about| about.is_dir())
+}
+
+/// Returns the relative paths of everything below a folder, sorted. A folder comes before its content.
+pub(super) fn list(root: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
+    let mut found = Vec::new();
+    let mut unlisted = Vec::from_iter(is_folder(root).then(PathBuf::new));
+    while let Some(folder) = unlisted.pop() {
+        let real = root.join(&folder);
+        for entry in fs::read_dir(&real).map_err(with_path(&real))? {
+            let path = folder.join(entry.map_err(with_path(&real))?.file_name());
+            let about = metadata(&root.join(&path))?;
+            if about.is_dir() {
+                unlisted.push(path.clone());
+            }
+            found.push((path, about));
+        }
+    }
+    found.sort_by(|(left, _), (right, _)| left.cmp(right));
+    Ok(found)
+}
+
+/// Lets the owner change a folder, and all folders below it.
+pub(super) fn make_writable(path: &Path) -> io::Result<()> {
+    let about = metadata(path)?;
+    if !about.is_dir() {
+        return Ok(());
+    }
+    if about.mode() & OWNER_ACCESS != OWNER_ACCESS {
+        let mode = Permissions::from_mode(about.mode() | OWNER_ACCESS);
+        fs::set_permissions(path, mode).map_err(with_path(path))?;
+    }
+    for entry in fs::read_dir(path).map_err(with_path(path))? {
+        make_writable(&entry.map_err(with_path(path))?.path())?;
+    }
+    Ok(())
+}
+
+/// Removes a folder if it exists, even if parts of it are read-only.
+pub(crate) fn remove(folder: &Path) -> io::Result<()> {
+    match fs::remove_dir_all(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            make_writable(folder)?;
+            fs::remove_dir_all(folder)
+        }
+        removed => removed,
+    }
+    .map_err(with_path(folder))
+}
+
+pub(super) fn remove_if_empty(folder: &Path) -> io::Result<()> {
+    match fs::remove_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::DirectoryNotEmpty => Ok(()),
+        removed => removed.map_err(with_path(folder)),
+    }
+}
+
+/// Copies the files and folders below a folder, and keeps their holes. `may_copy` gets the size of each piece, and
+/// can cancel the copy. Returns whether the copy is complete.
+pub(super) fn copy(
+    from: &Path,
+    to: &Path,
+    mut may_copy: impl FnMut(u64) -> bool,
+) -> io::Result<bool> {
+    make_dir(to)?;
+    for (path, about) in list(from)? {
+        let source = from.join(&path);
+        let target = to.join(&path);
+        if about.is_dir() {
+            make_dir(&target)?;
+        } else if about.is_file() {
+            let file = open(&source).map_err(with_path(&source))?;
+            if !copy_file(&file, &target, &mut may_copy).map_err(with_path(&target))? {
+                return Ok(false);
+            }
+        }
+    }
+    Ok(true)
+}
+
+fn copy_file(file: &File, to: &Path, mut may_copy: impl FnMut(u64) -> bool) -> io::Result<bool> {
+    let about = file.metadata()?;
+    let copy = File::create_new(to)?;
+    copy.set_permissions(about.permissions())?;
+    copy.set_len(about.len())?;
+    for piece in data_in(file, WHOLE)? {
+        if !may_copy(piece.end - piece.start) {
+            return Ok(false);
+        }
+        copy.write_all_at(&read(file, &piece)?, piece.start)?;
+    }
+    Ok(true)
+}
+
+/// Opens a file or a folder for reading. A named pipe in its place does not block.
+pub(super) fn open(path: &Path) -> io::Result<File> {
+    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    Ok(rustix::fs::open(path, flags, Mode::empty())?.into())
+}
+
+/// Returns the parts of a range that are not holes of a file, in pieces of at most [`CHUNK`] bytes. Storage
+/// engines reserve gigabytes as holes.
+pub(super) fn data_in(file: &File, range: Range<u64>) -> io::Result<Vec<Range<u64>>> {
+    let mut pieces = Vec::new();
+    let mut offset = range.start;
+    while offset < range.end {
+        let start = match seek(file, SeekFrom::Data(offset)) {
+            Err(Errno::NXIO) => break,
+            start => start?,
+        };
+        offset = seek(file, SeekFrom::Hole(start))?
+            .min(start + CHUNK)
+            .min(range.end);
+        if start < offset {
+            pieces.push(start..offset);
+        }
+    }
+    Ok(pieces)
+}
+
+pub(super) fn read(file: &File, range: &Range<u64>) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; (range.end - range.start) as usize];
+    file.read_exact_at(&mut bytes, range.start)?;
+    Ok(bytes)
+}
