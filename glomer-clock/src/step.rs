@@ -29,7 +29,7 @@ pub enum Step {
     Rename(PathBuf, PathBuf),
     /// It removed a name, or moved it out of the folder.
     Remove(PathBuf),
-    /// It mapped a file into memory, and may now change the file without a system call.
+    /// It may now change a file without a further step: it mapped the file into memory, or waits in a `splice` to it.
     Map(PathBuf),
     /// It synced a file or a folder.
     Sync(PathBuf),

@@ -59,7 +59,6 @@ fn each_call_is_its_step() {
         Step::Create("e".into()),
         write("e", None, false),
         Step::Resize("e".into(), 0),
-        Step::Other("`sync_file_range`"),
         Step::Sync("d".into()),
         Step::SyncAll,
         Step::Remove("c".into()),

@@ -100,6 +100,7 @@ pub(super) fn open_to_write(pid: Pid) -> io::Result<File> {
 pub(super) struct Mapping {
     pub(super) range: Range<u64>,
     is_writable: bool,
+    pub(super) is_shared: bool,
     pub(super) is_code_of_file: bool,
     /// The mapped file, a name such as `[heap]`, or empty.
     pub(super) path: PathBuf,
@@ -118,6 +119,7 @@ pub(super) fn mappings(pid: Pid) -> io::Result<Vec<Mapping>> {
         Some(Mapping {
             range: address(start)?..address(end)?,
             is_writable: permissions.starts_with(b"rw"),
+            is_shared: permissions.ends_with(b"s"),
             is_code_of_file: permissions == b"r-xp" && inode != b"0",
             path: OsStr::from_bytes(path).into(),
         })

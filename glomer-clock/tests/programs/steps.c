@@ -44,12 +44,12 @@ int main(int count, char **arguments) {
     link("b", "c");
     sendfile(open("e", O_WRONLY | O_CREAT, 0600), file, NULL, 1);
     open("e", O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER);
     fsync(folder);
     sync();
 
     /* These are no steps: they fail, change nothing, or concern another folder. */
     unlink("missing");
+    sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WAIT_AFTER);
     open("e", O_WRONLY | O_CREAT, 0600);
     write(open("/dev/null", O_WRONLY), "h", 1);
 

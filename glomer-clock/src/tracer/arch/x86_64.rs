@@ -39,7 +39,7 @@ pub(in crate::tracer) mod old {
 
 /// System calls that the crate `libc` does not name on all processors.
 pub(in crate::tracer) mod unnamed {
-    pub(in crate::tracer) use nix::libc::{SYS_renameat, SYS_sendfile, SYS_sync_file_range};
+    pub(in crate::tracer) use nix::libc::{SYS_renameat, SYS_sendfile};
 }
 
 /// The bytes of the instructions that read the processor's time-stamp counter.

@@ -6,14 +6,15 @@ use std::path::PathBuf;
 
 use nix::libc;
 use nix::unistd::Pid;
-use rustix::fs::{OFlags, fcntl_getfl, fstat, tell};
+use rustix::fs::{FileType, OFlags, fcntl_getfl, fstat, tell};
 
 use super::folder::{Folder, Opened};
 use crate::Step;
 use crate::tracer::arch::{Registers, old, unnamed};
 use crate::tracer::memory;
 
-/// The calls that change or sync files, apart from `open` and `mmap`.
+/// The calls that change or sync files, apart from `open` and `mmap`. `sync_file_range` is not one of them: it stores
+/// no length, and does not flush the disk's cache.
 pub(super) const WATCHED: &[i64] = &[
     libc::SYS_copy_file_range,
     old::SYS_creat,
@@ -40,7 +41,6 @@ pub(super) const WATCHED: &[i64] = &[
     old::SYS_symlink,
     libc::SYS_symlinkat,
     libc::SYS_sync,
-    unnamed::SYS_sync_file_range,
     libc::SYS_syncfs,
     libc::SYS_truncate,
     old::SYS_unlink,
@@ -52,12 +52,15 @@ pub(super) const WATCHED: &[i64] = &[
 /// The base of a path that starts in the current directory.
 const CWD: u64 = libc::AT_FDCWD as u64;
 
+/// The result of a call that was interrupted, and that the kernel will start again.
+const RESTARTS: i64 = -512;
+
 const RELINKED: Step = Step::Other("a file that is open under a removed name");
 
 /// What a system call is about to do in the folder.
 pub(super) enum Intent {
-    /// The call only waits for the disk, so the kernel need not execute it.
-    Sync(Step),
+    /// The call only waits for the disk, so the kernel need not execute it. It may name an open file.
+    Sync(Step, Option<u64>),
     Change(Change),
 }
 
@@ -78,6 +81,8 @@ pub(super) enum FileCall {
     Write(Option<u64>, i32),
     /// A copy of bytes from another file.
     Copy,
+    /// A copy of bytes from a pipe, which may have to wait.
+    Splice,
     /// `fallocate`, with its mode.
     Allocate(i32),
     Map,
@@ -107,16 +112,21 @@ pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option
             return of_file(first, FileCall::Write(offset, sixth as i32));
         }
         unnamed::SYS_sendfile => return of_file(first, FileCall::Copy),
-        libc::SYS_copy_file_range | libc::SYS_splice => return of_file(third, FileCall::Copy),
+        libc::SYS_copy_file_range => return of_file(third, FileCall::Copy),
+        libc::SYS_splice => return of_file(third, FileCall::Splice),
         libc::SYS_fallocate => return of_file(first, FileCall::Allocate(second as i32)),
         libc::SYS_mmap => return of_file(fifth, FileCall::Map),
 
         libc::SYS_fsync | libc::SYS_fdatasync => {
-            return step_of(first, &Step::Sync).map(Intent::Sync);
+            return Some(Intent::Sync(step_of(first, &Step::Sync)?, Some(first)));
         }
-        libc::SYS_sync | libc::SYS_syncfs => return Some(Intent::Sync(Step::SyncAll)),
-        libc::SYS_msync if third as i32 & libc::MS_SYNC != 0 => {
-            return Some(Intent::Sync(Step::Sync(folder.mapped(tid, first)?)));
+        libc::SYS_syncfs => return Some(Intent::Sync(Step::SyncAll, Some(first))),
+        libc::SYS_sync => return Some(Intent::Sync(Step::SyncAll, None)),
+        libc::SYS_msync => {
+            return Some(Intent::Sync(
+                msync(folder, tid, first, second, third)?,
+                None,
+            ));
         }
 
         libc::SYS_ftruncate => step_of(first, &|file| Step::Resize(file, second))?,
@@ -155,14 +165,30 @@ pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option
             rename(name(first, second), name(third, fourth))?
         }
 
-        // Without this flag, the call is only a hint.
-        unnamed::SYS_sync_file_range if fourth as u32 & libc::SYNC_FILE_RANGE_WAIT_AFTER != 0 => {
-            return step_of(first, &|_| Step::Other("`sync_file_range`")).map(Intent::Sync);
-        }
         libc::SYS_io_setup => Step::Other("`io_setup`"),
         _ => return None,
     };
     Some(Intent::Change(Change::Known(step)))
+}
+
+/// Returns `None` for an `msync` that Linux refuses, or that syncs nothing in the folder.
+fn msync(folder: &Folder, tid: Pid, start: u64, length: u64, flags: u64) -> Option<Step> {
+    let is_aligned = start.is_multiple_of(rustix::param::page_size() as u64);
+    if !is_aligned || flags as i32 & !libc::MS_INVALIDATE != libc::MS_SYNC {
+        return None;
+    }
+    let mut files = folder.mapped(tid, start..start.checked_add(length)?)?;
+    if files.len() > 1 {
+        return Some(Step::Other("one `msync` for several files"));
+    }
+    files.pop().map(Step::Sync)
+}
+
+/// Returns whether a sync of this open file reaches a disk.
+pub(super) fn can_sync(file: OwnedFd) -> bool {
+    let kind = fstat(&file).map(|about| FileType::from_raw_mode(about.st_mode));
+    matches!(kind, Ok(FileType::RegularFile | FileType::Directory))
+        && fcntl_getfl(&file).is_ok_and(|flags| !flags.contains(OFlags::PATH))
 }
 
 /// Returns the step of an `open` that is about to create or truncate a file.
@@ -194,14 +220,14 @@ fn rename(from: Option<PathBuf>, to: Option<PathBuf>) -> Option<Step> {
 }
 
 impl Change {
-    /// Returns the step of a call that has succeeded with this result. `open_file` returns a file by its number.
+    /// Returns the step of a call with this result, if it has one. `open_file` returns a file by its number.
     pub(super) fn step(
         self,
-        result: u64,
+        result: i64,
         open_file: impl FnOnce(u64) -> Option<OwnedFd>,
     ) -> Option<Step> {
         let (file, number, kind) = match self {
-            Change::Known(step) => return Some(step),
+            Change::Known(step) => return (result >= 0).then_some(step),
             Change::OfFile { file, number, kind } => (file, number, kind),
         };
         let handle = open_file(number)?;
@@ -209,13 +235,23 @@ impl Change {
         let length = || fstat(&handle).ok().map(|about| about.st_size as u64);
         // `O_SYNC` includes this flag.
         let mut is_synced = flags.bits() as i32 & libc::O_DSYNC != 0;
+        // The call waits for its pipe, and will write while the tracer attends to other threads.
+        if matches!(kind, FileCall::Splice) && result == RESTARTS {
+            return Some(if is_synced {
+                Step::Other("a `splice` with `O_SYNC` that had to wait")
+            } else {
+                Step::Map(file)
+            });
+        }
+
+        let result = u64::try_from(result).ok()?;
         let range = match kind {
             // `mprotect` can make any such mapping writable.
             FileCall::Map => return flags.contains(OFlags::RDWR).then_some(Step::Map(file)),
             FileCall::Allocate(0) => return Some(Step::Resize(file, length()?)),
             FileCall::Allocate(libc::FALLOC_FL_KEEP_SIZE) => return None,
-            FileCall::Write(..) | FileCall::Copy if result == 0 => return None,
-            FileCall::Allocate(_) | FileCall::Copy => None,
+            FileCall::Write(..) | FileCall::Copy | FileCall::Splice if result == 0 => return None,
+            FileCall::Allocate(_) | FileCall::Copy | FileCall::Splice => None,
             FileCall::Write(offset, call_flags) => {
                 is_synced |= call_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
                 let appends = flags.contains(OFlags::APPEND) || call_flags & libc::RWF_APPEND != 0;

@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
+use std::ops::Range;
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -63,13 +64,20 @@ impl Folder {
         self.relative(&name.canonicalize().unwrap_or(name))
     }
 
-    /// Returns the file that a thread has mapped at an address.
-    pub(super) fn mapped(&self, tid: Pid, address: u64) -> Option<PathBuf> {
-        let mappings = memory::mappings(tid).ok()?;
-        let mapping = mappings
-            .iter()
-            .find(|mapping| mapping.range.contains(&address))?;
-        self.relative(&mapping.path)
+    /// Returns the files that a thread shares at these addresses. Returns `None` if some address is not mapped.
+    pub(super) fn mapped(&self, tid: Pid, addresses: Range<u64>) -> Option<Vec<PathBuf>> {
+        let mut files = Vec::new();
+        let mut next = addresses.start;
+        for mapping in memory::mappings(tid).ok()? {
+            if next < addresses.end && mapping.range.contains(&next) {
+                next = mapping.range.end;
+                if mapping.is_shared {
+                    files.extend(self.relative(&mapping.path));
+                }
+            }
+        }
+        files.dedup();
+        (next >= addresses.end).then_some(files)
     }
 }
 
@@ -81,9 +89,16 @@ fn resolve(tid: Pid, base: u64, at: u64) -> Option<PathBuf> {
         libc::AT_FDCWD => format!("/proc/{tid}/cwd"),
         number => format!("/proc/{tid}/fd/{number}"),
     };
-    let path = match given.strip_prefix("/proc/self") {
-        Ok(rest) => Path::new(&format!("/proc/{tid}")).join(rest),
-        Err(_) => Path::new(&base).join(given),
-    };
+    // In the tracer, these paths would name the tracer's own files.
+    let own = [
+        ("/proc/self", ""),
+        ("/proc/thread-self", ""),
+        ("/dev/fd", "fd"),
+    ];
+    let own = own.iter().find_map(|(prefix, folder)| {
+        let rest = given.strip_prefix(prefix).ok()?;
+        Some(Path::new(&format!("/proc/{tid}/{folder}")).join(rest))
+    });
+    let path = own.unwrap_or_else(|| Path::new(&base).join(given));
     Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
 }

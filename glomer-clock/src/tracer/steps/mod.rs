@@ -101,7 +101,10 @@ impl Tracer {
         let folder = self.steps.as_ref().map(|steps| &steps.folder);
         match folder.and_then(|folder| calls::intent(folder, tid, &registers)) {
             None => {}
-            Some(Intent::Sync(step)) => {
+            // The kernel answers a call that syncs nothing.
+            Some(Intent::Sync(_, Some(file)))
+                if !self.file(pid, file).is_some_and(calls::can_sync) => {}
+            Some(Intent::Sync(step, _)) => {
                 registers.answer(0);
                 ignore_killed(registers.set(tid))?;
                 self.add_step(Some(step));
@@ -112,10 +115,9 @@ impl Tracer {
                     Stop::Call => {}
                     stop => return self.handle_stop(tid, stop),
                 }
-                if let Ok(result) = u64::try_from(Registers::read(tid)?.result()) {
-                    let step = change.step(result, |number| self.file(pid, number));
-                    self.add_step(step);
-                }
+                let result = Registers::read(tid)?.result();
+                let step = change.step(result, |number| self.file(pid, number));
+                self.add_step(step);
             }
         }
         self.end_step(tid)

@@ -60,7 +60,6 @@ pub(in crate::tracer) mod unnamed {
 
     pub(in crate::tracer) const SYS_renameat: i64 = 38;
     pub(in crate::tracer) const SYS_sendfile: i64 = 71;
-    pub(in crate::tracer) const SYS_sync_file_range: i64 = 84;
 }
 
 /// The register with the number of a system call. Its arguments are in the first ones, and its

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 
 use glomer_runtime::Rng;
@@ -15,6 +15,9 @@ use crate::drivers::folders::{CHUNK, WHOLE, data_in, open, read};
 /// A disk writes this many bytes atomically, and a file system writes whole pages.
 const SECTOR: u64 = 512;
 const PAGE: u64 = 4096;
+
+/// A sync copies a file of at most this many bytes whole, and so does not rely on the writes that the tracer saw.
+const SMALL_FILE: u64 = 64 << 10;
 
 /// More ranges of unsynced writes than this are merged into one.
 const MAX_RANGES: usize = 1_000;
@@ -86,8 +89,13 @@ impl Contents {
     pub(super) fn sync(&mut self, path: &Path, copies: &Path) -> io::Result<()> {
         let file = open(path)?;
         let copy = self.open_copy(copies)?;
-        let length = file.metadata()?.len();
-        let changed = self.changed();
+        let about = file.metadata()?;
+        let length = about.len();
+        let mut changed = self.changed();
+        // A file's other name may be outside the folder, where the tracer does not look.
+        if length <= SMALL_FILE || about.nlink() > 1 {
+            changed.extend(data_in(&file, WHOLE)?);
+        }
         let before = copy.metadata()?.len();
         let mut kept = self
             .resized

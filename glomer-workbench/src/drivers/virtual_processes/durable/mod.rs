@@ -249,7 +249,7 @@ impl DurableDisk {
         let Some(id) = self.find(path) else {
             return Ok(());
         };
-        self.names.sync_creation(id);
+        self.names.sync_names_of(id);
         if !matches!(self.items.get(&id), Some(Item::File(_))) {
             self.names.sync_folder(id);
         }

@@ -67,8 +67,10 @@ pub(super) struct Change {
 }
 
 impl Change {
-    fn places(&self, id: Id) -> bool {
-        self.entries.iter().any(|(_, target)| *target == Some(id))
+    /// Returns what gets or loses a name.
+    fn items(&self) -> impl Iterator<Item = Id> {
+        let placed = self.entries.iter().filter_map(|(_, target)| *target);
+        placed.chain(self.displaced)
     }
 }
 
@@ -78,26 +80,24 @@ pub(super) struct Names {
     pub(super) current: Tree,
     pub(super) durable: Tree,
     unsynced: Vec<Change>,
-    /// What has been created since its last sync, so that most syncs need not look at `unsynced`.
-    new: BTreeSet<Id>,
+    /// What got or lost a name since its last sync, so that most syncs need not look at `unsynced`.
+    renamed: BTreeSet<Id>,
 }
 
 impl Names {
     pub(super) fn change(&mut self, change: Change) {
         self.current.apply(&change);
-        if let (NodeStep::Creation(_), [(_, Some(id))]) = (&change.step, &change.entries[..]) {
-            self.new.insert(*id);
-        }
+        self.renamed.extend(change.items());
         self.unsynced.push(change);
         if self.unsynced.len() == MAX_UNSYNCED {
             self.sync_first(MAX_UNSYNCED / 2);
         }
     }
 
-    /// Makes the name durable under which a file or folder was created.
-    pub(super) fn sync_creation(&mut self, id: Id) {
-        if self.new.remove(&id) {
-            self.sync(|change| matches!(change.step, NodeStep::Creation(_)) && change.places(id));
+    /// Makes the current names of a file or folder durable.
+    pub(super) fn sync_names_of(&mut self, id: Id) {
+        if self.renamed.remove(&id) {
+            self.sync(|change| change.items().any(|item| item == id));
         }
     }
 
@@ -155,7 +155,7 @@ impl Names {
     /// Undoes the unsynced changes, and returns them.
     pub(super) fn drop_unsynced(&mut self) -> Vec<NodeStep> {
         self.current = self.durable.clone();
-        self.new.clear();
+        self.renamed.clear();
         self.unsynced.drain(..).map(|change| change.step).collect()
     }
 
@@ -164,7 +164,7 @@ impl Names {
         let entries = self.unsynced.iter().flat_map(|change| &change.entries);
         let mut ids: BTreeSet<Id> = entries.filter_map(|(_, id)| *id).collect();
         ids.extend(self.durable.0.values());
-        self.new.retain(|id| ids.contains(id));
+        self.renamed.retain(|id| ids.contains(id));
         ids
     }
 }
