@@ -4,10 +4,11 @@
 pub use crate::faults::nemesis::separates;
 pub use crate::faults::nemesis::{Nemesis, NemesisOp};
 pub use crate::faults::replay::replayed;
-pub use crate::faults::rounds::CutKind;
+pub use crate::faults::rounds::{CutKind, RoundCounts};
 pub use crate::faults::schedule::check::{ScheduleError, open_schedule};
 pub use crate::faults::schedule::file::ScheduleExt;
 pub use crate::faults::script::{Episode, FinalCrash, Script};
+pub use crate::faults::step_kind::StepKind;
 pub use crate::workloads::answer::Answer;
 pub use crate::workloads::cast::SettingExt;
 pub use crate::workloads::erased::AnyWorkload;

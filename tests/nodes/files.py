@@ -62,6 +62,9 @@ SCENARIOS = {
     "removal": lambda: os.remove("a"),
     "synced removal": lambda: (os.remove("a"), sync(".")),
     "rename": lambda: (put("b", b"x", 0, True), os.rename("b", "a")),
+    "sync of a renamed file": lambda: (put("b", b"x", 0, True), os.rename("b", "a"), sync("a")),
+    "sync of a renamed folder": lambda: (os.rename("a", "d/a"), sync("d"), os.rename("d", "e"), sync("e")),
+    "sync of a relinked file": lambda: (os.link("a", "b"), os.remove("a"), sync("b")),
     "rename of an unsynced file": lambda: (put("b", b"x"), os.rename("b", "a"), sync(".")),
     "rename between folders": lambda: (os.rename("a", "d/a"), sync(".")),
     "rename out of a removed folder": lambda: (

@@ -8,25 +8,30 @@ use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::faults;
 use serde_json::{Value, json};
 
-const STORES: &str = include_str!("../nodes/stores.py");
+pub(crate) const STORES: &str = include_str!("../nodes/stores.py");
 const FILES: &str = include_str!("../nodes/files.py");
 
 const SEARCH: &str = "-w g-set --node-count 1 --time-limit 2 --clock virtual --seed 0";
 
-fn glomer(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32>, String) {
+pub(crate) fn glomer(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32>, String) {
     let command = format!("test {options} --bin ./node.py -- {how}");
     let (code, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-fn sandbox(node: &str) -> Sandbox {
+pub(crate) fn sandbox(node: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.script(node);
     sandbox
 }
 
 /// Replays two adds and these faults.
-fn replay(sandbox: &Sandbox, seed: u64, faults: Value, how: &str) -> (Option<i32>, String) {
+pub(crate) fn replay(
+    sandbox: &Sandbox,
+    seed: u64,
+    faults: Value,
+    how: &str,
+) -> (Option<i32>, String) {
     let add = |at: f64, value: &str| json!({"thread": 0, "at": at, "f": "add", "value": value});
     let schedule = json!({
         "version": 7, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 1, "time-limit": 3.0,
@@ -40,7 +45,7 @@ fn replay(sandbox: &Sandbox, seed: u64, faults: Value, how: &str) -> (Option<i32
     )
 }
 
-fn crash(fault: &str, value: &str) -> Value {
+pub(crate) fn crash(fault: &str, value: &str) -> Value {
     json!([{"fault": fault, "value": value, "begin": 1.0, "end": 2.0, "effects": [{"kill": "n0"}]}])
 }
 
@@ -60,7 +65,7 @@ fn assert_found(fault: &str, wrong: &str, fixed: &str, why: &str) {
     assert!(code == Some(1) && text.contains(why), "{text}");
     let smallest = sandbox.kept("smallest/schedule.json");
     let schedule: Value = serde_json::from_str(&smallest).unwrap();
-    assert_eq!(schedule["version"], 7);
+    assert!(schedule["version"].as_u64() >= Some(7));
     assert!(
         schedule["operations"].as_array().unwrap().len() <= 4,
         "{smallest}"
@@ -219,13 +224,22 @@ fn kills_keep_unsynced_writes_and_name_the_other_fault_once() {
     );
 }
 
-/// Runs `files.py` under many faults, and returns the contents that each scenario left.
-fn outcomes(options: &str, argument: &str) -> (BTreeMap<String, BTreeSet<String>>, String) {
+/// Runs `files.py` under power losses that let each start finish, and returns the contents that each scenario left.
+fn outcomes(losses: u32, argument: &str) -> (BTreeMap<String, BTreeSet<String>>, String) {
     let sandbox = sandbox(FILES);
-    let options = format!(
-        "-w echo --node-count 1 --clock virtual --seed 1 --nemesis-interval 0.05 {options}"
-    );
-    let (code, text) = glomer(&sandbox, &options, argument);
+    let loss = |second: u32| {
+        json!({
+            "fault": "power-loss", "value": "#glomer/crash {:drops-unsynced? true}",
+            "begin": second, "end": f64::from(second) + 0.5, "effects": [{"kill": "n0"}],
+        })
+    };
+    let schedule = json!({
+        "version": 7, "workload": "echo", "seed": 1, "nodes": ["n0"], "concurrency": 1, "time-limit": losses + 1,
+        "operations": [{"thread": 0, "at": 0.0, "f": "echo", "value": "\"hello\""}],
+        "faults": Vec::from_iter((1..=losses).map(loss)),
+    });
+    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    let (code, text) = glomer(&sandbox, "--schedule run.json --clock virtual", argument);
     assert_eq!(code, Some(0), "{text}");
     let mut outcomes: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for line in sandbox.kept("node-logs/n0.log").lines() {
@@ -259,6 +273,9 @@ const OUTCOMES: &[(&str, &[&str])] = &[
     ("removal", &["a=old", ""]),
     ("synced removal", &[""]),
     ("rename", &["a=old b=x", "a=x"]),
+    ("sync of a renamed file", &["a=x"]),
+    ("sync of a renamed folder", &["e/a=old"]),
+    ("sync of a relinked file", &["b=old"]),
     ("rename of an unsynced file", &["a=", "a=x"]),
     ("rename between folders", &["d/a=old"]),
     ("rename out of a removed folder", &["e/a=old"]),
@@ -272,7 +289,7 @@ fn a_power_loss_leaves_what_file_systems_may_leave() {
     if !has_tracer() {
         return;
     }
-    let (outcomes, _) = outcomes("--nemesis power-loss --time-limit 6", "");
+    let (outcomes, _) = outcomes(60, "");
     assert_eq!(outcomes.len(), OUTCOMES.len());
     for (scenario, possible) in OUTCOMES {
         let mut expected: BTreeSet<String> = possible.iter().map(ToString::to_string).collect();
@@ -287,10 +304,7 @@ fn a_power_loss_keeps_everything_after_a_call_that_it_does_not_know() {
     if !has_tracer() {
         return;
     }
-    let (outcomes, text) = outcomes(
-        "--nemesis power-loss --time-limit 1 --rate 100 --concurrency 100",
-        "moves-a-file-in",
-    );
+    let (outcomes, text) = outcomes(10, "moves-a-file-in");
     for (scenario, possible) in OUTCOMES {
         assert_eq!(
             Vec::from_iter(&outcomes[*scenario]),

@@ -159,10 +159,10 @@ fn files_of_a_newer_version_are_refused() {
     let sandbox = Sandbox::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 8, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 9, \"new\": [],", 1);
     fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 8 of its format",
+        "{}: written by a newer version of Glomer, in version 9 of its format",
         schedule.display()
     );
     for command in [
@@ -222,6 +222,21 @@ fn a_schedule_of_version_7_can_be_replayed() {
     let sandbox = Sandbox::with("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-7/schedule.json")).unwrap();
     let after_turn = text.replace(":after-steps 1", ":after-steps 30");
+    for (schedule, expected) in [(text, 0), (after_turn, 1)] {
+        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        let (code, text) = sandbox.glomer(
+            "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
+        );
+        assert_eq!(code, Some(expected), "{text}");
+    }
+}
+
+/// Version 8 of a schedule can name the step of a kill.
+#[test]
+fn a_schedule_of_version_8_can_be_replayed() {
+    let sandbox = Sandbox::with("version-1/runs");
+    let text = fs::read_to_string(stored("").join("../version-8/schedule.json")).unwrap();
+    let after_turn = text.replace(":send", ":receive");
     for (schedule, expected) in [(text, 0), (after_turn, 1)] {
         fs::write(sandbox.path("replay.json"), schedule).unwrap();
         let (code, text) = sandbox.glomer(

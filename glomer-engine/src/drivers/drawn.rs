@@ -52,6 +52,19 @@ const ROUND_INTERVAL: (f64, f64) = (1.0, 3.0);
 /// Range of the number of operations per second in rounds, which writes drive.
 const ROUND_RATE: (f64, f64) = (10.0, 30.0);
 
+/// The share of the seeds with rounds, and that share in a [storage test](tests_storage).
+const ROUND_SHARE: f64 = 0.5;
+const STORAGE_ROUND_SHARE: f64 = 0.75;
+
+/// The rounds of a storage test have this number of operations, as far as their maximum rate allows, so that even a
+/// short run reaches a few snapshots.
+const STORAGE_LOAD: f64 = 400.0;
+const MAX_STORAGE_RATE: f64 = 80.0;
+
+/// The number of clients in these rounds. A crash leaves the node's clients waiting for their timeouts, so with four
+/// clients, a few crashes would end all writes.
+const STORAGE_CLIENTS: usize = 32;
+
 /// Mean duration of a long outage, and the shortest run that has one, in seconds.
 const LONG_OUTAGE: f64 = 15.0;
 const LONG_RUN: f64 = 10.0;
@@ -93,6 +106,8 @@ pub struct FaultCourse {
     pub nemesis_interval: f64,
     /// Average number of operations per second.
     pub rate: f64,
+    /// The number of clients, if the run needs more than usual.
+    pub clients: Option<usize>,
 }
 
 impl SearchSettings {
@@ -140,7 +155,12 @@ impl SearchSettings {
 
     /// Returns whether the run has rounds, if the user has left that open.
     pub fn has_rounds(&self, plan: &Plan) -> bool {
-        self.course() < 0.5 && !plan.faults_of_rounds().is_empty()
+        let share = if tests_storage(plan) {
+            STORAGE_ROUND_SHARE
+        } else {
+            ROUND_SHARE
+        };
+        self.course() < share && !plan.faults_of_rounds().is_empty()
     }
 
     /// Draws the faults of a run with rounds. It has all that the rounds use, and a quarter of the others.
@@ -154,11 +174,18 @@ impl SearchSettings {
             .collect();
         let faults = plan.faults.iter();
         let faults = faults.filter(|fault| needed.contains(&fault.name()) || rng.chance(0.25));
-        FaultCourse {
+        let mut course = FaultCourse {
             faults: faults.cloned().collect(),
             nemesis_interval: between(&rng, ROUND_INTERVAL),
             rate: between(&rng, ROUND_RATE),
+            clients: None,
+        };
+        if tests_storage(plan) {
+            let rate = STORAGE_LOAD / plan.time_limit.as_secs_f64();
+            course.rate = rounded(rate.clamp(course.rate, MAX_STORAGE_RATE));
+            course.clients = Some(STORAGE_CLIENTS);
         }
+        course
     }
 
     /// Returns the single fault of a run with a long outage under load, which about an eighth of the seeds
@@ -176,6 +203,7 @@ impl SearchSettings {
             faults: [fault.clone()].into_iter().collect(),
             nemesis_interval: LONG_OUTAGE,
             rate: rounded((OUTAGE_LOAD / seconds).clamp(OUTAGE_RATE.0, OUTAGE_RATE.1)),
+            clients: None,
         })
     }
 
@@ -214,6 +242,15 @@ impl SearchSettings {
             .map(|(_, fault)| fault.clone())
             .collect()
     }
+}
+
+/// Returns whether the user has asked for crashes of a single node. A custom workload may expect one client.
+fn tests_storage(plan: &Plan) -> bool {
+    let is_named_kill =
+        |fault: &Arc<dyn Fault>| fault.cut_kind() == Some(CutKind::Kill) && !fault.is_of_set();
+    plan.setting.nodes.len() == 1
+        && plan.workload.is_maelstroms()
+        && plan.faults.iter().any(is_named_kill)
 }
 
 /// Draws a number from a tenth of the limit to the limit.

@@ -107,9 +107,9 @@ impl Outlet<'_> {
         self.engine.line(self.now, node, line);
     }
 
-    /// Notes that a node has changed its files.
+    /// Notes that a node has changed its files, or is about to sync one.
     pub fn note_change(&mut self, node: usize, step: NodeStep) {
-        self.engine.note_step(self.now, node, step);
+        self.engine.note_file_step(self.now, node, step);
     }
 
     /// Returns what takes the sightings of markers, if the run follows any.

@@ -142,14 +142,15 @@ impl Clients {
         self.open.remove(&address);
     }
 
-    /// Closes the clients that start or set up a node.
-    pub fn close_starting<T>(&mut self, network: &mut Network<T>, node: usize) {
+    /// Closes the clients that start or set up a node, and returns them.
+    pub fn close_starting<T>(&mut self, network: &mut Network<T>, node: usize) -> Vec<Address> {
         let starts = |client: &OpenClient| matches!(client.owner, Owner::Init(target) | Owner::Setup(target) if target == node);
         let open = self.open.iter().filter(|(_, client)| starts(client));
         let addresses: Vec<Address> = open.map(|(address, _)| *address).collect();
-        for address in addresses {
-            self.close(network, address);
+        for address in &addresses {
+            self.close(network, *address);
         }
+        addresses
     }
 
     /// Replaces the alarm of a client.

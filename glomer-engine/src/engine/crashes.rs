@@ -1,35 +1,34 @@
 //! Ends nodes inside their turns, in virtual time.
 //!
-//! A *step* of a node is a message that it sends, or a change of its files. After a step, the engine may *halt*
-//! the node: it withholds the node's further lines, and a driver that can stop the process does so. If a fault
-//! then kills the node, the rest of the turn is lost. Otherwise the node continues.
+//! A *step* of a node is a message that it sends or gets from a peer, or a call that changes or syncs its files.
+//! After a step, the engine may *halt* the node: it withholds the node's further lines, and a driver that can stop
+//! the process does so. If a fault then kills the node, the rest of the turn is lost. Otherwise the node continues.
 //!
-//! The engine halts a node in two cases:
+//! The engine halts a node in three cases:
 //!
-//! - A kill waits for its victims to take a number of steps, and this was the last one.
+//! - A kill waits for steps of its victims, and this was the last one.
+//! - The node restarts after a kill that ends it a second time, at this step.
 //! - The node has replied to a client during the last write of the run. Only the client knows whether that reply
 //!   is the acknowledgement, so the node stays halted until the client has reacted.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_runtime::Rng;
-use glomer_runtime::sim::{Address, NodeStep};
+use glomer_runtime::sim::{Address, NodeStep, Passage, Role};
 
 use super::clients::Owner;
+use super::crash_points::CrashPoints;
 use super::foreign::foreign_kind;
 use super::{Engine, Phase, Step, wire};
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
 use crate::faults::script::FinalCrash;
+use crate::faults::step_kind::{StepKind, Verb};
 use crate::faults::{Effect, NemesisOp};
 
-/// The share of the kills that wait for steps.
-const WAITING_SHARE: f64 = 1.0 / 3.0;
-
-/// A kill waits for fewer steps than this. A transaction of SQLite has about a dozen.
-const MAX_STEPS: f64 = 32.0;
-
-/// The time after which a kill stops waiting, because its victims are idle.
+/// The time after which a kill stops counting steps, because its victims are idle. A round waits at least as long for
+/// the first step.
 const MAX_WAIT: Duration = Duration::from_millis(500);
 
 /// What a driver must know about a node that has just been killed.
@@ -43,20 +42,89 @@ pub struct CrashDetails {
     pub unsent: Vec<(String, String)>,
     /// Whether the node loses its unsynced writes.
     pub drops_unsynced: bool,
+    /// Whether the kill has waited for a kind of step, or for a step of a restart.
+    pub is_aimed: bool,
+    /// Whether the node was still restarting.
+    pub in_restart: bool,
 }
 
+#[derive(Default)]
 pub(super) struct Crashes {
-    /// A stream of its own, so that the other draws of a seed are the same in real and virtual time.
-    rng: Rng,
+    /// `None` unless the run draws kills in virtual time.
+    points: Option<CrashPoints>,
     waiting: Option<WaitingKill>,
+    restarts: BTreeMap<usize, RestartCrash>,
     halt: Option<Halt>,
+    /// The clients of restarts that crashed. The next process must not get their `init`.
+    abandoned: BTreeSet<Address>,
 }
 
 struct WaitingKill {
     operation: NemesisOp,
+    /// The kind of the first step that counts.
+    from: Option<StepKind>,
     /// The number of steps that its victims may still take.
     steps: u64,
-    due: Duration,
+    /// `None` until a step of that kind has come. The kill then lands before the next operation of the nemesis.
+    due: Option<Duration>,
+}
+
+impl WaitingKill {
+    fn victims(&self) -> impl Iterator<Item = usize> {
+        self.operation
+            .strike
+            .effects
+            .iter()
+            .filter_map(Effect::victim)
+    }
+
+    /// Lets the kill count from this step, if it ends this node. With `may_move`, a kill of one node moves to this
+    /// one, because a rare step may be that of a single node, such as the new leader.
+    fn aim(&mut self, node: usize, kind: &StepKind, may_move: bool) {
+        let moves = may_move && self.victims().count() == 1;
+        if !moves && self.victims().all(|victim| victim != node) {
+            return;
+        }
+        self.from = Some(kind.clone());
+        for effect in &mut self.operation.strike.effects {
+            match effect {
+                Effect::Kill(victim) | Effect::PowerLoss(victim) if moves => *victim = node,
+                Effect::FromStep(from) => from.clone_from(kind),
+                _ => {}
+            }
+        }
+    }
+
+    /// Counts a step. Returns the end of the node's halt, if the step was the last one.
+    fn count(&mut self, now: Duration, node: usize, kind: &StepKind) -> Option<HaltEnd> {
+        let counts = match &self.from {
+            Some(from) => self.due.is_some() || from == kind,
+            // Schedules of version 7 were recorded without these steps.
+            None => !matches!(kind.verb, Verb::Receive | Verb::Sync),
+        };
+        if !counts || self.steps == 0 || self.victims().all(|victim| victim != node) {
+            return None;
+        }
+
+        self.steps -= 1;
+        if self.steps > 0 {
+            self.due.get_or_insert(now + MAX_WAIT);
+            return None;
+        }
+        // An event's time must tell whether it came before the kill.
+        self.due = Some(now + INSTANT);
+        Some(HaltEnd::Kill {
+            is_aimed: self.from.is_some(),
+        })
+    }
+}
+
+/// The second crash of a node, during its restart.
+struct RestartCrash {
+    drops_unsynced: bool,
+    /// The number of calls on files that the restart may still make.
+    steps: u64,
+    has_started: bool,
 }
 
 struct Halt {
@@ -69,26 +137,80 @@ struct Halt {
 #[derive(Clone, Copy, PartialEq)]
 enum HaltEnd {
     /// A waiting kill lands.
-    Kill,
+    Kill {
+        is_aimed: bool,
+    },
+    /// The restart of the node crashes at this time.
+    Restart(Duration),
     /// The reply with this number arrives at its client.
     Arrival(u64),
     At(Duration),
 }
 
 impl Crashes {
-    pub(super) fn new(plan: &Plan) -> Crashes {
-        Crashes {
-            rng: Rng::named(plan.seed, &["crashes"]),
-            waiting: None,
-            halt: None,
+    pub(super) fn use_virtual_time(&mut self, plan: &Plan) {
+        let draws = plan.schedule.is_none() && plan.has_crashes();
+        self.points = draws.then(|| CrashPoints::new(plan.seed, plan.setting.nodes.len()));
+    }
+
+    /// Adds to a kill that the run has drawn where it lands.
+    pub(super) fn draw_points(&self, operation: &mut NemesisOp) {
+        let effects = &mut operation.strike.effects;
+        if let Some(points) = &self.points
+            && operation.fault.cut_kind() == Some(CutKind::Kill)
+            && let Some(victim) = effects.iter().find_map(Effect::victim)
+        {
+            effects.extend(points.draw(victim));
         }
+    }
+
+    pub(super) fn note_start(&mut self, node: usize) {
+        if let Some(points) = &mut self.points {
+            points.note_start(node);
+        }
+        // If a restart had too few steps, its crash does not wait for a later one.
+        if let Some(crash) = self.restarts.get_mut(&node)
+            && std::mem::replace(&mut crash.has_started, true)
+        {
+            self.restarts.remove(&node);
+        }
+    }
+
+    /// Removes the effects that say where a kill lands, and prepares the crash of its restart.
+    pub(super) fn land(&mut self, effects: &mut Vec<Effect>) {
+        for effect in effects.iter() {
+            if let Effect::InRestart(steps) = *effect
+                && let Some(node) = effects.iter().find_map(Effect::victim)
+            {
+                let drops_unsynced = effects.contains(&Effect::PowerLoss(node));
+                self.restarts.insert(
+                    node,
+                    RestartCrash {
+                        drops_unsynced,
+                        steps,
+                        has_started: false,
+                    },
+                );
+            }
+        }
+        effects.retain(|effect| !effect.is_crash_point());
+    }
+
+    /// Returns the node whose restart is about to crash.
+    pub(super) fn halted_restart(&self) -> Option<usize> {
+        let halt = self.halt.as_ref()?;
+        matches!(halt.end, HaltEnd::Restart(_)).then_some(halt.node)
+    }
+
+    pub(super) fn is_abandoned(&self, client: Address) -> bool {
+        self.abandoned.contains(&client)
     }
 
     /// Returns when a kill lands, or a halt ends.
     pub(super) fn next_due(&self) -> Option<Duration> {
-        let kill = self.waiting.as_ref().map(|waiting| waiting.due);
+        let kill = self.waiting.as_ref().and_then(|waiting| waiting.due);
         let release = match self.halt.as_ref().map(|halt| halt.end) {
-            Some(HaltEnd::At(end)) => Some(end),
+            Some(HaltEnd::At(end) | HaltEnd::Restart(end)) => Some(end),
             _ => None,
         };
         kill.into_iter().chain(release).min()
@@ -120,10 +242,13 @@ impl Crashes {
             after: None,
             unsent: Vec::new(),
             drops_unsynced,
+            is_aimed: false,
+            in_restart: false,
         };
         // The end of a run always comes at the acknowledgement. That is news only if a message is lost.
         if let Some(halt) = self.halt.take_if(|halt| halt.node == node)
-            && (halt.end == HaltEnd::Kill || !halt.withheld.is_empty())
+            && (matches!(halt.end, HaltEnd::Kill { .. } | HaltEnd::Restart(_))
+                || !halt.withheld.is_empty())
         {
             let describe = |line: &Vec<u8>| {
                 wire::read(line, |message| {
@@ -132,6 +257,8 @@ impl Crashes {
             };
             details.unsent = halt.withheld.iter().filter_map(describe).collect();
             details.after = Some(halt.after);
+            details.in_restart = matches!(halt.end, HaltEnd::Restart(_));
+            details.is_aimed = details.in_restart || halt.end == HaltEnd::Kill { is_aimed: true };
         }
         (details.after.is_some() || drops_unsynced).then_some(details)
     }
@@ -143,7 +270,14 @@ impl Crashes {
 }
 
 fn kind_of(body: &str) -> String {
-    let kind = foreign_kind(body).or_else(|| wire::Header::from_body(body).kind);
+    // A search asks this for each message, and most bodies begin with their type.
+    let leading = || {
+        let (kind, _) = body.strip_prefix(r#"{"type":""#)?.split_once('"')?;
+        (!kind.contains('\\')).then(|| kind.to_owned())
+    };
+    let kind = foreign_kind(body)
+        .or_else(leading)
+        .or_else(|| wire::Header::from_body(body).kind);
     kind.unwrap_or_else(|| "message".to_owned())
 }
 
@@ -153,35 +287,28 @@ impl Engine {
         self.crashes.halt.as_ref().map(|halt| halt.node)
     }
 
-    /// Lets some of the kills that a run draws wait for steps.
-    pub(super) fn draw_steps(&mut self, operation: &mut NemesisOp) {
-        let is_kill = operation.begins && operation.fault.cut_kind() == Some(CutKind::Kill);
-        let rng = &self.crashes.rng;
-        if is_kill && self.scheduled.is_none() && self.is_virtual() && rng.chance(WAITING_SHARE) {
-            let steps = MAX_STEPS.powf(rng.unit()) as u64;
-            operation.strike.effects.push(Effect::AfterSteps(steps));
-        }
-    }
-
     /// Keeps an operation that must wait for steps, and returns any other. In real time, nothing waits.
-    pub(super) fn postpone(
-        &mut self,
-        now: Duration,
-        mut operation: NemesisOp,
-    ) -> Option<NemesisOp> {
-        let Some(&Effect::AfterSteps(steps)) = operation.strike.effects.last() else {
-            return Some(operation);
-        };
-        operation.strike.effects.pop();
-        if !self.is_virtual() {
+    pub(super) fn postpone(&mut self, now: Duration, operation: NemesisOp) -> Option<NemesisOp> {
+        let mut from = None;
+        let mut steps = None;
+        for effect in &operation.strike.effects {
+            match effect {
+                Effect::FromStep(kind) => from = Some(kind.clone()),
+                Effect::AfterSteps(count) => steps = Some(*count),
+                _ => {}
+            }
+        }
+        if !self.is_virtual() || from.is_none() && steps.is_none() {
             return Some(operation);
         }
-        self.nemesis
-            .wait_for_kill(now - self.origin.unwrap_or_default());
+
+        let passed = now - self.origin.unwrap_or_default();
+        self.nemesis.wait_for_kill(passed..passed + MAX_WAIT);
         self.crashes.waiting = Some(WaitingKill {
             operation,
-            steps,
-            due: now + MAX_WAIT,
+            due: from.is_none().then_some(now + MAX_WAIT),
+            from,
+            steps: steps.unwrap_or(1),
         });
         None
     }
@@ -189,6 +316,11 @@ impl Engine {
     /// Performs the kill that waits, if one does. No later operation of the nemesis may overtake it.
     pub(super) fn land_waiting_kill(&mut self, now: Duration) {
         if let Some(waiting) = self.crashes.waiting.take() {
+            if let (Some(points), Some(kind), None) =
+                (&mut self.crashes.points, &waiting.from, waiting.due)
+            {
+                points.forget(kind);
+            }
             self.nemesis
                 .note_kill(now - self.origin.unwrap_or_default());
             self.apply_nemesis_op(now, waiting.operation);
@@ -201,6 +333,14 @@ impl Engine {
             return;
         }
         self.land_waiting_kill(now);
+        if let Some(node) = self.crashes.halted_restart()
+            && let Some(crash) = self.crashes.restarts.remove(&node)
+        {
+            let clients = self.clients.close_starting(&mut self.network, node);
+            self.crashes.abandoned.extend(clients);
+            self.crash(now, node, crash.drops_unsynced);
+            self.start_node(now, node);
+        }
         if let Some(halt) = self.crashes.halt.take() {
             for line in halt.withheld {
                 self.line(now, halt.node, &line);
@@ -208,21 +348,67 @@ impl Engine {
         }
     }
 
+    /// Notes that a node has changed a file, or is about to sync one.
+    pub(crate) fn note_file_step(&mut self, now: Duration, node: usize, step: NodeStep) {
+        if self.is_ready(node) {
+            return self.note_step(now, node, step);
+        }
+        if let Some(points) = &mut self.crashes.points {
+            points.note_start_step(node);
+        }
+        if let Some(crash) = self.crashes.restarts.get_mut(&node) {
+            crash.steps = crash.steps.saturating_sub(1);
+            if crash.steps == 0 && self.crashes.halt.is_none() {
+                self.halt(node, step, HaltEnd::Restart(now + INSTANT));
+            }
+        }
+    }
+
     /// Counts a step of a node, and halts the node if a kill has waited for that step.
     pub fn note_step(&mut self, now: Duration, node: usize, step: NodeStep) {
-        let Some(waiting) = &mut self.crashes.waiting else {
-            return;
-        };
-        let mut effects = waiting.operation.strike.effects.iter();
-        if waiting.steps == 0 || !effects.any(|effect| effect.victim() == Some(node)) {
-            return;
+        if let Some(kind) = StepKind::from_step(&step)
+            && let Some(end) = self.count_step(now, node, kind)
+        {
+            self.halt(node, step, end);
         }
-        waiting.steps -= 1;
-        if waiting.steps == 0 {
-            // An event's time must tell whether it came before the kill.
-            waiting.due = now + INSTANT;
-            self.halt(node, step, HaltEnd::Kill);
+    }
+
+    /// Notes that a node handles a message. A kill that has waited for it lands after this turn.
+    pub(super) fn note_received(&mut self, now: Duration, message: &Passage<Arc<str>>) {
+        if self.needs_steps() && self.network.role(message.src) == Role::Server {
+            let kind = StepKind::new(Verb::Receive, kind_of(&message.message));
+            self.count_step(now, message.dest.index(), kind);
         }
+    }
+
+    fn needs_steps(&self) -> bool {
+        self.crashes.waiting.is_some()
+            || self.crashes.points.is_some() && matches!(self.phase, Phase::Main)
+    }
+
+    /// Returns the end of the node's halt, if a kill has waited for this step.
+    fn count_step(&mut self, now: Duration, node: usize, kind: StepKind) -> Option<HaltEnd> {
+        if !self.is_ready(node) {
+            return None;
+        }
+        let Crashes {
+            points, waiting, ..
+        } = &mut self.crashes;
+        let is_preferred = points
+            .as_mut()
+            .is_some_and(|points| points.note_step(&kind));
+        let waiting = waiting.as_mut()?;
+
+        // The schedule gets the step and the victim that a drawn kill takes, so a replay draws nothing.
+        if points.is_some()
+            && waiting.due.is_none()
+            && (is_preferred || waiting.from.as_ref() == Some(&kind))
+        {
+            waiting.aim(node, &kind, self.plan.setting.faults_in_rounds);
+            self.script
+                .replace_last_effects(&waiting.operation.strike.effects);
+        }
+        waiting.count(now, node, &kind)
     }
 
     /// Notes that a node has sent the message with this number.
@@ -237,7 +423,7 @@ impl Engine {
         let may_acknowledge = self.ends_at_acknowledgement()
             && self.crashes.halt.is_none()
             && matches!(self.clients.waiting(dest), Some(Owner::Thread(_)));
-        if !may_acknowledge && self.crashes.waiting.is_none() {
+        if !may_acknowledge && !self.needs_steps() {
             return;
         }
         let step = NodeStep::Sent(kind_of(body), self.names[dest.index()].to_string());

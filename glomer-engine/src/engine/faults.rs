@@ -86,8 +86,9 @@ impl Engine {
         let NemesisOp {
             fault,
             begins,
-            strike,
+            mut strike,
         } = operation;
+        self.crashes.land(&mut strike.effects);
         let fault = self.impact.note(&*fault, begins, &strike.effects);
         self.apply_strike(now, name, f, begins, strike, Some(fault));
     }
@@ -190,7 +191,8 @@ impl Engine {
 
     /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
     pub(super) fn complete_nemesis_op(&mut self, now: Duration) -> bool {
-        let Some((op, ended)) = self.nemesis_completion.take_if(|_| self.unready.is_empty()) else {
+        let are_ready = self.unready.is_empty() && self.crashes.halted_restart().is_none();
+        let Some((op, ended)) = self.nemesis_completion.take_if(|_| are_ready) else {
             return false;
         };
         for index in ended {
@@ -223,6 +225,20 @@ impl Engine {
         self.act(Action::Kill(node));
         self.hits.killed += 1;
         self.hits.killed_at_work += u64::from(self.clients.wait_for(node));
+    }
+
+    /// Ends a node with the rest of its turn.
+    pub(super) fn crash(&mut self, now: Duration, node: usize, drops_unsynced: bool) -> Condition {
+        let condition = if self.nodes[node] == NodeState::Down {
+            Condition::AlreadyDead
+        } else {
+            self.kill(now, node);
+            Condition::Killed
+        };
+        // A node that is dead already can still lose its unsynced writes.
+        let details = self.crashes.end_node(node, drops_unsynced);
+        self.work.extend(details.map(Work::CompleteCrash));
+        condition
     }
 
     /// Changes the fate of the next message of a type from one node to another.
@@ -259,17 +275,7 @@ impl Engine {
                 }
             }
             Effect::Kill(node) | Effect::PowerLoss(node) => {
-                let condition = if self.nodes[node] == NodeState::Down {
-                    Condition::AlreadyDead
-                } else {
-                    self.kill(now, node);
-                    Condition::Killed
-                };
-                // A node that is dead already can still lose its unsynced writes.
-                let details = self
-                    .crashes
-                    .end_node(node, matches!(effect, Effect::PowerLoss(_)));
-                self.work.extend(details.map(Work::CompleteCrash));
+                let condition = self.crash(now, node, matches!(effect, Effect::PowerLoss(_)));
                 return Some((node, condition));
             }
             Effect::Wipe(node) => {
@@ -355,8 +361,8 @@ impl Engine {
                     self.network.release(now, held);
                 }
             }
-            // `postpone` has removed this effect.
-            Effect::AfterSteps(_) => {}
+            // `Crashes::land` has removed these effects.
+            Effect::AfterSteps(_) | Effect::FromStep(_) | Effect::InRestart(_) => {}
             Effect::DiskLatency(node, latency) => {
                 self.hits.disks += u64::from(latency != self.plan.disk_latency);
                 self.act(Action::DiskLatency(node, latency));

@@ -23,6 +23,10 @@ pub fn readable(body: &str) -> Cow<'_, str> {
 
 /// Reads the string after a key. A string cannot contain the key, since it escapes its quotes.
 fn text_after(body: &str, key: &str) -> Option<String> {
+    // Most bodies lack the key, and `contains` is the faster search.
+    if !body.contains(key) {
+        return None;
+    }
     let (_, rest) = body.split_once(key)?;
     String::deserialize(&mut serde_json::Deserializer::from_str(rest)).ok()
 }

@@ -32,6 +32,7 @@ use super::journal::{EventKind, NetEvent};
 use super::{Engine, Hits, nanos};
 use crate::faults::grudge::Grudge;
 use crate::faults::plan::Plan;
+use crate::faults::rounds::RoundCounts;
 use crate::faults::{Duplicate, Effect, Fault, Loss};
 
 /// What a run's faults affected.
@@ -41,6 +42,9 @@ pub struct Impact {
     pub faults: Vec<FaultUse>,
     /// Whether a node sent a message to another node. Services do not count, and clients only if they retry.
     pub nodes_talked: bool,
+    /// The rounds that the run drew.
+    #[serde(default)]
+    pub rounds: RoundCounts,
     /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
     set: Vec<Trap>,
@@ -352,7 +356,11 @@ impl Engine {
                 impact.faults[fault].struck |= self.hits != before;
                 None
             }
-            Effect::Start(_) | Effect::Resume(_) | Effect::AfterSteps(_) => None,
+            Effect::Start(_)
+            | Effect::Resume(_)
+            | Effect::AfterSteps(_)
+            | Effect::FromStep(_)
+            | Effect::InRestart(_) => None,
         };
         if let Some(kind) = trap {
             impact.set(fault, kind, time);

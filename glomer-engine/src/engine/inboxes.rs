@@ -200,6 +200,7 @@ impl Engine {
 
     fn deliver(&mut self, now: Duration, message: Message) {
         self.record_end(now, EventKind::Recv, &message);
+        self.note_received(now, &message);
         if let Some(count) = &mut self.message_count {
             count.add_delivery(now, message.sent, message.message.len());
         }

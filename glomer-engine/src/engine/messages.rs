@@ -23,6 +23,7 @@ impl Engine {
     pub(super) fn start_node(&mut self, now: Duration, node: usize) {
         self.nodes[node] = NodeState::Up;
         self.unready.insert(node);
+        self.crashes.note_start(node);
         self.set_up_with[node].clear();
         self.network.bring_up(self.address(node));
         self.act(Action::Spawn(node));
@@ -222,6 +223,9 @@ impl Engine {
         self.crashes.note_arrival(now, passage.id);
         if self.leads_client_to_lost_node(passage.src, passage.dest) {
             passage.fate = Fate::Dropped(Dropped::Partition);
+        }
+        if self.crashes.is_abandoned(passage.src) {
+            passage.fate = Fate::Dropped(Dropped::Down);
         }
         if let Some(timeout) = self.restart_timeout(passage.src) {
             self.clients.start_timeouts(passage.src, now + timeout);

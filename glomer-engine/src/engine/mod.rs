@@ -6,6 +6,7 @@
 
 pub mod clients;
 mod connections;
+mod crash_points;
 mod crashes;
 pub mod epilogue;
 mod experiments;
@@ -354,7 +355,7 @@ impl Engine {
             last_nemesis_op: Duration::ZERO,
             faults: Vec::new(),
             grudges: Vec::new(),
-            crashes: Crashes::new(&plan),
+            crashes: Crashes::default(),
             history: History::default(),
             epilogue: Epilogue::default(),
             outage_rng: Rng::named(plan.seed, &["outages"]),
@@ -397,6 +398,7 @@ impl Engine {
     pub(crate) fn use_virtual_time(&mut self, turn_latency: Duration) {
         // The network uses the seed itself.
         self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
+        self.crashes.use_virtual_time(&self.plan);
         self.message_count = Some(MessageCount::new(self.nodes.len()));
     }
 
@@ -547,6 +549,7 @@ impl Engine {
 
     /// Takes what each fault affected. Call this after the run.
     pub(crate) fn take_impact(&mut self) -> Impact {
+        self.impact.rounds = self.nemesis.round_counts();
         std::mem::take(&mut self.impact)
     }
 

@@ -98,7 +98,7 @@ impl Engine {
             && let Some(at) = self.nemesis.next()
         {
             let mut op = self.nemesis.strike(&self.plan, at, passed);
-            self.draw_steps(&mut op);
+            self.crashes.draw_points(&mut op);
             self.last_nemesis_op = passed;
             self.perform_nemesis_op(now, op);
             progressed = true;

@@ -8,6 +8,7 @@ use glomer_runtime::sim::{Health, Latency};
 use super::grudge::{self, Grudge};
 use super::period::{Amount, Change};
 use super::plan::Plan;
+use super::step_kind::StepKind;
 
 /// The nodes that a fault can target. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,6 +80,13 @@ pub enum Effect {
     /// message, or a change of a file.
     #[non_exhaustive]
     AfterSteps(u64),
+    /// Postpones the other effects until a node that they kill takes a step of this kind. That step is the first for
+    /// [`AfterSteps`](Effect::AfterSteps), which then counts syncs and received messages, too.
+    #[non_exhaustive]
+    FromStep(StepKind),
+    /// Ends the first node that the other effects kill once more, after this number of calls on files in its restart.
+    #[non_exhaustive]
+    InRestart(u64),
 }
 
 impl Effect {
@@ -120,7 +128,9 @@ impl Effect {
             | Effect::Resume(_)
             | Effect::Release
             | Effect::Leap(..)
-            | Effect::AfterSteps(_) => return None,
+            | Effect::AfterSteps(_)
+            | Effect::FromStep(_)
+            | Effect::InRestart(_) => return None,
         })
     }
 
@@ -166,7 +176,9 @@ impl Effect {
             | Effect::Latency(_)
             | Effect::Slow(_)
             | Effect::Release
-            | Effect::AfterSteps(_) => {}
+            | Effect::AfterSteps(_)
+            | Effect::FromStep(_)
+            | Effect::InRestart(_) => {}
         }
         Some(effect)
     }
@@ -209,6 +221,14 @@ impl Effect {
         } else {
             Effect::Kill(node)
         }
+    }
+
+    /// Returns whether the effect only says where the kills beside it land.
+    pub(crate) fn is_crash_point(&self) -> bool {
+        matches!(
+            self,
+            Effect::AfterSteps(_) | Effect::FromStep(_) | Effect::InRestart(_)
+        )
     }
 
     /// Returns the node that the effect kills, unless the node loses its whole disk.

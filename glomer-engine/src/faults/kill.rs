@@ -8,7 +8,7 @@ use super::{Effect, Fault, Strike, Target};
 
 /// Kills nodes, and restarts them later with the data on their disks.
 ///
-/// In virtual time, a kill may land inside a turn: right after a message, or after a change of a file. A
+/// In virtual time, a kill may land inside a turn or a restart: at a message, or at a call on a file. A
 /// process keeps the writes that it has not synced; [`PowerLoss`](super::PowerLoss) drops them.
 ///
 /// If the fault may kill all nodes at once, the run ends that way: it kills all nodes at the acknowledgement

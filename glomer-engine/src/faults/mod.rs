@@ -34,6 +34,7 @@ mod sets;
 mod skew;
 mod slow;
 mod slow_disk;
+pub(crate) mod step_kind;
 mod target;
 mod time_jump;
 mod wipe;

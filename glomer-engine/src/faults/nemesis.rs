@@ -12,7 +12,7 @@ use glomer_runtime::sim::Host;
 use super::pace::Pace;
 use super::plan::Plan;
 use super::replay::Replay;
-use super::rounds::Rounds;
+use super::rounds::{RoundCounts, Rounds};
 use super::{Effect, Fault, Faults, Strike, groups};
 
 /// An operation of the nemesis: the begin or the end of a fault.
@@ -175,10 +175,11 @@ impl Nemesis {
         }
     }
 
-    /// Notes that the last operation is a kill that waits for steps. In a run with rounds, each kill is theirs.
-    pub(crate) fn wait_for_kill(&mut self, now: Duration) {
+    /// Notes that the last operation is a kill that waits for steps. In a run with rounds, each kill is theirs, and
+    /// the round does not end during `wait` unless the kill has landed.
+    pub(crate) fn wait_for_kill(&mut self, wait: Range<Duration>) {
         if let Some(rounds) = &mut self.rounds {
-            rounds.wait_for_kill(now);
+            rounds.wait_for_kill(wait);
         }
     }
 
@@ -193,6 +194,13 @@ impl Nemesis {
     pub(crate) fn note_write(&mut self, write: &Range<Duration>) -> bool {
         let rounds = self.rounds.as_mut();
         rounds.is_some_and(|rounds| rounds.note_write(write))
+    }
+
+    pub(crate) fn round_counts(&self) -> RoundCounts {
+        self.rounds
+            .as_ref()
+            .map(|rounds| rounds.counts)
+            .unwrap_or_default()
     }
 
     /// Returns when the next operation is due, measured from the first one. Returns `None` without

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use serde::{Deserialize, Serialize};
 
 use super::grudge::split;
 use super::nemesis::SHORTEST_INTERVAL;
@@ -29,6 +30,9 @@ const AFTERMATH: Range<u64> = 10..500;
 
 /// Time for which killed nodes stay down, in ms.
 const DOWNTIME: Range<u64> = 1..50;
+
+/// Rounds without a write grow to this many fault intervals, since the nodes may need longer to elect a leader.
+const MAX_STRETCH: f64 = 4.0;
 
 /// The way in which a fault keeps nodes from their peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +72,15 @@ impl Plan {
     }
 }
 
+/// How many rounds began, and how many of them had an acknowledged write.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct RoundCounts {
+    /// The number of rounds.
+    pub began: u64,
+    /// The number of rounds that a write ended.
+    pub with_write: u64,
+}
+
 /// The rounds of a run. Times are measured from the start of the main phase.
 pub(super) struct Rounds {
     cuts: Vec<Arc<dyn Fault>>,
@@ -75,15 +88,18 @@ pub(super) struct Rounds {
     rng: Rng,
     /// The remaining operations of the current round.
     due: VecDeque<(Duration, NemesisOp)>,
-    /// The time since which the round's kill waits for steps. Its downtime begins only when it lands.
-    kill_waits_since: Option<Duration>,
+    /// The time for which the round's kill may wait for steps in any case. Its downtime begins only when it lands.
+    kill_wait: Option<Range<Duration>>,
     /// The fault that cuts off the current minority.
     cut: Option<Arc<dyn Fault>>,
     /// The start of the current round, while it waits for a write.
     waiting_since: Option<Duration>,
     end: Duration,
+    /// The mean time for which a round waits for a write, in fault intervals.
+    stretch: f64,
     /// For each node, the messages that its peers have received from it. Each round halves the counts.
     sent: Vec<u64>,
+    pub(super) counts: RoundCounts,
 }
 
 impl Rounds {
@@ -103,11 +119,13 @@ impl Rounds {
             cuts,
             kills,
             due: VecDeque::new(),
-            kill_waits_since: None,
+            kill_wait: None,
+            stretch: 1.0,
             cut: None,
             waiting_since: None,
             end: millis(&rng, FAULT_FREE_START).min(plan.time_limit / 4),
             sent: vec![0; plan.setting.nodes.len()],
+            counts: RoundCounts::default(),
             rng,
         })
     }
@@ -118,21 +136,21 @@ impl Rounds {
 
     /// Returns when the next operation is due, unless a write is acknowledged first.
     pub(super) fn next(&self) -> Duration {
-        if self.kill_waits_since.is_some() {
-            return Duration::MAX;
+        if let Some(wait) = &self.kill_wait {
+            return wait.end.max(self.end);
         }
         self.due.front().map_or(self.end, |(at, _)| *at)
     }
 
-    pub(super) fn wait_for_kill(&mut self, now: Duration) {
-        self.kill_waits_since = Some(now);
+    pub(super) fn wait_for_kill(&mut self, wait: Range<Duration>) {
+        self.kill_wait = Some(wait);
     }
 
     pub(super) fn note_kill(&mut self, now: Duration) {
-        if let Some(since) = self.kill_waits_since.take()
+        if let Some(wait) = self.kill_wait.take()
             && let Some((restart, _)) = self.due.front_mut()
         {
-            *restart += now - since;
+            *restart += now - wait.start;
         }
     }
 
@@ -156,6 +174,7 @@ impl Rounds {
         if began_in_round.is_none() {
             return false;
         }
+        self.counts.with_write += 1;
         self.end = if self.rng.chance(0.5) {
             write.end + INSTANT
         } else {
@@ -165,6 +184,7 @@ impl Rounds {
     }
 
     fn begin_round(&mut self, plan: &Plan, now: Duration) {
+        self.counts.began += 1;
         if let Some(fault) = self.cut.take() {
             self.due.push_back((now, NemesisOp::end(fault, plan)));
         }
@@ -184,10 +204,12 @@ impl Rounds {
                 .push_back((now, NemesisOp::begin(kill.clone(), strike)));
             self.due.push_back((restart, NemesisOp::end(kill, plan)));
         }
-        self.waiting_since = Some(now);
+        let lacked_write = self.waiting_since.replace(now).is_some();
+        let factor = if lacked_write { 2.0 } else { 0.5 };
+        self.stretch = (self.stretch * factor).clamp(1.0, MAX_STRETCH);
         // Short waits interrupt elections, and long ones outlast them.
         let interval = plan.nemesis_interval.max(SHORTEST_INTERVAL);
-        self.end = now + INSTANT + interval.mul_f64(2.0 * self.rng.unit());
+        self.end = now + INSTANT + interval.mul_f64(2.0 * self.stretch * self.rng.unit());
         self.sent.iter_mut().for_each(|count| *count /= 2);
     }
 

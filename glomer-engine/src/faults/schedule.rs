@@ -59,6 +59,9 @@
 //! `#glomer/crash {:target :one, :after-steps 3, :drops-unsynced? true}`, or a part of that. The entry of version 5
 //! may have the value `[:after-probes :kill]` or `[:after-probes :power-loss]`, and then ends the nodes at the
 //! acknowledgement of the last write, and not after its turn.
+//!
+//! In version 8, that map may also have the kind of step for which the kill waits, as in
+//! `:from-step [:rename "snapshot"]`, and a second crash during the restart, as in `:in-restart 2`.
 
 pub(crate) mod check;
 pub(crate) mod codec;

@@ -99,6 +99,12 @@ impl Script {
         });
     }
 
+    pub(crate) fn replace_last_effects(&mut self, effects: &[Effect]) {
+        if let Some(fault) = self.faults.last_mut() {
+            fault.effects = effects.to_vec();
+        }
+    }
+
     pub(crate) fn end_fault(&mut self, name: &str, at: Duration) {
         let is_active = |fault: &&mut Episode| fault.name == name && fault.end.is_none();
         if let Some(active) = self.faults.iter_mut().rfind(is_active) {

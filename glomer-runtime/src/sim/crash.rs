@@ -45,6 +45,8 @@ pub enum NodeStep {
     Rename(String, String),
     /// It removed a name.
     Removal(String),
+    /// It began to sync a file or a folder. A crash at this step comes before the sync takes effect.
+    Sync(String),
 }
 
 impl fmt::Display for NodeStep {
@@ -56,6 +58,7 @@ impl fmt::Display for NodeStep {
             NodeStep::Creation(file) => write!(f, "creation of `{file}`"),
             NodeStep::Rename(from, to) => write!(f, "rename of `{from}` to `{to}`"),
             NodeStep::Removal(file) => write!(f, "removal of `{file}`"),
+            NodeStep::Sync(file) => write!(f, "sync of `{file}`"),
         }
     }
 }
@@ -81,6 +84,9 @@ pub struct Crash {
     /// The changes of files that a power loss undid, in whole or in part.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unsynced: Vec<NodeStep>,
+    /// Whether the node was still restarting after an earlier crash.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_restart: bool,
 }
 
 impl Crash {
@@ -100,6 +106,7 @@ impl Crash {
             was_seen: false,
             after: None,
             unsynced: Vec::new(),
+            in_restart: false,
         }
     }
 
@@ -133,8 +140,13 @@ impl fmt::Display for Crash {
             CrashCause::Wipe => "had its disk erased",
             CrashCause::PowerLoss => "lost power",
         })?;
-        if let Some(step) = &self.after {
-            write!(f, " right after its {step}")?;
+        if self.in_restart {
+            f.write_str(" again while it restarted,")?;
+        }
+        match &self.after {
+            Some(step @ NodeStep::Sync(_)) => write!(f, " right before its {step}")?,
+            Some(step) => write!(f, " right after its {step}")?,
+            None => {}
         }
         if !self.unsynced.is_empty() {
             let steps = self.unsynced.iter().map(|step| format!("its {step}"));

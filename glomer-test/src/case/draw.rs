@@ -104,7 +104,13 @@ impl Case {
             .map_or(settings.nemesis_interval, |course| course.nemesis_interval);
         let targets =
             (settings.keeps_majority && targets_nodes(&plan)).then_some(NemesisTargets::Minority);
+        let clients = course.as_ref().and_then(|course| course.clients);
         Case {
+            concurrency: if self.concurrency.is_none() {
+                clients.map(Concurrency::Total)
+            } else {
+                None
+            },
             nemesis: Some(plan.faults),
             nemesis_interval: self.nemesis_interval.is_none().then(|| duration(interval)),
             nemesis_targets: self.nemesis_targets.or(targets),

@@ -240,6 +240,12 @@ impl Case {
             all.push("no kill lands inside a turn in real time, so the replay may pass although its failure is not fixed; \
                  use --clock virtual".to_owned());
         }
+        if let Some(index) = schedule.power_loss_that_keeps_writes() {
+            all.push(format!(
+                "faults[{index}] of the schedule keeps unsynced writes, like a kill; to drop them, give it the value \
+                 #glomer/crash {{:drops-unsynced? true}}"
+            ));
+        }
         let reversed = schedule
             .faults
             .iter()

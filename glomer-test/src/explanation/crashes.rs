@@ -5,9 +5,13 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
-use glomer_runtime::sim::{Crash, CrashCause};
+use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 
 use super::{cited_times, is_small, seconds};
+
+/// In a run with at most this many crashes, each one at a call on a file is a suspect. The smallest run of a bug in a snapshot
+/// has many operations, but few crashes.
+const FEW_CRASHES: usize = 4;
 
 /// Adds the crash that concerns a reason, if one does. A trail shows by itself what a plain restart lost.
 pub(super) fn with_crash(reason: Reason, run: &Run, has_trail: bool) -> Reason {
@@ -18,12 +22,31 @@ pub(super) fn with_crash(reason: Reason, run: &Run, has_trail: bool) -> Reason {
             with_restart(reason, run)
         };
     };
-    let mut reason = reason.conclude(&sentence(event));
+    let mut reason = reason.conclude(&sentences(event, run));
     reason.name_nodes([node.as_str()]);
     if run.violation.is_some() && crash.was_seen {
         reason.conclude(Crash::ADVICE)
     } else {
         reason
+    }
+}
+
+/// Describes a crash. A crash in a restart comes with the one before it, because either may have done the harm.
+fn sentences(event: &CrashEvent, run: &Run) -> String {
+    let crashes = run.journal.crashes().iter();
+    let of_node: Vec<&CrashEvent> = crashes.filter(|other| other.node == event.node).collect();
+    // A kill between turns has no event, so the event before that of a restart may belong to another outage.
+    let is_one_outage = |pair: &[&CrashEvent]| {
+        run.journal.faults().iter().any(|fault| {
+            fault.start == pair[0].time && fault.stop.is_none_or(|stop| pair[1].time <= stop)
+        })
+    };
+    let pair = of_node
+        .windows(2)
+        .find(|pair| pair.contains(&event) && pair[1].crash.in_restart && is_one_outage(pair));
+    match pair {
+        Some(pair) => format!("{} {}", sentence(pair[0]), sentence(pair[1])),
+        None => sentence(event),
     }
 }
 
@@ -46,7 +69,7 @@ pub(crate) fn ended_by_itself(run: &Run) -> Option<&Problem> {
 /// Describes the crash that a node may have stumbled over, if the node has ended by itself.
 pub(crate) fn before_end(run: &Run) -> Option<String> {
     let problem = ended_by_itself(run)?;
-    concerning(&Reason::new(problem.headline()), run).map(sentence)
+    concerning(&Reason::new(problem.headline()), run).map(|event| sentences(event, run))
 }
 
 /// Adds a crash that lost no write, if a node of a small run had one during the failure. The node may have
@@ -87,6 +110,7 @@ pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashE
             crash.after.is_some() || !crash.lost.is_empty() || !crash.unsynced.is_empty()
         } else {
             !crash.unsynced.is_empty()
+                || is_at_file(crash) && run.journal.crashes().len() <= FEW_CRASHES
                 || !crash.lost.is_empty() && (crash.disk_lied || crash.cause == CrashCause::Wipe)
         }
     };
@@ -106,11 +130,25 @@ pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashE
         return suspects.rfind(|event| event.node == *node);
     }
     let times = cited_times(reason, run);
+    let last_seen = last_seen(reason, run);
     let earlier = suspects.filter(|event| event.time <= *times.end());
     earlier.min_by_key(|event| {
         (
             event.time < *times.start(),
             !reason.nodes().contains(&event.node),
+            Some(event.time) < last_seen,
         )
     })
+}
+
+/// Returns when a missing value was last known to exist. The reason's last operation is the read that lacks it.
+fn last_seen(reason: &Reason, run: &Run) -> Option<i64> {
+    reason.missing()?;
+    let invocations = run.pairs().into_iter().map(|(begun, _)| begun);
+    let mut cited = invocations.filter(|begun| reason.operations().contains(&begun.index));
+    cited.nth_back(1).map(|begun| begun.time)
+}
+
+fn is_at_file(crash: &Crash) -> bool {
+    !matches!(crash.after, None | Some(NodeStep::Sent(..)))
 }

@@ -7,6 +7,7 @@ use std::fmt::{self, Write};
 use glomer_checkers_core::internal::{counted, listed, without_numbers};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::{Fault, Faults, PowerLoss};
+use glomer_engine::internal::RoundCounts;
 use glomer_engine::internal::engine::Hits;
 use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
 
@@ -45,6 +46,7 @@ pub struct Summary {
     operations: u64,
     /// Number of operations with a result.
     results: u64,
+    rounds: RoundCounts,
     failovers: u64,
     /// Numbers of runs that ended with a kill of all nodes, and with a power loss.
     final_kills: u64,
@@ -161,6 +163,8 @@ impl Summary {
         self.operations += answers.operations;
         self.lacks_probes = !tested.plan.has_probes();
         self.results += answers.results;
+        self.rounds.began += run.impact.rounds.began;
+        self.rounds.with_write += run.impact.rounds.with_write;
         self.failovers += run.epilogue.failovers as u64;
         if run.epilogue.drops_unsynced {
             self.power_losses += 1;
@@ -309,6 +313,11 @@ impl Summary {
             let states = amount(self.states, "state");
             let invariants = counted(self.invariants, "invariant");
             let _ = write!(line, ", {states} checked by {invariants}");
+        }
+        if self.rounds.began > 0 {
+            let with_write = grouped(self.rounds.with_write);
+            let rounds = amount(self.rounds.began, "round");
+            let _ = write!(line, "; {with_write} of {rounds} ended with a write");
         }
         if self.failovers > 0 {
             let _ = write!(line, "; {}", amount(self.failovers, "failover"));

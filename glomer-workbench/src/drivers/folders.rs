@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use glomer_test::internal::stored::folder::{make_dir, with_path};
 use rustix::fs::{Mode, OFlags, SeekFrom, seek};
 use rustix::io::Errno;
+use tempfile::TempDir;
 
 /// The number of bytes that are copied at once.
 pub(super) const CHUNK: u64 = 256 << 10;
@@ -20,6 +21,21 @@ pub(super) const WHOLE: Range<u64> = 0..u64::MAX;
 
 /// The mode with which the owner can list and change a folder.
 const OWNER_ACCESS: u32 = 0o700;
+
+/// A temporary folder that nodes may fill. A plain `TempDir` would leave their read-only folders behind.
+pub(crate) struct TempFolder(pub(crate) TempDir);
+
+impl TempFolder {
+    pub(crate) fn path(&self) -> &Path {
+        self.0.path()
+    }
+}
+
+impl Drop for TempFolder {
+    fn drop(&mut self) {
+        let _ = remove(self.path());
+    }
+}
 
 pub(super) fn metadata(path: &Path) -> io::Result<Metadata> {
     fs::symlink_metadata(path).map_err(with_path(path))

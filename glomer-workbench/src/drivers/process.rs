@@ -18,6 +18,7 @@ use nix::unistd::Pid;
 use rustix::io::ioctl_fionread;
 use tempfile::TempDir;
 
+use super::folders::TempFolder;
 use super::{open_files, reaper};
 #[cfg(target_os = "linux")]
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
@@ -53,8 +54,9 @@ impl Launch {
 
 /// Creates an empty current directory for nodes, so that they find no file of another run. All such paths have
 /// the same length, on which addresses in memory may depend.
-pub(super) fn empty_directory() -> io::Result<TempDir> {
-    TempDir::with_prefix_in("glomer-nodes-", directory()).map_err(|error| {
+pub(super) fn empty_directory() -> io::Result<TempFolder> {
+    let created = TempDir::with_prefix_in("glomer-nodes-", directory());
+    created.map(TempFolder).map_err(|error| {
         let text = format!(
             "cannot create a directory for the nodes in {}: {error}; set TMPDIR to a writable directory",
             directory().display()

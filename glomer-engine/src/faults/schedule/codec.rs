@@ -18,11 +18,11 @@ use self::effects::CRASH;
 pub(in crate::faults) use self::effects::one_message_value;
 use super::check::ScheduleError;
 use super::{PlannedFault, Schedule};
-use crate::faults::script::{FinalCrash, Script};
+use crate::faults::script::{Episode, FinalCrash, Script};
 use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 7;
+pub(super) const VERSION: u64 = 8;
 
 /// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
 /// a key instead.
@@ -356,6 +356,21 @@ impl Schedule {
         })
     }
 
+    /// Returns the index of a fault that is named as a power loss, but only kills.
+    #[doc(hidden)]
+    pub fn power_loss_that_keeps_writes(&self) -> Option<usize> {
+        let nodes = self.node_indices();
+        let only_kills = |fault: Episode| {
+            fault
+                .effects
+                .iter()
+                .any(|effect| matches!(effect, Effect::Kill(_)))
+        };
+        self.faults.iter().position(|entry| {
+            entry.fault == PowerLoss.name() && effects::decode(entry, &nodes).is_ok_and(only_kills)
+        })
+    }
+
     /// Describes the size: `412 operations, 14 faults`.
     pub fn size(&self) -> String {
         let faults = self.faults.iter().filter(|entry| entry.is_fault()).count();
@@ -387,6 +402,7 @@ impl Schedule {
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
             Meaning::Trigger | Meaning::TimeJump => 6,
             Meaning::FinalCrash(FinalCrash::AfterTurn) => 5,
+            Meaning::Crash if effects::names_step_or_restart(&fault.value) => 8,
             Meaning::FinalCrash(_) | Meaning::Crash => 7,
             Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
             Meaning::Message => 2,

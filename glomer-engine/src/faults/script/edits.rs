@@ -44,13 +44,17 @@ impl Script {
         shorter.without_idle_triggers()
     }
 
-    /// Returns the number of options, final crashes, changed messages and faults. Triggers do not count, because
-    /// they leave with their writes.
+    /// Returns the number of options, final crashes, changed messages, faults and crashes in restarts. Triggers do
+    /// not count, because they leave with their writes.
     pub fn removable_faults(&self) -> usize {
+        let effects = self.faults.iter().flat_map(|fault| &fault.effects);
         self.choices.len()
             + usize::from(self.final_crash.is_some())
             + self.message_changes.len()
             + self.faults.len()
+            + effects
+                .filter(|effect| matches!(effect, Effect::InRestart(_)))
+                .count()
     }
 
     /// Returns the script without some of its [removable](Script::removable_faults) faults.
@@ -65,7 +69,13 @@ impl Script {
         smaller.choices.retain(|_, _| stays());
         smaller.final_crash.take_if(|_| !stays());
         smaller.message_changes.retain(|_| stays());
-        smaller.faults.retain(|_| stays());
+        smaller.faults.retain_mut(|fault| {
+            let is_kept = stays();
+            fault
+                .effects
+                .retain(|effect| !matches!(effect, Effect::InRestart(_)) || stays());
+            is_kept
+        });
         smaller.without_idle_triggers()
     }
 
@@ -101,7 +111,7 @@ impl Script {
             fault.effects = effects
                 .filter_map(|effect| effect.renumber(renumber))
                 .collect();
-            !matches!(fault.effects[..], [] | [Effect::AfterSteps(_)])
+            !fault.effects.iter().all(Effect::is_crash_point)
         });
 
         let names = self.cast.nodes();

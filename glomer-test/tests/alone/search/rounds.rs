@@ -153,13 +153,23 @@ fn a_round_ends_at_its_first_acknowledged_write_or_soon_after() {
 }
 
 #[test]
-fn a_round_without_a_write_lasts_for_the_interval_on_average() {
+fn rounds_without_a_write_grow_to_four_intervals_and_the_evidence_counts_them() {
     let test = in_rounds().nemesis(Partition).nemesis_interval(ms(100));
-    let [schedule] = &schedules(test.rate(0.2).tolerate_unknown().seeds([1]))[..] else {
-        panic!("one run");
-    };
-    let rounds = entries(schedule, &["partition"]).len();
-    assert!((160..210).contains(&rounds), "{rounds}");
+    let test = test.rate(0.2).tolerate_unknown().seeds([1]);
+    let schedule = schedules(test.clone()).remove(0);
+    let rounds = entries(&schedule, &["partition"]);
+    assert!(rounds[1].begin - rounds[0].begin <= ms(200));
+    let rounds = rounds.len();
+    assert!((40..60).contains(&rounds), "{rounds}");
+
+    let writes = entries(&schedule, &["trigger"]).len();
+    let tests = test.run::<Tally>();
+    let evidence = format!("{writes} of {rounds} rounds ended with a write");
+    assert!(
+        writes > 0 && tests.evidence().contains(&evidence),
+        "{tests}"
+    );
+    tests.assert_valid();
 }
 
 #[test]
@@ -172,12 +182,11 @@ fn some_rounds_kill_nodes_which_restart_within_milliseconds() {
     for (keeps_majority, schedule) in &runs {
         let kills = entries(schedule, &["kill"]);
         for kill in kills.iter().filter(|kill| kill.begin < secs(19)) {
-            let waits = kill.value.to_string().contains(":after-steps");
-            let longest = if waits { ms(550) } else { ms(50) };
-            assert!(
-                (ms(1)..longest).contains(&(kill.end.unwrap() - kill.begin)),
-                "{kill:?}"
-            );
+            // A kill that waits for a step may land as late as the end of its round.
+            if !kill.value.to_string().contains(":from-step") {
+                let downtime = kill.end.unwrap() - kill.begin;
+                assert!((ms(1)..ms(50)).contains(&downtime), "{kill:?}");
+            }
         }
         sizes[usize::from(*keeps_majority)].extend(kills.iter().map(|kill| kill.effects.len()));
     }

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::drivers::folders;
+use crate::drivers::folders::TempFolder;
 
 /// A folder in the temporary directory. When this value is dropped, the folder is deleted, and so
 /// are those beside it that differ in their extension.
 pub(crate) struct Scratch {
-    outer: TempDir,
+    _outer: TempFolder,
     folder: PathBuf,
 }
 
@@ -23,18 +23,11 @@ impl Scratch {
         let outer = TempDir::with_prefix("glomer-")?;
         Ok(Scratch {
             folder: outer.path().join("logs"),
-            outer,
+            _outer: TempFolder(outer),
         })
     }
 
     pub(crate) fn path(&self) -> &Path {
         &self.folder
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // `TempDir` would leave the read-only folders of nodes behind.
-        let _ = folders::remove(self.outer.path());
     }
 }

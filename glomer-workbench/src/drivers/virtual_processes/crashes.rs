@@ -8,11 +8,12 @@ use std::time::Duration;
 use glomer_clock::Step;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::virtual_time::Outlet;
 use glomer_engine::internal::engine::CrashDetails;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Crash, CrashCause};
 
-use super::durable::{DurableDisk, Loss};
+use super::durable::{self, DurableDisk, Loss};
 use super::node::NodeSlot;
 
 /// Maximum number of undone changes in the record of a crash.
@@ -60,14 +61,38 @@ impl Crashes {
         self.disks.remove(&node);
     }
 
-    /// Follows a step of a node.
-    pub(super) fn follow(&mut self, node: usize, step: &Step) -> io::Result<()> {
+    /// Follows a call on a node's files, and tells the engine. A sync takes effect only if the engine does not halt the
+    /// node before it.
+    pub(super) fn follow(
+        &mut self,
+        node: usize,
+        step: &Step,
+        outlet: &mut Outlet<'_>,
+    ) -> io::Result<()> {
         self.has_seen_write |= matches!(step, Step::Write { .. } | Step::Map(_));
+        self.update(node, |disk| disk.follow_change(step))?;
+        if let Some(sync) = durable::sync(step) {
+            outlet.note_change(node, sync);
+            if outlet.is_halted(node) {
+                return Ok(());
+            }
+            self.update(node, |disk| disk.follow_sync(step))?;
+        }
+        if let Some(change) = durable::change(step) {
+            outlet.note_change(node, change);
+        }
+        Ok(())
+    }
+
+    fn update(
+        &mut self,
+        node: usize,
+        update: impl FnOnce(&mut DurableDisk) -> io::Result<()>,
+    ) -> io::Result<()> {
         let Some(disk) = self.disks.get_mut(&node) else {
             return Ok(());
         };
-        disk.follow(step)
-            .map_err(|error| explained("note what a node has synced", error))
+        update(disk).map_err(|error| explained("note what a node has synced", error))
     }
 
     /// Records the crash of a node that no longer runs, and drops its unsynced writes if it lost power.
@@ -80,6 +105,7 @@ impl Crashes {
         let mut crash = Crash::new(CrashCause::Kill);
         crash.after = details.after;
         crash.unsent = details.unsent;
+        crash.in_restart = details.in_restart;
         if details.drops_unsynced
             && let Some(disk) = self.disks.get_mut(&details.node)
         {
@@ -88,7 +114,7 @@ impl Crashes {
                 self.seed,
                 &["power loss", &slot.name, &slot.incarnation.to_string()],
             );
-            let loss = disk.lose_power(&rng);
+            let loss = disk.lose_power(&rng, details.is_aimed);
             match loss.map_err(|error| explained("drop the unsynced writes of a node", error))? {
                 Loss::Dropped(steps) => crash.unsynced.extend(steps.into_iter().take(MAX_UNSYNCED)),
                 Loss::Unknown(what) => drop(self.unknown.insert(what)),

@@ -13,7 +13,6 @@ use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use memchr::memrchr;
 
 use super::crashes::Crashes;
-use super::durable;
 use crate::drivers::logs::{NodeLogs, WATCH_INTERVAL};
 use crate::drivers::open_files;
 use crate::drivers::process::{LINE_LIMIT, Launch, describe, explained};
@@ -131,10 +130,8 @@ impl Traced {
             logs.watch([])?;
             let proceeded = self.program.proceed(WATCH_INTERVAL);
             if let Some(step) = self.program.take_step() {
-                crashes.follow(node, &step)?;
-                if let Some(change) = durable::change(&step) {
-                    outlet.note_change(node, change);
-                } else if let Step::Output(output) = step
+                crashes.follow(node, &step, outlet)?;
+                if let Step::Output(output) = step
                     && let Err(kind) = self.hand_over(output, |text| line(outlet, text))
                 {
                     return failed(kind);

@@ -13,12 +13,26 @@ use crate::faults::grudge::Grudge;
 use crate::faults::limits::{self, MAX_SLOW};
 use crate::faults::schedule::{NamedEffect, PlannedFault, time};
 use crate::faults::script::Episode;
+use crate::faults::step_kind::{StepKind, Verb};
 
 /// The tag of a value with the details of a crash, and its keys.
 pub(super) const CRASH: &str = "glomer/crash";
 const TARGET: &str = "target";
 const AFTER_STEPS: &str = "after-steps";
 const DROPS_UNSYNCED: &str = "drops-unsynced?";
+const FROM_STEP: &str = "from-step";
+const IN_RESTART: &str = "in-restart";
+
+const VERBS: [(Verb, &str); 8] = [
+    (Verb::Send, "send"),
+    (Verb::Receive, "receive"),
+    (Verb::Write, "write"),
+    (Verb::Truncate, "truncate"),
+    (Verb::Create, "create"),
+    (Verb::Rename, "rename"),
+    (Verb::Remove, "remove"),
+    (Verb::Sync, "sync"),
+];
 
 /// The keys of a value that describes an effect on the next message of a type.
 const DROP: &str = "drop-next";
@@ -109,6 +123,8 @@ fn with_crash_details(target: Edn, effects: &[Effect]) -> Edn {
     for effect in effects {
         match effect {
             Effect::AfterSteps(steps) => details.push((AFTER_STEPS, Edn::from(*steps))),
+            Effect::FromStep(kind) => details.push((FROM_STEP, step_value(kind))),
+            Effect::InRestart(steps) => details.push((IN_RESTART, Edn::from(*steps))),
             Effect::PowerLoss(_) => details.push((DROPS_UNSYNCED, Edn::Bool(true))),
             _ => {}
         }
@@ -119,6 +135,41 @@ fn with_crash_details(target: Edn, effects: &[Effect]) -> Edn {
     details.dedup();
     details.insert(0, (TARGET, target));
     Edn::Tagged(CRASH.to_owned(), Box::new(Edn::map(details)))
+}
+
+fn step_value(kind: &StepKind) -> Edn {
+    let verb = VERBS.iter().find(|(verb, _)| *verb == kind.verb);
+    let (_, verb) = verb.expect("each verb has a name");
+    Edn::vector([Edn::kw(*verb), kind.object.as_str().into()])
+}
+
+fn step_kind(value: &Edn) -> Result<StepKind, String> {
+    if let Some([verb, object]) = value.as_seq()
+        && let Some((verb, _)) = VERBS.iter().find(|(_, name)| verb.name() == Some(name))
+        && let Some(object) = object.name()
+    {
+        let kind = StepKind::new(*verb, object.to_owned());
+        if kind.is_on_file()
+            && object != "."
+            && object
+                .split('/')
+                .any(|name| ["", ".", ".."].contains(&name))
+        {
+            return Err(format!(
+                "{value} would match no step; give the path within the disk folder, such as \"data/log\""
+            ));
+        }
+        return Ok(kind);
+    }
+    Err(format!(
+        "{value} is not a kind of step; use one of :{} with a message type or a file, such as [:write \"log\"]",
+        VERBS.map(|(_, name)| name).join(", :")
+    ))
+}
+
+/// Returns whether the value of a crash has a key that came with version 8.
+pub(super) fn names_step_or_restart(value: &Edn) -> bool {
+    matches!(value, Edn::Tagged(_, map) if map.get(FROM_STEP).or(map.get(IN_RESTART)).is_some())
 }
 
 /// Adds the details in the value of a crash to its effects. Returns the value for the history.
@@ -132,8 +183,8 @@ fn apply_crash_details(value: &Edn, effects: &mut Vec<Effect>) -> Result<Edn, St
     };
     let invalid = || {
         format!(
-            "{value} is not a crash; use a map with :{TARGET}, :{AFTER_STEPS} and a number from 1 upwards, \
-                 or :{DROPS_UNSYNCED} and true"
+            "{value} is not a crash; use a map with :{TARGET}, :{FROM_STEP} and a kind of step, \
+             :{AFTER_STEPS} or :{IN_RESTART} and a number from 1 upwards, or :{DROPS_UNSYNCED} and true"
         )
     };
     let Edn::Map(entries) = entries else {
@@ -146,6 +197,10 @@ fn apply_crash_details(value: &Edn, effects: &mut Vec<Effect>) -> Result<Edn, St
             (Some(TARGET), _) => target = value.clone(),
             (Some(AFTER_STEPS), Edn::Int(steps @ 1..)) => {
                 effects.push(Effect::AfterSteps(*steps as u64))
+            }
+            (Some(FROM_STEP), _) => effects.push(Effect::FromStep(step_kind(value)?)),
+            (Some(IN_RESTART), Edn::Int(steps @ 1..)) => {
+                effects.push(Effect::InRestart(*steps as u64))
             }
             (Some(DROPS_UNSYNCED), Edn::Bool(drops)) => {
                 for effect in effects.iter_mut() {
@@ -196,7 +251,9 @@ impl NamedEffect {
             | Effect::DelayNext(..)
             | Effect::HoldNext(..)
             | Effect::Release
-            | Effect::AfterSteps(_) => return None,
+            | Effect::AfterSteps(_)
+            | Effect::FromStep(_)
+            | Effect::InRestart(_) => return None,
         })
     }
 

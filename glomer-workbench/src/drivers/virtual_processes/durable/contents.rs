@@ -122,8 +122,14 @@ impl Contents {
     }
 
     /// Makes a random part of the unsynced changes durable: a new length or none, some sectors of overwrites,
-    /// and a prefix of an appended tail.
-    pub(super) fn sync_part(&mut self, path: &Path, copies: &Path, rng: &Rng) -> io::Result<()> {
+    /// and a prefix of an appended tail. With `may_zero`, the tail may also have pages of zeros.
+    pub(super) fn sync_part(
+        &mut self,
+        path: &Path,
+        copies: &Path,
+        rng: &Rng,
+        may_zero: bool,
+    ) -> io::Result<()> {
         let file = open(path)?;
         let copy = self.open_copy(copies)?;
         let length = file.metadata()?.len();
@@ -163,8 +169,14 @@ impl Contents {
                 .find(|unit| end % unit == 0 && length % unit == 0)
                 .unwrap_or(1);
             let torn = end + unit * rng.below((length - end) / unit + 1);
-            copy_data(&file, &copy, end..torn)?;
-            copy.set_len(torn)?;
+            if may_zero && rng.chance(0.5) {
+                // ext4 and XFS may store the length before the pages, and those in any order.
+                copy_some_pages(&file, &copy, end..length, rng)?;
+                copy.set_len(length)?;
+            } else {
+                copy_data(&file, &copy, end..torn)?;
+                copy.set_len(torn)?;
+            }
         }
         Ok(())
     }
@@ -214,6 +226,26 @@ impl Contents {
 fn copy_data(from: &File, to: &File, range: Range<u64>) -> io::Result<()> {
     for piece in data_in(from, range)? {
         to.write_all_at(&read(from, &piece)?, piece.start)?;
+    }
+    Ok(())
+}
+
+/// Copies about half of the pages in a range, and never all.
+fn copy_some_pages(from: &File, to: &File, range: Range<u64>, rng: &Rng) -> io::Result<()> {
+    let pages = |bytes: &Range<u64>| bytes.start / PAGE..bytes.end.div_ceil(PAGE);
+    let lost = rng.range(pages(&range));
+    // Which pages are holes depends on the file system, so the fate of a page must not depend on the others.
+    let seed = rng.next_u64();
+    for data in data_in(from, range)? {
+        for page in pages(&data) {
+            if page != lost && Rng::seeded(seed ^ page).chance(0.5) {
+                copy_data(
+                    from,
+                    to,
+                    data.start.max(page * PAGE)..data.end.min((page + 1) * PAGE),
+                )?;
+            }
+        }
     }
     Ok(())
 }

@@ -20,17 +20,19 @@ use glomer_clock::Step;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::NodeStep;
 use glomer_test::internal::stored::folder::with_path;
-use tempfile::TempDir;
 
 use self::attributes::Attributes;
 use self::contents::Contents;
 use self::names::{Change, Id, Names, ROOT};
-use crate::drivers::folders;
+use crate::drivers::folders::{self, TempFolder};
 use crate::drivers::process::empty_directory;
 
 /// The shares of the power losses that keep nothing and everything of what was not synced. The rest keeps a part.
 const KEEPS_NOTHING: f64 = 0.5;
 const KEEPS_EVERYTHING: f64 = 0.1;
+
+/// The share of the aimed power losses that instead keep all names, and a part of the file that was written last.
+const TEARS: f64 = 0.5;
 
 /// The number of new files between two searches for copies that nothing needs any more.
 const FILES_PER_SWEEP: Id = 64;
@@ -61,10 +63,11 @@ pub(super) struct DurableDisk {
     /// The attributes of each item at its creation, its last sync, or the last power loss.
     attributes: BTreeMap<Id, Attributes>,
     /// Dropped after `items`, which remove their copies.
-    copies: TempDir,
+    copies: TempFolder,
     last_id: Id,
     next_sweep: Id,
     names: Names,
+    last_written: Option<Id>,
     /// What the node has used since the last power loss, if the rules do not cover it.
     unknown: Option<&'static str>,
 }
@@ -89,7 +92,24 @@ pub(super) fn change(step: &Step) -> Option<NodeStep> {
     })
 }
 
+/// Returns the step as a sync, if it is or includes one.
+pub(super) fn sync(step: &Step) -> Option<NodeStep> {
+    Some(NodeStep::Sync(match step {
+        Step::Sync(file)
+        | Step::Write {
+            file,
+            is_synced: true,
+            ..
+        } => name(file),
+        Step::SyncAll => name(Path::new("")),
+        _ => return None,
+    }))
+}
+
 fn name(path: &Path) -> String {
+    if path.as_os_str().is_empty() {
+        return ".".to_owned();
+    }
     path.to_string_lossy().replace(char::is_control, " ")
 }
 
@@ -104,6 +124,7 @@ impl DurableDisk {
             last_id: ROOT,
             next_sweep: FILES_PER_SWEEP,
             names: Names::default(),
+            last_written: None,
             unknown: None,
         };
         let mut inodes: BTreeMap<u64, Id> = BTreeMap::new();
@@ -200,21 +221,15 @@ impl DurableDisk {
         }
     }
 
-    /// Follows a step of the node, while the node is stopped.
-    pub(super) fn follow(&mut self, step: &Step) -> io::Result<()> {
+    /// Follows what a step has changed, while the node is stopped.
+    pub(super) fn follow_change(&mut self, step: &Step) -> io::Result<()> {
         if self.unknown.is_some() {
             return Ok(());
         }
         match step {
-            Step::Write {
-                file,
-                range,
-                is_synced,
-            } => {
+            Step::Write { file, range, .. } => {
+                self.last_written = self.find(file);
                 self.update(file, |contents| contents.write(range.clone()));
-                if *is_synced {
-                    self.sync(file)?;
-                }
             }
             Step::Resize(file, length) => self.update(file, |contents| contents.resize(*length)),
             Step::Map(file) => self.update(file, Contents::map),
@@ -237,12 +252,19 @@ impl DurableDisk {
                 }
             }
             Step::Remove(path) => self.change_names(&[(path, None)], NodeStep::Removal(name(path))),
-            Step::Sync(path) => self.sync(path)?,
-            Step::SyncAll => self.sync_all()?,
             Step::Other(what) => self.note_unknown(what),
             _ => {}
         }
         Ok(())
+    }
+
+    /// Performs the [sync](sync()) of a step.
+    pub(super) fn follow_sync(&mut self, step: &Step) -> io::Result<()> {
+        match step {
+            _ if self.unknown.is_some() => Ok(()),
+            Step::Sync(file) | Step::Write { file, .. } => self.sync(file),
+            _ => self.sync_all(),
+        }
     }
 
     fn sync(&mut self, path: &Path) -> io::Result<()> {
@@ -288,15 +310,21 @@ impl DurableDisk {
 
     /// Drops what was not synced, or a part of it, from the folder of a node that does not run. What remains is
     /// durable.
-    pub(super) fn lose_power(&mut self, rng: &Rng) -> io::Result<Loss> {
+    ///
+    /// Only an aimed crash may tear the last write on purpose, or leave zeros. The others draw what they drew in
+    /// version 7 of the schedule, so that stored runs replay.
+    pub(super) fn lose_power(&mut self, rng: &Rng, is_aimed: bool) -> io::Result<Loss> {
         self.check_names()?;
         if let Some(what) = self.unknown {
             *self = DurableDisk::new(&self.folder)?;
             return Ok(Loss::Unknown(what));
         }
+        let tears = is_aimed && rng.chance(TEARS);
         let draw = rng.unit();
-        let keeps_part = draw >= KEEPS_NOTHING + KEEPS_EVERYTHING;
-        if keeps_part {
+        let keeps_part = tears || draw >= KEEPS_NOTHING + KEEPS_EVERYTHING;
+        if tears {
+            self.names.sync_first(self.names.unsynced_count());
+        } else if keeps_part {
             // A journal keeps the order of names.
             self.names
                 .sync_first(rng.below(self.names.unsynced_count() as u64 + 1) as usize);
@@ -311,9 +339,13 @@ impl DurableDisk {
                 continue;
             };
             let real = self.folder.join(path);
+            let copies = self.copies.path();
             let kept = match rng.below(4) {
-                0 if keeps_part => contents.sync(&real, self.copies.path()),
-                1 | 2 if keeps_part => contents.sync_part(&real, self.copies.path(), rng),
+                _ if tears && self.last_written == Some(*id) => {
+                    contents.sync_part(&real, copies, rng, is_aimed)
+                }
+                0 if keeps_part => contents.sync(&real, copies),
+                1 | 2 if keeps_part => contents.sync_part(&real, copies, rng, is_aimed),
                 _ => Ok(()),
             };
             let unsynced = kept.and_then(|()| contents.unsynced(&real, name(path)));
