@@ -24,11 +24,17 @@ const AT_MESSAGES: Aim = Aim {
     max_steps: 8.0,
 };
 
-/// A transaction of SQLite has about a dozen steps.
 const AT_FILES: Aim = Aim {
     share: 0.9,
-    max_steps: 32.0,
+    max_steps: MAX_STEPS,
 };
+
+/// The share of the runs without files whose kills draw a kind. The kills of the others only count sent messages. With
+/// kinds in all runs, `raft-truncates-log` and `raft-votes-twice` failed a quarter less often.
+const DRAWS_MESSAGE_KINDS: f64 = 0.25;
+
+/// A kill counts fewer steps than this. A transaction of SQLite has about a dozen.
+const MAX_STEPS: f64 = 32.0;
 
 /// The share of the kills that end their node again during its restart, if nodes use files.
 const IN_RESTART: f64 = 0.5;
@@ -50,6 +56,7 @@ pub(super) struct CrashPoints {
     /// The number of steps of each kind, outside of starts.
     counts: BTreeMap<StepKind, u64>,
     has_files: bool,
+    draws_message_kinds: bool,
     /// For each node, the number of calls on files in its last start.
     start_steps: Vec<u64>,
 }
@@ -60,8 +67,14 @@ impl CrashPoints {
             rng: Rng::named(seed, &["crashes"]),
             counts: BTreeMap::new(),
             has_files: false,
+            draws_message_kinds: Rng::named(seed, &["crashes", "kinds"])
+                .chance(DRAWS_MESSAGE_KINDS),
             start_steps: vec![0; nodes],
         }
+    }
+
+    pub(super) fn draws_kinds(&self) -> bool {
+        self.has_files || self.draws_message_kinds
     }
 
     pub(super) fn note_start(&mut self, node: usize) {
@@ -100,9 +113,10 @@ impl CrashPoints {
         } else {
             AT_MESSAGES
         };
-        if self.rng.chance(aim.share)
-            && let Some(kind) = self.draw_kind()
-        {
+        let waits = self.rng.chance(aim.share);
+        if waits && !self.draws_kinds() {
+            effects.push(Effect::AfterSteps(MAX_STEPS.powf(self.rng.unit()) as u64));
+        } else if waits && let Some(kind) = self.draw_kind() {
             let steps = if self.rng.chance(0.5) {
                 1
             } else {

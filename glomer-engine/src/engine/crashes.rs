@@ -303,7 +303,8 @@ impl Engine {
         }
 
         let passed = now - self.origin.unwrap_or_default();
-        self.nemesis.wait_for_kill(passed..passed + MAX_WAIT);
+        self.nemesis
+            .wait_for_kill(passed..passed + MAX_WAIT + INSTANT);
         self.crashes.waiting = Some(WaitingKill {
             operation,
             due: from.is_none().then_some(now + MAX_WAIT),
@@ -383,7 +384,12 @@ impl Engine {
 
     fn needs_steps(&self) -> bool {
         self.crashes.waiting.is_some()
-            || self.crashes.points.is_some() && matches!(self.phase, Phase::Main)
+            || self
+                .crashes
+                .points
+                .as_ref()
+                .is_some_and(CrashPoints::draws_kinds)
+                && matches!(self.phase, Phase::Main)
     }
 
     /// Returns the end of the node's halt, if a kill has waited for this step.

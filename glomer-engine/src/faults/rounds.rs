@@ -31,8 +31,9 @@ const AFTERMATH: Range<u64> = 10..500;
 /// Time for which killed nodes stay down, in ms.
 const DOWNTIME: Range<u64> = 1..50;
 
-/// Rounds without a write grow to this many fault intervals, since the nodes may need longer to elect a leader.
-const MAX_STRETCH: f64 = 4.0;
+/// The mean wait for a write in fault intervals, after 0, 1, 2 and more rounds in a row without one. The nodes may need
+/// longer to elect a leader. The growth begins late, because bugs in elections need a few short rounds in a row.
+const STRETCHES: [f64; 5] = [1.0, 1.0, 1.0, 2.0, 4.0];
 
 /// The way in which a fault keeps nodes from their peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,8 +96,8 @@ pub(super) struct Rounds {
     /// The start of the current round, while it waits for a write.
     waiting_since: Option<Duration>,
     end: Duration,
-    /// The mean time for which a round waits for a write, in fault intervals.
-    stretch: f64,
+    /// The number of rounds since the last one with a write.
+    without_write: usize,
     /// For each node, the messages that its peers have received from it. Each round halves the counts.
     sent: Vec<u64>,
     pub(super) counts: RoundCounts,
@@ -120,7 +121,7 @@ impl Rounds {
             kills,
             due: VecDeque::new(),
             kill_wait: None,
-            stretch: 1.0,
+            without_write: 0,
             cut: None,
             waiting_since: None,
             end: millis(&rng, FAULT_FREE_START).min(plan.time_limit / 4),
@@ -205,11 +206,15 @@ impl Rounds {
             self.due.push_back((restart, NemesisOp::end(kill, plan)));
         }
         let lacked_write = self.waiting_since.replace(now).is_some();
-        let factor = if lacked_write { 2.0 } else { 0.5 };
-        self.stretch = (self.stretch * factor).clamp(1.0, MAX_STRETCH);
+        self.without_write = if lacked_write {
+            self.without_write + 1
+        } else {
+            0
+        };
+        let stretch = STRETCHES[self.without_write.min(STRETCHES.len() - 1)];
         // Short waits interrupt elections, and long ones outlast them.
         let interval = plan.nemesis_interval.max(SHORTEST_INTERVAL);
-        self.end = now + INSTANT + interval.mul_f64(2.0 * self.stretch * self.rng.unit());
+        self.end = now + INSTANT + interval.mul_f64(2.0 * stretch * self.rng.unit());
         self.sent.iter_mut().for_each(|count| *count /= 2);
     }
 

@@ -149,7 +149,7 @@ fn kills_prefer_a_rare_message_and_move_to_its_sender() {
     let test = test
         .latency(Latency::constant(ms(1)))
         .time_limit(secs(20))
-        .seeds(0..10);
+        .seeds(0..30);
     let faults = per_run::<Chatter, _>(test, |tested| tested.run.schedule.faults.clone()).concat();
     let victims = |step: &str| {
         let kills = faults

@@ -183,7 +183,7 @@ fn some_rounds_kill_nodes_which_restart_within_milliseconds() {
         let kills = entries(schedule, &["kill"]);
         for kill in kills.iter().filter(|kill| kill.begin < secs(19)) {
             // A kill that waits for a step may land as late as the end of its round.
-            if !kill.value.to_string().contains(":from-step") {
+            if !kill.value.to_string().contains(":after-steps") {
                 let downtime = kill.end.unwrap() - kill.begin;
                 assert!((ms(1)..ms(50)).contains(&downtime), "{kill:?}");
             }
