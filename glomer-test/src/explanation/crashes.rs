@@ -5,6 +5,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::period::{Change, Condition};
 use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 
 use super::{cited_times, is_small, seconds};
@@ -36,10 +37,11 @@ fn sentences(event: &CrashEvent, run: &Run) -> String {
     let crashes = run.journal.crashes().iter();
     let of_node: Vec<&CrashEvent> = crashes.filter(|other| other.node == event.node).collect();
     // A kill between turns has no event, so the event before that of a restart may belong to another outage.
+    let kill = Change::Node(event.node.clone(), Condition::Killed);
     let is_one_outage = |pair: &[&CrashEvent]| {
-        run.journal.faults().iter().any(|fault| {
-            fault.start == pair[0].time && fault.stop.is_none_or(|stop| pair[1].time <= stop)
-        })
+        let between = pair[0].time + 1..=pair[1].time;
+        let mut faults = run.journal.faults().iter();
+        !faults.any(|fault| between.contains(&fault.start) && fault.changes.contains(&kill))
     };
     let pair = of_node
         .windows(2)
