@@ -1,4 +1,5 @@
-//! Storage engines survive kills and power losses with their durable settings, and lose data without syncs.
+//! Four storage engines survive kills and power losses with their durable settings, and lose data without syncs. Three
+//! others fail even with their durable settings.
 
 use std::process::Command;
 
@@ -30,7 +31,11 @@ fn check(engine: &str) {
         code == Some(0) && text.contains("Everything looks good!"),
         "{text}"
     );
-    let (code, text) = search(engine, "unsynced");
+    assert_fails(engine, "unsynced");
+}
+
+fn assert_fails(engine: &str, setting: &str) {
+    let (code, text) = search(engine, setting);
     let has_lost_element = code == Some(1) && text.contains("is lost");
     let has_damaged_file =
         code == Some(255) && text.contains("ended by itself") && text.contains("had not synced");
@@ -55,4 +60,19 @@ fn fjall() {
 #[test]
 fn lmdb() {
     check("lmdb");
+}
+
+#[test]
+fn okaywal() {
+    assert_fails("okaywal", "durable");
+}
+
+#[test]
+fn persy() {
+    assert_fails("persy", "durable");
+}
+
+#[test]
+fn sled() {
+    assert_fails("sled", "durable");
 }

@@ -5,11 +5,15 @@
 //!     --time-limit 5 --bin storage-node -- redb durable
 //! ```
 //!
-//! With `unsynced` instead of `durable`, the engine does not sync its commits, and the search must fail.
+//! With `unsynced` instead of `durable`, the engine does not sync its commits, and the search must fail. okaywal,
+//! persy and sled have only `durable`, and fail even so.
 
 mod on_fjall;
 mod on_lmdb;
+mod on_okaywal;
+mod on_persy;
 mod on_redb;
+mod on_sled;
 mod on_sqlite;
 
 use std::path::{Path, PathBuf};
@@ -21,7 +25,7 @@ use glomer_runtime::Stdio;
 use glomer_runtime::prelude::*;
 use serde_json::{Value, json};
 
-const USAGE: &str = "usage: storage-node sqlite|redb|fjall|lmdb durable|unsynced";
+const USAGE: &str = "usage: storage-node sqlite|redb|fjall|lmdb durable|unsynced, or storage-node okaywal|persy|sled durable";
 
 /// A set of numbers in a storage engine.
 trait Set {
@@ -29,6 +33,20 @@ trait Set {
     fn add(&mut self, element: u64) -> Result<()>;
 
     fn elements(&self) -> Result<Vec<u64>>;
+}
+
+/// Returns up to 3 KB to store with an element, so that a write spans several sectors.
+fn value(element: u64) -> Vec<u8> {
+    vec![b'a' + (element % 26) as u8; (element % 3000 * 997 % 3000) as usize]
+}
+
+/// Syncs what a killed process may have left unsynced. Otherwise, a read could return a commit that was never
+/// acknowledged, and that the next power loss undoes.
+fn sync_files(folder: &Path) -> Result<()> {
+    for file in fs::read_dir(folder)? {
+        fs::File::open(file?.path())?.sync_all()?;
+    }
+    Ok(fs::File::open(folder)?.sync_all()?)
 }
 
 struct Storage(Box<dyn Set>);
@@ -57,6 +75,9 @@ fn open(engine: &str, folder: &Path, syncs: bool) -> Result<Box<dyn Set>> {
         "lmdb" => Box::new(on_lmdb::open(folder, syncs)?),
         "redb" => Box::new(on_redb::open(folder, syncs)?),
         "sqlite" => Box::new(on_sqlite::open(folder, syncs)?),
+        "okaywal" if syncs => Box::new(on_okaywal::open(folder)?),
+        "persy" if syncs => Box::new(on_persy::open(folder)?),
+        "sled" if syncs => Box::new(on_sled::open(folder)?),
         _ => bail!(USAGE),
     })
 }

@@ -5,9 +5,10 @@ use std::path::Path;
 use anyhow::Result;
 use rusqlite::Connection;
 
-use crate::Set;
+use crate::{Set, sync_files};
 
 pub(crate) fn open(folder: &Path, syncs: bool) -> Result<Connection> {
+    sync_files(folder)?;
     let connection = Connection::open(folder.join("set.db"))?;
     connection.pragma_update(None, "synchronous", if syncs { "full" } else { "off" })?;
     connection.pragma_update(None, "journal_mode", "wal")?;
