@@ -55,12 +55,15 @@ fn table() {
     }
 }
 
-/// In the search's own run, this bug shows after a thousand operations, and none of them can be removed.
+/// With seed 4, this bug shows after a thousand operations, and none of them can be removed.
 #[test]
 fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
     let name = "primary-lagging-backup-takes-over";
     let planted = PLANTED.iter().find(|planted| planted.name == name).unwrap();
-    let test = (planted.test)().tolerate_unknown().shrink(secs(10));
+    let test = (planted.test)()
+        .tolerate_unknown()
+        .shrink(secs(10))
+        .seeds(4..100);
 
     // The second test replays what the first one has found, with the settings of the short run.
     let [first, second] = [(); 2].map(|()| test.clone().run_programs(node(name, false)));
