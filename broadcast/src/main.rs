@@ -1,13 +1,13 @@
 //! The broadcast node: challenges 3a to 3e of Gossip Glomers.
 
 use glomer_runtime::prelude::*;
-use glomer_spread::Spread;
+use glomer_spread::{Json, Spread};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug, Default, Parts)]
 pub(crate) struct State {
     #[part]
-    messages: Spread<u64>,
+    messages: Spread<Json>,
 }
 
 #[handler("init")]
@@ -16,12 +16,12 @@ fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
 }
 
 #[handler("broadcast")]
-fn broadcast(state: &mut State, cx: &Context, message: u64) {
+fn broadcast(state: &mut State, cx: &Context, message: Json) {
     state.messages.insert(cx, message);
 }
 
 #[handler("read", reply = "messages")]
-fn read(state: &State) -> &BTreeSet<u64> {
+fn read(state: &State) -> &BTreeSet<Json> {
     state.messages.as_set()
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
-use glomer_runtime::sim::{Delivery, Program, check};
+use glomer_runtime::sim::{Delivery, check};
 use glomer_test::Test;
 use glomer_test::faults::{
     Duplicate, FailingDisk, Faults, Hold, Kill, LateCopy, Loss, OneWayPartition, Partition, Pause,
@@ -22,11 +22,51 @@ fn survives_a_partition() {
         .latency(Latency::constant(ms(100)))
         .start();
     cluster.partition(["n0", "n1"], ["n2", "n3", "n4"]);
-    cluster.call("n0", Broadcast { message: 7 }).unwrap();
+    cluster.call("n0", Broadcast { message: 7.into() }).unwrap();
     cluster.run_for(secs(5));
     cluster.heal();
     cluster.run_for(secs(5));
-    assert!(cluster.call("n4", Read {}).unwrap().contains(&7));
+    assert!(cluster.call("n4", Read {}).unwrap().contains(&7.into()));
+}
+
+#[test]
+fn each_json_value_reaches_all_nodes_once_and_survives_their_restart() {
+    let values = r#"[
+        10, 9, -1, "a", "\u0061", null, true, 1.0, 1, 18446744073709551616, 18446744073709551617, 1e400,
+        {"b": [1, {"d": 0, "c": 0}], "a": 2}, {"a":2,"b":[1,{"c":0,"d":0}]}, [], "9", 9
+    ]"#;
+    let expected = r#"[1,9,10,"9","a",-1,1.0,18446744073709551616,18446744073709551617,1e400,[],null,true,{"a":2,"b":[1,{"c":0,"d":0}]}]"#;
+    let mut cluster = Cluster::<State>::new(5).start();
+    let values: Vec<Json> = serde_json::from_str(values).unwrap();
+    for (message, node) in values.into_iter().zip(NODES.into_iter().cycle()) {
+        cluster.call(node, Broadcast { message }).unwrap();
+    }
+    cluster.run_for(secs(5));
+    for node in NODES {
+        cluster.crash(node);
+    }
+    for node in NODES {
+        cluster.restart(node);
+        let read = cluster.call(node, Read {}).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), expected, "{node}");
+    }
+}
+
+#[test]
+fn the_deepest_value_spreads_and_a_deeper_one_is_refused() {
+    let nested = |depth| serde_json::from_str::<Json>(&("[".repeat(depth) + &"]".repeat(depth)));
+    let mut cluster = Cluster::<State>::new(2).start();
+    let message = nested(122).unwrap();
+    cluster.call("n0", Broadcast { message }).unwrap();
+    cluster.run_for(secs(5));
+    assert_eq!(
+        cluster.call("n1", Read {}),
+        Ok([nested(122).unwrap()].into())
+    );
+    for depth in [123, 10_000] {
+        let error = nested(depth).unwrap_err().to_string();
+        assert!(error.contains("more than 122"), "{error}");
+    }
 }
 
 /// Kills all nodes at once, repeatedly, while values arrive. Returns the acknowledged values that
@@ -45,7 +85,10 @@ fn lost(seed: u64, program: Program) -> Vec<u64> {
         for number in 0..20 {
             let message = 20 * round + number;
             let node = NODES[number as usize % NODES.len()];
-            requests.push((message, cluster.invoke(node, Broadcast { message })));
+            let request = Broadcast {
+                message: message.into(),
+            };
+            requests.push((message, cluster.invoke(node, request)));
             cluster.run_for(ms(7));
         }
         cluster.run_for(ms(seed % 50));
@@ -64,7 +107,7 @@ fn lost(seed: u64, program: Program) -> Vec<u64> {
     });
     acknowledged
         .map(|(message, _)| *message)
-        .filter(|message| kept.iter().any(|kept| !kept.contains(message)))
+        .filter(|&message| kept.iter().any(|kept| !kept.contains(&message.into())))
         .collect()
 }
 
@@ -90,12 +133,12 @@ fn values_of_other_nodes_are_on_the_disk_within_a_second() {
     let mut cluster = Cluster::<State>::new(3)
         .latency(Latency::constant(ms(50)))
         .start();
-    cluster.call("n0", Broadcast { message: 7 }).unwrap();
+    cluster.call("n0", Broadcast { message: 7.into() }).unwrap();
     cluster.run_for(ms(1500));
     cluster.partition(["n2"], ["n0", "n1"]);
     cluster.crash("n2");
     cluster.restart("n2");
-    assert_eq!(cluster.call("n2", Read {}), Ok([7].into()));
+    assert_eq!(cluster.call("n2", Read {}), Ok([7.into()].into()));
 }
 
 /// The duration of a write to the disk.

@@ -73,6 +73,7 @@ mod duties;
 mod engine;
 mod holdings;
 mod intake;
+mod json;
 mod news;
 mod order;
 mod peer;
@@ -90,6 +91,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use self::engine::Engine;
+pub use self::json::Json;
 pub use self::news::News;
 use self::storage::LOG;
 pub use self::timing::STRETCH;

@@ -4,6 +4,9 @@ use glomer_runtime::Disk;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+/// How many arrays and objects a value may nest: the limit of `serde_json`, less the five levels of a message.
+pub(super) const MAX_DEPTH: usize = 122;
+
 /// Returns the value that other nodes load, if it differs from this one.
 ///
 /// Panics unless all nodes load the same value, however many passed it on. A value that does not load
@@ -27,7 +30,7 @@ fn reload<T: Serialize + DeserializeOwned>(value: &T) -> T {
     // A message nests the value five levels deep, which is more than an entry of the log does.
     assert!(
         Disk::check(&[[[[[value]]]]]).is_ok(),
-        "the value nests more than 122 arrays and objects; flatten it"
+        "the value nests more than {MAX_DEPTH} arrays and objects; flatten it"
     );
     loaded
 }
