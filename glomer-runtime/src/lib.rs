@@ -131,6 +131,7 @@ pub use glomer_macros::{Parts, every, handler, handlers};
 /// The items that most nodes need.
 pub mod prelude {
     pub use crate::OrError as _;
+    pub use crate::sim::Program;
     pub use crate::{Body, Context, Error, Message, Parts, Shared, every, handler, handlers};
 }
 
@@ -140,6 +141,7 @@ pub mod __private {
     pub use crate::__has_cells as has_cells;
     pub use crate::__reads as reads;
     pub use crate::HasPart;
+    pub use crate::context::task::{ReturnsUnit, StateOrShared, StateTask};
     pub use crate::message::tag::Reads;
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,

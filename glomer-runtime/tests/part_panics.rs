@@ -31,6 +31,15 @@ struct Owner {
     journal: Journal,
 }
 
+#[handlers]
+impl Owner {
+    #[handler("write_and_fail")]
+    fn write_and_fail(&self, cx: &Context) {
+        cx.disk().put("own", &true);
+        panic!("in a method");
+    }
+}
+
 fn watch(owner: &mut Owner, _: &Context) {
     assert_ne!(owner.journal.0.last(), Some(&0.5), "in `on_change`");
 }
@@ -77,4 +86,13 @@ fn without_a_seal_a_node_continues_after_a_panic_that_undoes_no_write_of_a_part(
         assert_eq!(node.is_over(), ends, "{after}");
         assert_eq!(log(node).contains("`#[handlers(sealed)]`"), ends);
     }
+}
+
+/// The runtime must know where the method ends. The same span keeps generated code out of an editor's hovers.
+#[test]
+fn a_write_in_a_handler_method_is_the_owners() {
+    let node = &mut start::<Owner>();
+    let reply = ask(node, "c1", json!({"type": "write_and_fail"}));
+    assert_eq!(reply["code"], Error::CRASH);
+    assert!(!node.is_over(), "{}", log(node));
 }

@@ -1,4 +1,4 @@
-//! A plain handler starts a task that uses the state.
+//! A handler starts a task that uses the state.
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
@@ -18,6 +18,13 @@ impl Sum {
             this.with(|sum| sum.0 += amount);
             cx.disk().put("amount", &amount);
         });
+    }
+
+    #[handler("double_twice")]
+    async fn double_twice(this: &Shared<Self>, cx: &Context) {
+        for _ in 0..2 {
+            cx.spawn_with(this, async |this, _| this.with(|sum| sum.0 *= 2));
+        }
     }
 
     #[handler("sum", reply = "sum", message = ReadSum)]
@@ -49,6 +56,19 @@ async fn add_left(sums: &Shared<Sums>, _: &Context) {
     sums.with(|sums| sums.left.0 += 1);
 }
 
+#[handler("add_to_each")]
+async fn add_to_each(state: &Shared<Sums>, cx: &Context) {
+    cx.spawn_with(state, async |sums, _| sums.with(|sums| sums.left.0 += 10));
+    cx.spawn_with(state, add_left);
+
+    let right = state.part(|sums| &sums.right, |sums| &mut sums.right);
+    right.with(|state| {
+        // The name of the handler's state has another type here, and `right` is borrowed.
+        cx.spawn_with(state, async |sum, _| sum.with(|sum| sum.0 += 2));
+        cx.spawn_with::<Sum>(&right, async |_, cx| cx.disk().put("amount", &3));
+    });
+}
+
 #[handler("both", reply = "sums")]
 fn both(sums: &Sums, cx: &Context) -> (u64, u64, Option<u64>) {
     let stored = cx.of(&sums.right).disk().load("amount").unwrap();
@@ -70,6 +90,35 @@ fn the_task_of_a_part_gets_that_part_and_its_context() {
     cluster.call("n0", AddRight {}).unwrap();
     cluster.run_for(secs(2));
     assert_eq!(cluster.call("n0", Both {}), Ok((1, 5, Some(5))));
+}
+
+#[test]
+fn an_async_method_passes_its_shared_state() {
+    let mut cluster = Cluster::<Sum>::new(1).start();
+    cluster.call("n0", AddLater { amount: 3 }).unwrap();
+    cluster.run_for(secs(2));
+    cluster.call("n0", DoubleTwice {}).unwrap();
+    assert_eq!(cluster.call("n0", ReadSum {}), Ok(12));
+}
+
+#[test]
+fn an_async_function_passes_its_shared_state_or_a_part() {
+    let mut cluster = Cluster::<Sums>::new(1).start();
+    cluster.call("n0", AddToEach {}).unwrap();
+    assert_eq!(cluster.call("n0", Both {}), Ok((11, 2, Some(3))));
+}
+
+#[test]
+fn a_mock_runs_the_tasks_of_a_shared_state_even_if_their_output_is_inferred() {
+    let cx = Context::mock("n1", ["n1"]);
+    let sum = Shared::new(Sum(1));
+    cx.spawn(std::future::pending());
+    cx.spawn_with::<Sum>(&sum, async |sum, _| {
+        sum.with(|sum| sum.0 += 1);
+        std::future::pending().await
+    });
+    cx.run(cx.sleep(secs(1)));
+    assert_eq!(sum.read(|sum| sum.0), 2);
 }
 
 #[test]

@@ -8,7 +8,7 @@ pub mod controller;
 pub mod server;
 pub mod workload;
 
-use glomer_runtime::sim::Program;
+use glomer_runtime::prelude::*;
 
 pub use controller::Controller;
 pub use server::{Bug, Server};

@@ -9,7 +9,7 @@ use super::errors::Errors;
 use super::expand::{self, MessageItems};
 use super::model::{Callee, Every, Handler, Owner};
 use super::parse::{self, Arguments, Attribute};
-use super::{options, part_context, read, types};
+use super::{options, part_context, read, task_state, types};
 
 /// The generated code of the functions of an `impl`.
 #[derive(Default)]
@@ -168,6 +168,9 @@ impl Items {
             return;
         };
         function.position = meta.path().span();
+        // In the tokens of `method`, each brace spans the whole body. An editor would show the generated
+        // code for every name in there.
+        function.end = method.block.brace_token.span.close();
         match kind {
             Attribute::Handler => {
                 let mut handler = read::handler(arguments, &mut function, Some(owner), errors);
@@ -181,6 +184,9 @@ impl Items {
                     self.add_every(&every);
                 }
             }
+        }
+        if let Some(body) = task_state::annotate(&function.sig, &function.body) {
+            method.block = syn::parse_quote!(#body);
         }
         method.attrs = function.attrs;
         method.sig = function.sig;

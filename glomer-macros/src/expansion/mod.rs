@@ -20,6 +20,7 @@ mod part_context;
 mod parts;
 mod read;
 mod reply;
+mod task_state;
 mod types;
 
 use proc_macro2::TokenStream;
@@ -58,6 +59,9 @@ fn expand(
     let (function, items) = match parse::function(attribute, item.clone(), &mut errors) {
         Some(mut function) => {
             let items = items(&mut function, &mut errors);
+            if let Some(body) = task_state::annotate(&function.sig, &function.body) {
+                function.body = body;
+            }
             (quote!(#function), items)
         }
         None => (item, TokenStream::new()),

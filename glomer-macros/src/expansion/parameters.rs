@@ -65,7 +65,7 @@ pub(crate) fn read(
             is_async: reader.is_async,
             is_method: owner.is_some(),
             position: function.position,
-            end: function.body.span_close(),
+            end: function.end,
             state_name: reader.state_name,
             state: match owner {
                 Some(_) => Some(syn::parse_quote!(Self)),

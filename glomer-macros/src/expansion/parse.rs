@@ -3,9 +3,10 @@
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt};
 use syn::parse::{Parse, ParseStream};
-use syn::{GenericParam, Path, Safety, Signature, Token, Visibility};
+use syn::{FnArg, GenericParam, Pat, Path, Safety, Signature, Token, Type, Visibility};
 
 use super::errors::Errors;
+use super::types;
 
 /// The attributes of this crate.
 #[derive(Clone, Copy, PartialEq)]
@@ -53,8 +54,23 @@ pub(crate) fn split_at_commas(tokens: TokenStream) -> Vec<TokenStream> {
     parts.map(|part| part.iter().cloned().collect()).collect()
 }
 
-fn is_punct(token: &TokenTree, wanted: char) -> bool {
+pub(crate) fn is_punct(token: &TokenTree, wanted: char) -> bool {
     matches!(token, TokenTree::Punct(punct) if punct.as_char() == wanted)
+}
+
+/// Returns the name and the `T` of a parameter `name: &T`.
+pub(crate) fn reference_parameter(input: &FnArg) -> Option<(&Ident, &Type)> {
+    let FnArg::Typed(input) = input else {
+        return None;
+    };
+    match (&*input.pat, types::bare(&input.ty)) {
+        (Pat::Ident(name), Type::Reference(ty))
+            if name.mutability.is_none() && name.by_ref.is_none() && ty.mutability.is_none() =>
+        {
+            Some((&name.ident, &ty.elem))
+        }
+        _ => None,
+    }
 }
 
 /// A function. Its body stays a group of tokens.
@@ -65,6 +81,8 @@ pub(crate) struct Function {
     pub(crate) body: Group,
     /// The position of the attribute of this crate.
     pub(crate) position: Span,
+    /// The position of the closing brace.
+    pub(crate) end: Span,
 }
 
 impl Function {
@@ -85,11 +103,13 @@ impl Parse for Function {
         if input.peek(Token![;]) {
             return Err(input.error("the runtime calls this function: give it a body"));
         }
+        let body: Group = input.parse()?;
         Ok(Function {
             attrs,
             vis,
             sig,
-            body: input.parse()?,
+            end: body.span_close(),
+            body,
             position: Span::call_site(),
         })
     }

@@ -1,9 +1,10 @@
 //! Makes each method in an `impl` with `#[handlers]` use the context of its own part.
 
-use proc_macro2::{Ident, TokenStream};
+use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
-use syn::{FnArg, ImplItemFn, Pat, ReceiverKind, Type};
+use syn::{FnArg, ImplItemFn, ReceiverKind, Type};
 
+use super::parse::reference_parameter;
 use super::{parameters, types};
 
 /// Begins a method that takes the state and a `&Context` with `let cx = cx.of(self);`.
@@ -14,7 +15,7 @@ pub(crate) fn insert(method: &mut ImplItemFn, runtime: &TokenStream) {
     };
     let Some((cx, _)) = inputs
         .iter()
-        .filter_map(reference)
+        .filter_map(reference_parameter)
         .find(|(_, ty)| types::is(ty, "Context"))
     else {
         return;
@@ -42,22 +43,7 @@ fn state(input: &FnArg) -> Option<TokenStream> {
         };
         return is_reference.then(|| quote!(of::<Self>(#this)));
     }
-    let (this, ty) = reference(input)?;
+    let (this, ty) = reference_parameter(input)?;
     let is_state = types::is(types::argument_of(ty, "Shared")?, "Self");
     is_state.then(|| quote!(of_shared(#this)))
-}
-
-/// Returns the name and the `T` of a parameter `name: &T`.
-fn reference(input: &FnArg) -> Option<(&Ident, &Type)> {
-    let FnArg::Typed(input) = input else {
-        return None;
-    };
-    match (&*input.pat, types::bare(&input.ty)) {
-        (Pat::Ident(name), Type::Reference(ty))
-            if name.mutability.is_none() && name.by_ref.is_none() && ty.mutability.is_none() =>
-        {
-            Some((&name.ident, &ty.elem))
-        }
-        _ => None,
-    }
 }

@@ -6,6 +6,7 @@ mod retry;
 mod rpc;
 mod search;
 mod shared;
+pub(crate) mod task;
 mod timer;
 
 use std::cell::OnceCell;
@@ -24,7 +25,7 @@ pub use self::retry::Backoff;
 pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
-use crate::core::{Actor, Core, Fatal, Origin, OriginKind, RequestHeader, Task, WHOLE};
+use crate::core::{Actor, Core, Fatal, RequestHeader, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
@@ -383,88 +384,6 @@ impl Context {
             Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
-    }
-
-    /// Runs a future concurrently with the handlers, until the node ends.
-    ///
-    /// The future first runs when the handler that spawned it returns or waits. It outlives the
-    /// handler, so it cannot borrow the state or the context. For a task that uses them, call
-    /// [`spawn_with`](Self::spawn_with).
-    ///
-    /// ```
-    /// # use glomer_runtime::prelude::*;
-    /// # #[handler("ping")]
-    /// # fn ping() {}
-    /// #[handler("wake_peer")]
-    /// fn wake_peer(cx: &Context, peer: String) {
-    ///     let reply = cx.rpc(peer, Ping {});
-    ///     cx.spawn(async move {
-    ///         if let Err(error) = reply.await {
-    ///             eprintln!("the peer is not awake: {error}");
-    ///         }
-    ///     });
-    /// }
-    /// ```
-    #[track_caller]
-    pub fn spawn(&self, future: impl Future<Output = ()> + 'static) {
-        let location = std::panic::Location::caller();
-        self.core.tasks.spawn(Task {
-            future: Box::pin(future),
-            request: None,
-            origin: Origin {
-                kind: OriginKind::Task,
-                file: location.file(),
-                line: location.line(),
-            },
-        });
-    }
-
-    /// Like [`spawn`](Self::spawn), for a task that uses the state and the context. The task gets
-    /// them as an `async fn` handler does.
-    ///
-    /// `state` says which state the task gets: that of the node, or one of its [parts](macro@crate::Parts).
-    ///
-    /// ```
-    /// # use std::time::Duration;
-    /// # use glomer_runtime::prelude::*;
-    /// #[handler("add_later")]
-    /// fn add_later(sum: &mut u64, cx: &Context, amount: u64) {
-    ///     cx.spawn_with(sum, async move |sum, cx| {
-    ///         cx.sleep(Duration::from_secs(1)).await;
-    ///         sum.with(|sum| *sum += amount);
-    ///     });
-    /// }
-    /// ```
-    ///
-    /// # Panics
-    ///
-    /// The task panics if `S` is neither the node's state type nor that of a part. It also panics if a
-    /// [mock](Self::mock) runs it, because a mock has no state. Test such a task in a [`Cluster`](crate::sim::Cluster).
-    #[track_caller]
-    pub fn spawn_with<S: 'static>(
-        &self,
-        state: &S,
-        task: impl AsyncFnOnce(&Shared<S>, &Context) + 'static,
-    ) {
-        let cx = self.of(state).clone();
-        self.spawn(async move { task(&cx.shared_state(), &cx).await });
-    }
-
-    fn shared_state<S: 'static>(&self) -> Shared<S> {
-        let Some(scope) = self.core.scopes.0.get(self.actor.scope) else {
-            panic!(
-                "a mock has no state for a task of `spawn_with`; call the task's function with a \
-                 `Shared::new(state)`, or run the node in a `sim::Cluster`"
-            );
-        };
-        let state = scope.state.get().and_then(Shared::upgrade);
-        state.unwrap_or_else(|| {
-            panic!(
-                "`spawn_with` got a `{}`, which is neither the node's state nor a `#[part]`; pass the `{}`",
-                std::any::type_name::<S>(),
-                scope.type_name
-            )
-        })
     }
 
     /// Returns a future that completes after `duration`, or never for [`Duration::MAX`].

@@ -21,4 +21,8 @@ fn add(state: &mut u64, cx: &Context) {
     cx.spawn(async move { *state += 1 });
 }
 
+fn compare(sent: Add) {
+    assert_eq!(sent, Add {});
+}
+
 fn main() {}
