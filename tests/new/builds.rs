@@ -2,8 +2,12 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
-use super::{CLONE, TARGET, Workspace, cargo, cargo_into, glomer, read, stderr, try_cargo};
+use super::{
+    CLONE, GLOMER, TARGET, Workspace, cargo, cargo_into, create_without_alias, glomer, read,
+    stderr, try_cargo,
+};
 
 /// Returns how often Cargo has built a library into this target folder.
 fn builds_of(library: &str, target: &Path) -> usize {
@@ -14,6 +18,64 @@ fn builds_of(library: &str, target: &Path) -> usize {
     names
         .filter(|name| name.starts_with(&prefix) && name.ends_with(".rlib"))
         .count()
+}
+
+fn glomer_in(folder: &Path, args: &str) -> Command {
+    let mut command = Command::new(GLOMER);
+    command.args(args.split(' ')).current_dir(folder);
+    command.env(TARGET.0, folder.join("target"));
+    command
+}
+
+#[test]
+fn the_first_verdict_builds_only_the_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let printed = create_without_alias(dir.path(), "broadcast");
+    let first = "challenge 3c --clock virtual";
+    let steps = format!("  cd node\n  glomer {first}\n  cargo test\n");
+    assert!(printed.ends_with(&steps), "{printed}");
+
+    let folder = dir.path().join("node");
+    let output = glomer_in(&folder, first).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let target = folder.join("target");
+    assert!(!target.join("release").exists());
+    assert_eq!(builds_of("glomer_runtime", &target), 1);
+    assert_eq!(builds_of("glomer_engine", &target), 0);
+}
+
+#[test]
+fn the_variable_or_else_the_manifest_chooses_the_profile() {
+    const DEV: &str = "[package.metadata.glomer]\nprofile = \"dev\"";
+    const TYPO: &str = "[package.metadata.glomer]\nprofil = \"dev\"";
+    for (table, variable, program, built) in [
+        ("", None, "--package node", Some("release/node")),
+        (DEV, None, "--package node", Some("debug/node")),
+        (DEV, None, "--bin node", Some("debug/node")),
+        (DEV, None, "--example other", Some("debug/examples/other")),
+        (DEV, Some("release"), "--package node", Some("release/node")),
+        (TYPO, None, "--package node", None),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let folder = dir.path();
+        let manifest = format!("[package]\nname = \"node\"\nedition = \"2024\"\n{table}");
+        fs::write(folder.join("Cargo.toml"), manifest).unwrap();
+        for source in ["src/main.rs", "examples/other.rs"].map(|path| folder.join(path)) {
+            fs::create_dir(source.parent().unwrap()).unwrap();
+            fs::write(source, "fn main() {}").unwrap();
+        }
+
+        let mut command = glomer_in(folder, &format!("test -w echo --node-count 1 {program}"));
+        command.envs(variable.map(|profile| ("GLOMER_PROFILE", profile)));
+        let printed = stderr(&command.output().unwrap());
+        match built {
+            Some(path) => assert!(
+                folder.join("target").join(path).exists(),
+                "{path}: {printed}"
+            ),
+            None => assert!(printed.contains("unknown field `profil`"), "{printed}"),
+        }
+    }
 }
 
 /// With the newest dependencies, which may have turned on further features of each other.

@@ -52,7 +52,7 @@ struct Node {
     skeleton: &'static str,
     /// The other files of the crate: paths and contents.
     files: &'static [(&'static str, &'static str)],
-    /// Dependencies besides the runtime.
+    /// Dependencies besides the runtime and serde.
     needs: &'static [&'static str],
     /// Arguments of the `glomer` command that runs the node. `None` for a library, whose test brings the node.
     run: Option<&'static str>,
@@ -128,7 +128,7 @@ const NODES: [Node; 12] = [
             ),
             (EXAMPLE, include_str!("custom/glomer.rs")),
         ],
-        needs: &[SERDE],
+        needs: &[],
         run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50"),
     },
     Node {
@@ -137,7 +137,7 @@ const NODES: [Node; 12] = [
         solution: include_str!("nodes/replica.rs"),
         skeleton: include_str!("skeletons/replica.rs"),
         files: &[(EXAMPLE, include_str!("glomer.rs"))],
-        needs: &[SERDE],
+        needs: &[],
         run: None,
     },
 ];
@@ -209,8 +209,15 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     // Another member of a workspace may have the name of the challenge, and would run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
-    let run = node.run.map(|run| format!("{glomer} {run}{package}"));
-    write(folder, "README.md", &readme(&name, glomer, run.as_deref()))?;
+    let run = node
+        .run
+        .map(|run| format!("{glomer} {run} --clock virtual{package}"));
+    let steps = steps(run, has_alias);
+    write(
+        folder,
+        "README.md",
+        &readme(&name, &steps, node.run.map(|_| glomer)),
+    )?;
     let ignored = fs::read_to_string(folder.join(".gitignore")).unwrap_or_default();
     write(folder, ".gitignore", &format!("{ignored}/store\n"))?;
     let next = if args.skeleton {
@@ -222,10 +229,11 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     } else {
         "Next".to_owned()
     };
+    let commands = steps.iter().map(|step| format!("\n  {}", step.command));
     print(&format!(
-        "Created {}. {next}:\n\n  cd {0}\n  cargo test{}",
+        "Created {}. {next}:\n\n  cd {0}{}",
         folder.display(),
-        run.map_or(String::new(), |run| format!("\n  {run}"))
+        String::from_iter(commands)
     ))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -273,6 +281,7 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
         Some(_) => (vec![runtime], test),
         None => (Vec::new(), format!("{runtime}\n{test}")),
     };
+    dependencies.push(SERDE.to_owned());
     dependencies.extend(node.needs.iter().map(|&need| need.to_owned()));
     if has_alias {
         dependencies.push(source.dependency("glomer-workbench", ", optional = true"));
@@ -286,7 +295,8 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
     } else {
         LINTS
     };
-    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{lints}")
+    let settings = node.run.map_or("", |_| SETTINGS);
+    format!("{manifest}\n[dev-dependencies]\n{test}\n{features}{lints}{settings}")
 }
 
 /// Returns the error of `cargo new`, without its advice to use options that `glomer new` lacks.
@@ -326,10 +336,20 @@ unexpected_cfgs = { level = "warn", check-cfg = ['cfg(target_os, values("qnx"))'
 /// the profile of the tests, so that all three share their libraries.
 const ALIAS: &str = "\
 [alias]
-glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --config env.GLOMER_PROFILE='dev' --features command --example glomer --\"
+glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --features command --example glomer --\"
 ";
 
+/// The part of the manifest that lets the command's build of the node share libraries with the tests.
+const SETTINGS: &str = r#"
+[package.metadata.glomer]
+# `glomer` builds the node with this profile. For long searches, use "release".
+profile = "dev"
+"#;
+
 /// The part of the manifest that makes tests fast.
+///
+/// An unoptimised runtime would save 24 s of processor time in the first build, but make challenge 3d
+/// take 9 s instead of 6 s after each edit.
 const PROFILE: &str = r#"
 # Tests simulate many seeds, which is slow without optimisation. For long searches, use `--release`.
 [profile.dev]
@@ -361,15 +381,36 @@ fn optimises_tests(manifest: &str) -> bool {
     })
 }
 
-fn readme(name: &str, glomer: &str, run: Option<&str>) -> String {
-    let commands = match run {
-        Some(run) => format!(
-            "# Test the node under faults, in virtual time, with many seeds.\ncargo test\n\n\
-             # Run the node as real processes, and check the results of clients.\n{run}\n\n\
-             # Show the results in a browser.\n{glomer} serve"
-        ),
-        None => "# Check that the replicas converge under faults, with many seeds.\ncargo test"
-            .to_owned(),
+/// A command that gives a verdict.
+struct Step {
+    purpose: &'static str,
+    command: String,
+}
+
+/// Returns the steps, the cheapest build first. The installed command has a simulator, and builds only the
+/// node. The alias builds more than the tests do.
+fn steps(run: Option<String>, has_alias: bool) -> Vec<Step> {
+    let test = Step {
+        purpose: "Build the simulator, and test under faults with many seeds.",
+        command: "cargo test".to_owned(),
     };
+    let run = run.map(|command| Step {
+        purpose: "Run the node as real processes, and check the results of clients.",
+        command,
+    });
+    match run {
+        Some(run) if has_alias => vec![test, run],
+        Some(run) => vec![run, test],
+        None => vec![test],
+    }
+}
+
+/// Returns the crate's README. `glomer` is the name of the command, if the crate has a node for it.
+fn readme(name: &str, steps: &[Step], glomer: Option<&str>) -> String {
+    let steps = steps
+        .iter()
+        .map(|step| format!("# {}\n{}", step.purpose, step.command));
+    let serve = glomer.map(|glomer| format!("# Show the results in a browser.\n{glomer} serve"));
+    let commands = Vec::from_iter(steps.chain(serve)).join("\n\n");
     format!("# {name}\n\n```sh\n{commands}\n```\n")
 }

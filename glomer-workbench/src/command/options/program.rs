@@ -1,6 +1,7 @@
 //! Finds or builds the program that the nodes run.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::io::{self, BufRead, ErrorKind, IsTerminal};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -55,12 +56,12 @@ pub struct ProgramOptions {
     #[arg(help_heading = "What to run")]
     bin: Option<PathBuf>,
 
-    /// Workspace package to build in release mode and run
+    /// Workspace package to build and run
     #[arg(long, value_name = "NAME")]
     #[arg(help_heading = "What to run")]
     package: Option<String>,
 
-    /// Example to build in release mode and run, from the workspace or from --package
+    /// Example to build and run, from the workspace or from --package
     #[arg(long, value_name = "NAME")]
     #[arg(help_heading = "What to run")]
     example: Option<String>,
@@ -165,10 +166,7 @@ impl ProgramOptions {
     fn build(&self, packages: &[String]) -> io::Result<PathBuf> {
         let mut command = cargo();
         command.args(["build", "--quiet"]);
-        match std::env::var_os("GLOMER_PROFILE") {
-            Some(profile) => command.arg("--profile").arg(profile),
-            None => command.arg("--release"),
-        };
+        command.arg("--profile").arg(self.profile()?);
         command.arg("--message-format=json-render-diagnostics");
         if io::stderr().is_terminal() {
             command.args(SHOW_PROGRESS);
@@ -203,6 +201,29 @@ impl ProgramOptions {
             )));
         }
         self.choose(programs)
+    }
+
+    /// Returns the Cargo profile in `GLOMER_PROFILE`, or else the one that the program's package asks for.
+    fn profile(&self) -> io::Result<OsString> {
+        if let Some(profile) = std::env::var_os("GLOMER_PROFILE") {
+            return Ok(profile);
+        }
+
+        // If the workspace or the package is missing, the build says so.
+        let metadata = metadata().ok();
+        let package = metadata.as_ref().and_then(|metadata| {
+            let packages = metadata
+                .packages
+                .iter()
+                .filter(|package| match &self.package {
+                    Some(name) => package.name == *name,
+                    None => package.has_example(self.example.as_deref()),
+                });
+            packages.max_by_key(|package| metadata.is_default(package))
+        });
+        let settings = package.map(Package::settings).transpose()?;
+        let profile = settings.and_then(|settings| settings.profile);
+        Ok(profile.as_deref().unwrap_or("release").into())
     }
 
     fn choose(&self, mut programs: Vec<PathBuf>) -> io::Result<PathBuf> {
@@ -256,6 +277,36 @@ struct Package {
     id: String,
     name: String,
     targets: Vec<Target>,
+    manifest_path: PathBuf,
+    /// The tables of all tools.
+    metadata: serde_json::Value,
+}
+
+impl Package {
+    fn has_example(&self, name: Option<&str>) -> bool {
+        self.targets.iter().any(|target| {
+            Some(&*target.name) == name && target.kind.iter().any(|kind| kind == "example")
+        })
+    }
+
+    fn settings(&self) -> io::Result<Settings> {
+        let Some(table) = self.metadata.get("glomer") else {
+            return Ok(Settings::default());
+        };
+        Settings::deserialize(table).map_err(|error| {
+            io::Error::other(format!(
+                "{}: [package.metadata.glomer]: {error}; write, for example, profile = \"dev\"",
+                self.manifest_path.display()
+            ))
+        })
+    }
+}
+
+/// The table `[package.metadata.glomer]` of a manifest.
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Settings {
+    profile: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -335,11 +386,8 @@ fn packages_for_example(example: Option<&str>) -> Vec<String> {
         // The build then says what is wrong with the workspace.
         return Vec::new();
     };
-    let is_example = |target: &Target| {
-        Some(&*target.name) == example && target.kind.iter().any(|kind| kind == "example")
-    };
     let mut packages: Vec<&Package> = metadata.packages.iter().collect();
-    packages.retain(|package| package.targets.iter().any(is_example));
+    packages.retain(|package| package.has_example(example));
     match packages[..] {
         // The build will fail, and Cargo then suggests a similar name from any package.
         [] => vec!["--workspace".to_owned()],

@@ -44,6 +44,7 @@ mod tests {
     #[test]
     fn holds_under_faults() {
         Test::new(LinKv::default())
+            // Some bugs show much sooner on three nodes, and others need five.
             .nodes(3)
             .concurrency(6)
             .rate(20.0)

@@ -1,7 +1,7 @@
-//! Transactions over lists on one node.
+//! Transactions over lists, all executed by one node.
 //!
-//! The node handles one message at a time, so transactions are serializable. Several nodes would
-//! have to agree on an order of transactions.
+//! The first node handles one message at a time, so transactions are serializable. The other nodes
+//! forward to it, and fail while they cannot reach it.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,20 @@ struct State {
 }
 
 #[handler("txn", reply = "txn")]
-fn txn(state: &mut State, mut txn: Vec<Operation>) -> Result<Vec<Operation>, Error> {
+async fn txn(
+    state: &Shared<State>,
+    cx: &Context,
+    txn: Vec<Operation>,
+) -> Result<Vec<Operation>, Error> {
+    let primary = &cx.node_ids()[0];
+    if primary == cx.node_id() {
+        state.with(|state| execute(state, txn))
+    } else {
+        cx.rpc(primary, Txn { txn }).await
+    }
+}
+
+fn execute(state: &mut State, mut txn: Vec<Operation>) -> Result<Vec<Operation>, Error> {
     let mut lists = state.lists.clone();
     for (kind, key, value) in &mut txn {
         match kind.as_str() {
@@ -47,17 +60,24 @@ mod tests {
     use glomer_test::faults::Pause;
     use glomer_test::workloads::TxnListAppend;
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(TxnListAppend::default())
-            .nodes(1)
-            .concurrency(2)
+            .nodes(nodes)
+            .concurrency(2 * nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
             .require_progress()
             .seeds(0..20)
-            .run::<super::State>()
-            .assert_valid();
+    }
+
+    #[test]
+    fn holds_on_one_node() {
+        test(1).run::<super::State>().assert_valid();
+    }
+
+    #[test]
+    fn holds_on_three_nodes() {
+        test(3).run::<super::State>().assert_valid();
     }
 }

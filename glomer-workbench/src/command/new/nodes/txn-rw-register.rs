@@ -1,7 +1,7 @@
-//! Transactions over registers on one node.
+//! Transactions over registers, all executed by one node.
 //!
-//! The node handles one message at a time, so transactions are serializable. Several nodes must
-//! send their writes to each other. Those are challenges 6b and 6c.
+//! The first node handles one message at a time, so transactions are serializable. The other nodes
+//! forward to it, and fail while they cannot reach it. Challenges 6b and 6c forbid that.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,20 @@ struct State {
 }
 
 #[handler("txn", reply = "txn")]
-fn txn(state: &mut State, mut txn: Vec<Operation>) -> Result<Vec<Operation>, Error> {
+async fn txn(
+    state: &Shared<State>,
+    cx: &Context,
+    txn: Vec<Operation>,
+) -> Result<Vec<Operation>, Error> {
+    let primary = &cx.node_ids()[0];
+    if primary == cx.node_id() {
+        state.with(|state| execute(state, txn))
+    } else {
+        cx.rpc(primary, Txn { txn }).await
+    }
+}
+
+fn execute(state: &mut State, mut txn: Vec<Operation>) -> Result<Vec<Operation>, Error> {
     let mut registers = state.registers.clone();
     for (kind, key, value) in &mut txn {
         match (kind.as_str(), &value) {
@@ -47,16 +60,27 @@ mod tests {
     use glomer_test::faults::Pause;
     use glomer_test::workloads::TxnRwRegister;
 
-    #[test]
-    fn holds_under_faults() {
+    fn test(nodes: usize) -> Test {
         Test::new(TxnRwRegister::default())
-            .nodes(1)
-            .concurrency(2)
+            .nodes(nodes)
+            .concurrency(2 * nodes)
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
             .require_progress()
             .seeds(0..20)
+    }
+
+    #[test]
+    fn holds_on_one_node() {
+        test(1).run::<super::State>().assert_valid();
+    }
+
+    #[test]
+    fn holds_on_three_nodes() {
+        test(3)
+            // The guarantee of challenge 6c.
+            .consistency_models(["read-committed".parse().unwrap()])
             .run::<super::State>()
             .assert_valid();
     }
