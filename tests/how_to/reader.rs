@@ -48,6 +48,10 @@ impl Reader {
         fs::write(self.folder.join(file), text).unwrap();
     }
 
+    pub(crate) fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.folder.join(file)).unwrap()
+    }
+
     fn shell(&self, command: &str) -> Command {
         let home: &Path = self.home.path();
         let mut path: Vec<PathBuf> = vec![home.join("bin")];
@@ -68,10 +72,16 @@ impl Reader {
 
     /// Runs a command, which must end with this exit code.
     pub(crate) fn expect(&self, command: &str, code: i32) {
+        self.output(command, code);
+    }
+
+    /// Like [`expect`](Self::expect), and returns what the command printed.
+    pub(crate) fn output(&self, command: &str, code: i32) -> String {
         let output = self.shell(command).output().unwrap();
         let printed: Vec<u8> = [output.stdout, output.stderr].concat();
         let printed = String::from_utf8_lossy(&printed);
         assert_eq!(output.status.code(), Some(code), "{command}\n{printed}");
+        printed.into_owned()
     }
 
     /// Starts a command in another terminal, and waits until it prints this text.

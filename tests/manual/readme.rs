@@ -12,7 +12,7 @@ use serde_json::Value;
 /// Compiled, but not run: the schedule and the seeds are those of a reader.
 #[allow(dead_code)]
 mod how_to {
-    use glomer_tests::flood::Flood as State;
+    use glomer_tests::flood::{Flood as Node, Flood as State};
     use glomer_workbench::{Test, workloads};
 
     include!("snippets/replay.rs");
@@ -157,7 +157,9 @@ fn commands(text: &str) -> Vec<DocumentedCommand> {
 }
 
 /// Commands that this test does not check, and where or by whom they are run.
-const RUN_ELSEWHERE: [(&str, &str); 20] = [
+const RUN_ELSEWHERE: [(&str, &str); 22] = [
+    ("cp ", ".ci/full how_to"),
+    ("mkdir ", ".ci/full how_to"),
     ("cargo new ", "by hand; examples/latest has these crates"),
     ("cd ../", "tests/new creates such crates"),
     (

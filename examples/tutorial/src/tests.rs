@@ -1,4 +1,5 @@
-//! The tests at the end of the tutorial's programs. `.ci/full how_to` runs the challenge of `ported`.
+//! The tests at the end of the tutorial's programs. `.ci/full how_to` runs the challenge of `ported`, and
+//! finds and fixes the bug of `kv_store`.
 #![cfg(test)]
 #![expect(dead_code, reason = "the function `main` of each program")]
 

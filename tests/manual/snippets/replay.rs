@@ -1,7 +1,9 @@
 // #[test]
-fn the_value_is_not_lost_again() {
-    Test::new(workloads::Broadcast::default())
-        .regression("tests/lost.json")
-        .run::<State>()
+fn a_late_append_loses_no_write() {
+    use glomer_test::{Test, workloads::LinKv};
+
+    Test::new(LinKv::default())
+        .regression("tests/failure.json")
+        .run::<Node>()
         .assert_valid();
 }
