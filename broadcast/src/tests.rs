@@ -33,9 +33,10 @@ fn survives_a_partition() {
 fn each_json_value_reaches_all_nodes_once_and_survives_their_restart() {
     let values = r#"[
         10, 9, -1, "a", "\u0061", null, true, 1.0, 1, 18446744073709551616, 18446744073709551617, 1e400,
-        {"b": [1, {"d": 0, "c": 0}], "a": 2}, {"a":2,"b":[1,{"c":0,"d":0}]}, [], "9", 9
+        {"b": [1, {"d": 0, "c": 0}], "a": 2}, {"a":2,"b":[1,{"c":0,"d":0}]}, [], "9", 9,
+        1.00, 10E-1, 1.00000000000000000001
     ]"#;
-    let expected = r#"[1,9,10,"9","a",-1,1.0,18446744073709551616,18446744073709551617,1e400,[],null,true,{"a":2,"b":[1,{"c":0,"d":0}]}]"#;
+    let expected = r#"[1,9,10,"9","a",-1,1.0,1.00000000000000000001,18446744073709551616,18446744073709551617,1e400,[],null,true,{"a":2,"b":[1,{"c":0,"d":0}]}]"#;
     let mut cluster = Cluster::<State>::new(5).start();
     let values: Vec<Json> = serde_json::from_str(values).unwrap();
     for (message, node) in values.into_iter().zip(NODES.into_iter().cycle()) {

@@ -13,7 +13,8 @@ use crate::value::MAX_DEPTH;
 /// Any JSON value. Unlike `serde_json::Value`, it is ordered, so a [`Spread`](crate::Spread) can hold it.
 ///
 /// Values that fit a `u64` come first, in numeric order. White space, escapes and the order of an object's
-/// keys make no difference. Numbers keep their digits, so none is rounded, and `1` differs from `1.0`.
+/// keys make no difference. `1.50` equals `1.5`, but `1` differs from `1.0`. A number that an `f64` would
+/// round stays as it was written.
 ///
 /// ```
 /// use std::collections::BTreeSet;
@@ -54,8 +55,25 @@ fn canonical(value: &RawValue, depth: usize) -> serde_json::Result<Box<RawValue>
             to_raw_value(&fields)
         }
         [b'"', ..] => to_raw_value(&serde_json::from_str::<String>(text)?),
-        _ => Ok(value.to_owned()),
+        _ => match exact_float(text) {
+            Some(float) => to_raw_value(&float),
+            None => Ok(value.to_owned()),
+        },
     }
+}
+
+/// Parses a number with a fraction or an exponent, if an `f64` keeps all its digits.
+fn exact_float(text: &str) -> Option<f64> {
+    let digits = |number: &str| {
+        let mantissa = number.split(['e', 'E']).next().unwrap_or(number);
+        mantissa
+            .replace(['-', '.'], "")
+            .trim_matches('0')
+            .to_owned()
+    };
+    let float: f64 = text.parse().ok()?;
+    let is_exact = digits(text) == digits(&format!("{float:e}"));
+    (is_exact && text.contains(['.', 'e', 'E'])).then_some(float)
 }
 
 impl From<u64> for Json {
