@@ -67,9 +67,9 @@ impl Context {
     /// }
     /// ```
     ///
-    /// The compiler cannot infer `S` from a `&Shared<S>`. In the statements of a handler, the attribute
-    /// fills it in. Elsewhere, such as in a helper function or in another task, write
-    /// `cx.spawn_with::<State>(state, …)`.
+    /// The compiler cannot infer `S` from a `&Shared<S>`. If a handler passes its own parameter, as in
+    /// `cx.spawn_with(state, …)`, the attribute fills it in. For another `Shared`, or in a helper function or a
+    /// closure, write `cx.spawn_with::<State>(state, …)`.
     ///
     /// # Panics
     ///
@@ -112,6 +112,10 @@ impl Context {
 type TaskArguments<S> = Box<dyn FnOnce() -> (Shared<S>, Context)>;
 
 /// An `S` or a `Shared<S>`.
+#[diagnostic::on_unimplemented(
+    message = "`spawn_with` expects a `{S}` here, but got a `{Self}`",
+    note = "name the type of the task's state, as in `spawn_with::<State>`"
+)]
 pub trait StateOrShared<S> {
     /// Prepares the arguments of a task for this state.
     #[track_caller]

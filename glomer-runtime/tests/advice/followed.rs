@@ -97,3 +97,14 @@ fn start(state: State) {
         .tolerate_panics()
         .start();
 }
+
+async fn work(_: &Shared<State>, cx: &Context) -> Result<(), Error> {
+    cx.rpc("n1", Gossip { message: 1 }).await
+}
+
+#[rustfmt::skip]
+fn spawn_work(state: &Shared<State>, cx: &Context) {
+    cx.spawn_with::<State>(state, async move |state, cx| {
+        if let Err(error) = work(state, cx).await { cx.log(error) }
+    });
+}

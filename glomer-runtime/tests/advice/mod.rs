@@ -40,6 +40,7 @@ fn collect_quotes(path: &Path, quotes: &mut Vec<String>) {
 /// Returns whether a line has the code, with any text for its placeholders.
 fn has_code(line: &str, code: &str) -> bool {
     let mut pattern = code.replace("<_", "<…").replace("_>", "…>");
+    pattern = pattern.replace("{{", "{").replace("}}", "}");
     pattern = pattern.replace("Body({name})", "Body(body)");
     pattern = pattern.replace("<{ty}>", "<T>").replace("<{Self}>", "<T>");
     for name in ["{state}", "{name}", "{wanted}", "{type_name}"] {

@@ -19,4 +19,10 @@ fn helper(count: &Shared<u64>, cx: &Context) {
     cx.spawn_with(count, async |_, cx| cx.log("the task ran"));
 }
 
+#[handler("shadow")]
+async fn shadow(state: &Shared<(u64, u64)>, cx: &Context) {
+    let state = &state.part(|pair| &pair.0, |pair| &mut pair.0);
+    cx.spawn_with(state, async |_, _| {});
+}
+
 fn main() {}
