@@ -48,12 +48,14 @@ fn the_first_verdict_builds_only_the_node() {
 fn the_variable_or_else_the_manifest_chooses_the_profile() {
     const DEV: &str = "[package.metadata.glomer]\nprofile = \"dev\"";
     const TYPO: &str = "[package.metadata.glomer]\nprofil = \"dev\"";
+    const MISPLACED: &str = "[workspace.metadata.glomer]\nprofile = \"dev\"";
     for (table, variable, program, built) in [
         ("", None, "--package node", Some("release/node")),
         (DEV, None, "--package node", Some("debug/node")),
         (DEV, None, "--bin node", Some("debug/node")),
         (DEV, None, "--example other", Some("debug/examples/other")),
         (DEV, Some("release"), "--package node", Some("release/node")),
+        (MISPLACED, None, "--package node", Some("release/node")),
         (TYPO, None, "--package node", None),
     ] {
         let dir = tempfile::tempdir().unwrap();
@@ -68,6 +70,8 @@ fn the_variable_or_else_the_manifest_chooses_the_profile() {
         let mut command = glomer_in(folder, &format!("test -w echo --node-count 1 {program}"));
         command.envs(variable.map(|profile| ("GLOMER_PROFILE", profile)));
         let printed = stderr(&command.output().unwrap());
+        let warns = printed.contains("metadata.glomer] has no effect");
+        assert_eq!(warns, table == MISPLACED, "{printed}");
         match built {
             Some(path) => assert!(
                 folder.join("target").join(path).exists(),

@@ -52,8 +52,6 @@ struct Node {
     skeleton: &'static str,
     /// The other files of the crate: paths and contents.
     files: &'static [(&'static str, &'static str)],
-    /// Dependencies besides the runtime and serde.
-    needs: &'static [&'static str],
     /// Arguments of the `glomer` command that runs the node. `None` for a library, whose test brings the node.
     run: Option<&'static str>,
 }
@@ -67,19 +65,19 @@ impl Node {
     }
 }
 
-const SERDE_JSON: &str = r#"serde_json = "1""#;
-const SERDE: &str = r#"serde = { version = "1", features = ["derive"] }"#;
+/// The runtime builds these anyway.
+const SERDE: &str = r#"serde = { version = "1", features = ["derive"] }
+serde_json = "1""#;
 
 /// The template for one of Maelstrom's workloads, with a single file.
 macro_rules! node {
-    ($workload:literal, $needs:expr, $run:literal) => {
+    ($workload:literal, $run:literal) => {
         Node {
             workload: $workload,
             path: "src/main.rs",
             solution: include_str!(concat!("nodes/", $workload, ".rs")),
             skeleton: include_str!(concat!("skeletons/", $workload, ".rs")),
             files: &[(EXAMPLE, include_str!("glomer.rs"))],
-            needs: $needs,
             run: Some($run),
         }
     };
@@ -88,32 +86,28 @@ macro_rules! node {
 const CUSTOM: &str = "own";
 
 const NODES: [Node; 12] = [
-    node!("echo", &[SERDE_JSON], "challenge 1"),
-    node!("unique-ids", &[], "challenge 2"),
-    node!("broadcast", &[], "challenge 3c"),
+    node!("echo", "challenge 1"),
+    node!("unique-ids", "challenge 2"),
+    node!("broadcast", "challenge 3c"),
     node!(
         "g-set",
-        &[],
         "test -w g-set --node-count 3 --time-limit 20 --rate 10 --nemesis partition"
     ),
-    node!("g-counter", &[], "challenge 4"),
+    node!("g-counter", "challenge 4"),
     node!(
         "pn-counter",
-        &[],
         "test -w pn-counter --node-count 3 --time-limit 20 --rate 100 --nemesis partition"
     ),
     node!(
         "lin-kv",
-        &[SERDE_JSON],
         "test -w lin-kv --node-count 3 --concurrency 2n --time-limit 20 --rate 30"
     ),
-    node!("kafka", &[SERDE_JSON], "challenge 5a"),
+    node!("kafka", "challenge 5a"),
     node!(
         "txn-list-append",
-        &[SERDE_JSON],
         "test -w txn-list-append --node-count 1 --concurrency 2n --time-limit 20 --rate 100"
     ),
-    node!("txn-rw-register", &[], "challenge 6a"),
+    node!("txn-rw-register", "challenge 6a"),
     Node {
         workload: CUSTOM,
         path: "src/lib.rs",
@@ -128,7 +122,6 @@ const NODES: [Node; 12] = [
             ),
             (EXAMPLE, include_str!("custom/glomer.rs")),
         ],
-        needs: &[],
         run: Some("test -w tickets --node-count 3 --time-limit 10 --rate 50"),
     },
     Node {
@@ -137,7 +130,6 @@ const NODES: [Node; 12] = [
         solution: include_str!("nodes/replica.rs"),
         skeleton: include_str!("skeletons/replica.rs"),
         files: &[(EXAMPLE, include_str!("glomer.rs"))],
-        needs: &[],
         run: None,
     },
 ];
@@ -282,7 +274,6 @@ fn filled(manifest: &str, node: &Node, source: &Source, has_alias: bool) -> Stri
         None => (Vec::new(), format!("{runtime}\n{test}")),
     };
     dependencies.push(SERDE.to_owned());
-    dependencies.extend(node.needs.iter().map(|&need| need.to_owned()));
     if has_alias {
         dependencies.push(source.dependency("glomer-workbench", ", optional = true"));
     }

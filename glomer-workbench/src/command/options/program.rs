@@ -13,6 +13,8 @@ use serde::Deserialize;
 
 use crate::drivers::terminal::print_error;
 
+const DEFAULT_PROFILE: &str = "release";
+
 /// Makes Cargo show the progress of a build, although `--quiet` hides everything else.
 const SHOW_PROGRESS: [&str; 4] = [
     "--config",
@@ -166,7 +168,8 @@ impl ProgramOptions {
     fn build(&self, packages: &[String]) -> io::Result<PathBuf> {
         let mut command = cargo();
         command.args(["build", "--quiet"]);
-        command.arg("--profile").arg(self.profile()?);
+        let profile = self.profile()?;
+        command.arg("--profile").arg(&profile);
         command.arg("--message-format=json-render-diagnostics");
         if io::stderr().is_terminal() {
             command.args(SHOW_PROGRESS);
@@ -196,7 +199,8 @@ impl ProgramOptions {
         }
         if !build.wait()?.success() {
             return Err(io::Error::other(format!(
-                "{:?} failed; see its output above",
+                "`cargo build --profile {} {}` failed; see its output above",
+                profile.display(),
                 self.to_args().join(" ")
             )));
         }
@@ -210,20 +214,24 @@ impl ProgramOptions {
         }
 
         // If the workspace or the package is missing, the build says so.
-        let metadata = metadata().ok();
-        let package = metadata.as_ref().and_then(|metadata| {
-            let packages = metadata
-                .packages
-                .iter()
-                .filter(|package| match &self.package {
-                    Some(name) => package.name == *name,
-                    None => package.has_example(self.example.as_deref()),
-                });
-            packages.max_by_key(|package| metadata.is_default(package))
-        });
+        let Ok(metadata) = metadata() else {
+            return Ok(DEFAULT_PROFILE.into());
+        };
+        if metadata.metadata.get("glomer").is_some() {
+            print_error(
+                &"[workspace.metadata.glomer] has no effect; write [package.metadata.glomer] in the node's Cargo.toml",
+            );
+        }
+
+        let has_program = |package: &&Package| match &self.package {
+            Some(name) => package.name == *name,
+            None => package.has_example(self.example.as_deref()),
+        };
+        let packages = metadata.packages.iter().filter(has_program);
+        let package = packages.max_by_key(|package| metadata.is_default(package));
         let settings = package.map(Package::settings).transpose()?;
         let profile = settings.and_then(|settings| settings.profile);
-        Ok(profile.as_deref().unwrap_or("release").into())
+        Ok(profile.as_deref().unwrap_or(DEFAULT_PROFILE).into())
     }
 
     fn choose(&self, mut programs: Vec<PathBuf>) -> io::Result<PathBuf> {
@@ -255,6 +263,8 @@ struct Metadata {
     packages: Vec<Package>,
     /// The packages that `cargo run` chooses from in the current directory.
     workspace_default_members: Vec<String>,
+    /// The tables of all tools.
+    metadata: serde_json::Value,
 }
 
 impl Metadata {
@@ -304,7 +314,7 @@ impl Package {
 
 /// The table `[package.metadata.glomer]` of a manifest.
 #[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, expecting = "a table")]
 struct Settings {
     profile: Option<String>,
 }

@@ -79,7 +79,8 @@ mod tests {
     #[test]
     fn holds_on_three_nodes() {
         test(3)
-            // The guarantee of challenge 6c.
+            // This allows stale reads, so nodes that do not replicate only get a warning.
+            // `glomer challenge 6c` fails them.
             .consistency_models(["read-committed".parse().unwrap()])
             .run::<super::State>()
             .assert_valid();

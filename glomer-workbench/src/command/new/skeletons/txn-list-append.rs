@@ -1,4 +1,6 @@
-//! Transactions over lists, which must be strictly serializable. The test has one node.
+//! Transactions over lists, which must be strictly serializable.
+//!
+//! Begin with the test of one node. Three nodes must also agree on an order of transactions.
 
 // Remove this line once the handlers use their parameters.
 #![allow(unused_variables)]

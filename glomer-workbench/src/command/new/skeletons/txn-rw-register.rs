@@ -1,6 +1,7 @@
 //! Transactions over registers, challenge 6.
 //!
-//! The test has one node, as challenge 6a does. In 6b and 6c, nodes send their writes to each other.
+//! Begin with the test of one node, as in challenge 6a. In 6b and 6c, and in the test of three nodes,
+//! the nodes send their writes to each other.
 
 // Remove this line once the handlers use their parameters.
 #![allow(unused_variables)]
