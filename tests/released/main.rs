@@ -74,6 +74,19 @@ const AT_42C1969F: Release = Release {
     ],
 };
 
+const AT_330496A6: Release = Release {
+    commit: "330496a6",
+    packages: &[
+        "broadcast",
+        "challenges",
+        "examples/latest",
+        "examples/locks",
+        "examples/register",
+        "examples/shards",
+        "examples/tutorial",
+    ],
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -177,6 +190,7 @@ fn for_each_release(args: &[&str]) {
         AT_8BC24369,
         AT_A9FA16F6,
         AT_42C1969F,
+        AT_330496A6,
     ] {
         run_cargo(&release, args);
     }

@@ -118,13 +118,14 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 6] = [
+pub(super) const WHOLE: [&str; 7] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
     "8bc24369/whole",
     "a9fa16f6/whole",
     "42c1969f/whole",
+    "330496a6/whole",
 ];
 
 /// Returns the text between two others.
