@@ -389,7 +389,7 @@ impl Engine {
                 .points
                 .as_ref()
                 .is_some_and(CrashPoints::draws_kinds)
-                && matches!(self.phase, Phase::Main)
+                && matches!(self.phase, Phase::Load)
     }
 
     /// Returns the end of the node's halt, if a kill has waited for this step.

@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use super::loops::Loop;
 
-/// What happened after the main phase and its final reads, where a run's history and figures end.
+/// What happened after the main phase, where a run's history and figures end.
 /// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
 /// may then test failover, and a crash of all nodes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Epilogue {
-    /// When the main phase and its final reads ended, in ns on the history's clock. `None` if the
+    /// When the main phase ended, in ns on the history's clock. `None` if the
     /// run ended there or earlier.
     pub cut: Option<i64>,
     /// The epilogue's entries. Their indices continue those of the run's history.

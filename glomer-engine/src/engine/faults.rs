@@ -44,7 +44,7 @@ impl Engine {
         }
     }
 
-    /// Returns the operations that the nemesis performs in the main phase of a plan, with the times
+    /// Returns the operations that the nemesis performs in the load phase of a plan, with the times
     /// at which they are due.
     pub fn planned_strikes(plan: Plan) -> Vec<(Duration, NemesisOp)> {
         let Engine {
@@ -65,7 +65,7 @@ impl Engine {
     /// Performs an operation of the nemesis.
     pub(super) fn perform_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
         self.land_waiting_kill(now);
-        if matches!(self.phase, Phase::Main) {
+        if matches!(self.phase, Phase::Load) {
             let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if operation.begins {

@@ -101,7 +101,7 @@ enum Phase {
     /// The workload sets up the nodes.
     SettingUp,
     /// Clients and the nemesis perform operations.
-    Main,
+    Load,
     /// The time limit is reached. Operations in flight end.
     Draining,
     /// The nemesis ends all faults.
@@ -176,7 +176,7 @@ struct ThreadClient {
 pub struct Engine {
     plan: Plan,
     phase: Phase,
-    /// Start of the main phase.
+    /// Start of the load phase.
     origin: Option<Duration>,
 
     network: Network<Arc<str>>,
@@ -210,7 +210,7 @@ pub struct Engine {
     reads_after_writes: VecDeque<ReadAfterWrite>,
     /// Faults of the run so far. Its operations are in the history.
     script: Script,
-    /// Number of entries in the history up to the last invocation of the main phase.
+    /// Number of entries in the history up to the last invocation of the load phase.
     main_entries: usize,
     op_seeds: Rng,
     /// Seed of the next operation, if the engine has already tried to start it.
@@ -223,7 +223,7 @@ pub struct Engine {
     /// The completion of the nemesis's operation, while it waits for nodes to start, and the indices
     /// of the periods that it ends.
     nemesis_completion: Option<(Op, Vec<usize>)>,
-    /// Time of the nemesis's last operation in the main phase.
+    /// Time of the nemesis's last operation in the load phase.
     last_nemesis_op: Duration,
     /// Names of the active faults, in the order in which they began.
     faults: Vec<String>,
@@ -439,7 +439,7 @@ impl Engine {
         matches!(self.phase, Phase::Over)
     }
 
-    /// Returns the start of the main phase.
+    /// Returns the start of the load phase.
     pub fn origin(&self) -> Option<Duration> {
         self.origin
     }
@@ -722,7 +722,7 @@ impl Engine {
         }
         let origin = self.origin.unwrap_or_default();
         let phase = match &self.phase {
-            Phase::Main => {
+            Phase::Load => {
                 let end = self.replay_clock.when(self.plan.time_limit);
                 let op = match &self.scheduled {
                     Some(queues) => self.next_scheduled(queues).map(|(at, _)| at),
@@ -759,7 +759,7 @@ impl Engine {
         let (phase, left) = match &self.phase {
             Phase::Starting => ("starting", None),
             Phase::SettingUp => ("setting up", None),
-            Phase::Main => {
+            Phase::Load => {
                 let passed = since(self.origin.unwrap_or(now));
                 ("running", Some(self.plan.time_limit.saturating_sub(passed)))
             }

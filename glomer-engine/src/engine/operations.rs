@@ -23,7 +23,7 @@ const WARNINGS: usize = 5;
 
 impl Engine {
     pub(super) fn invoke(&mut self, now: Duration, thread: usize, op: Invocation) {
-        if matches!(self.phase, Phase::Main) {
+        if matches!(self.phase, Phase::Load) {
             self.main_entries = self.history.0.len() + 1;
         }
         self.threads.begin(thread);
@@ -164,7 +164,7 @@ impl Engine {
                 let Some(operation) = &mut self.invoked[thread] else {
                     return;
                 };
-                if !matches!(self.phase, Phase::Main) {
+                if !matches!(self.phase, Phase::Load) {
                     operation.late_requests += requests.len();
                 }
                 let InvokedOp {

@@ -29,9 +29,9 @@ impl Engine {
             Phase::SettingUp if self.unready.is_empty() => {
                 self.origin = Some(now);
                 self.journal.rebase(nanos(now));
-                Phase::Main
+                Phase::Load
             }
-            Phase::Main => match self.main(now) {
+            Phase::Load => match self.main(now) {
                 Some(progressed) => return progressed,
                 None => Phase::Draining,
             },
@@ -149,13 +149,13 @@ impl Engine {
         None
     }
 
-    /// Returns the duration of the main phase, if it is over. The triggers of a replay may move its end.
+    /// Returns the duration of the load phase, if it is over. The triggers of a replay may move its end.
     pub(super) fn end_of_main_phase(&self, passed: Duration) -> Option<Duration> {
         let end = self.replay_clock.when(self.plan.time_limit);
         end.filter(|end| *end <= passed)
     }
 
-    /// Returns when the nemesis acts next in the main phase, measured from the start of the phase.
+    /// Returns when the nemesis acts next in the load phase, measured from the start of the phase.
     ///
     /// Operations that had to wait for the start of a node get a moment each, because a schedule has
     /// only times to keep their order.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::faults::script::Script;
 
-/// All times are measured from the start of the main phase.
+/// All times are measured from the start of the load phase.
 #[derive(Debug, Default)]
 pub(super) struct ReplayClock {
     /// The remaining triggers, from invocation to acknowledgement, in the times of the schedule.

@@ -10,7 +10,7 @@ use super::problem::ProblemKind;
 use super::{Engine, Phase};
 use crate::workloads::client_task::ClientEvent;
 
-/// The time that an operation gets once the main phase is over: this duration or this number of timeouts,
+/// The time that an operation gets once the load phase is over: this duration or this number of timeouts,
 /// whichever is longer.
 const GRACE: Duration = Duration::from_secs(60);
 const GRACE_TIMEOUTS: u32 = 12;
@@ -35,8 +35,8 @@ impl Engine {
     ///
     /// If the run requires progress, an operation that never ends fails it. So the run first removes each excuse.
     pub(super) fn extend_deadline(&mut self, now: Duration, thread: usize) -> bool {
-        // The probes have their own deadline, and a trigger may keep a replay in its main phase.
-        let has_ended = self.epilogue.cut.is_none() && !matches!(self.phase, Phase::Main);
+        // The probes have their own deadline, and a trigger may keep a replay in its load phase.
+        let has_ended = self.epilogue.cut.is_none() && !matches!(self.phase, Phase::Load);
         if !self.plan.setting.requires_progress || !has_ended {
             return false;
         }
@@ -69,7 +69,7 @@ impl Engine {
 
     /// Lets network faults reach the new client of a process, if the workload's clients retry.
     pub(super) fn expose_client(&mut self, client: Address, thread: usize, process: u64) {
-        if !self.workload.clients_retry() || !matches!(self.phase, Phase::Main) {
+        if !self.workload.clients_retry() || !matches!(self.phase, Phase::Load) {
             return;
         }
         // Unlike the client's name, this one stays when shrinking removes a restart.

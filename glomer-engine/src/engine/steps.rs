@@ -1,7 +1,7 @@
 //! The order of the experiments at the end of a run: the *epilogue*.
 //!
 //! A silent node violates no safety property, and while faults are active it has an excuse. So
-//! after the main phase and its final reads, the engine ends all faults, heals the network, and
+//! after the main phase, the engine ends all faults, heals the network, and
 //! asks the nodes to work, much like the liveness mode of TigerBeetle's simulator:
 //!
 //! 1. Retry the final reads that failed or were incomplete, to tell a late value from a lost one.

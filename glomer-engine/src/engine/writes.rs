@@ -1,4 +1,4 @@
-//! Reacts to the writes of the main phase. An acknowledgement may end a round, and clients may ask the other
+//! Reacts to the writes of the load phase. An acknowledgement may end a round, and clients may ask the other
 //! nodes for what was written.
 
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::workloads::Notation;
 
 /// The read of what a node has acknowledged.
 pub(super) struct ReadAfterWrite {
-    /// The time since the start of the main phase.
+    /// The time since the start of the load phase.
     pub(super) due: Duration,
     /// The node that acknowledged the write.
     node: usize,
@@ -20,12 +20,12 @@ pub(super) struct ReadAfterWrite {
 impl Engine {
     /// Notes that a thread has invoked an operation.
     pub(super) fn begin_write(&mut self, thread: usize, write: &InvokedOp) {
-        if write.op.is_write && matches!(self.phase, Phase::Main) {
+        if write.op.is_write && matches!(self.phase, Phase::Load) {
             self.replay_clock.begin_write(thread, write.invoked.time);
         }
     }
 
-    /// Notes that the operation of a thread has ended at this time since the start of the main phase.
+    /// Notes that the operation of a thread has ended at this time since the start of the load phase.
     pub(super) fn end_write(
         &mut self,
         thread: usize,
@@ -33,7 +33,7 @@ impl Engine {
         end: Duration,
         is_acknowledged: bool,
     ) {
-        if !write.op.is_write || !matches!(self.phase, Phase::Main) {
+        if !write.op.is_write || !matches!(self.phase, Phase::Load) {
             return;
         }
         let times = write.invoked.time..end;

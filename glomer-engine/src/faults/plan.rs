@@ -30,7 +30,7 @@ pub struct Plan {
     pub seed: u64,
     /// Mean time between two operations; `None` for a run with final operations only.
     pub interval: Option<Duration>,
-    /// Duration of the main phase.
+    /// Duration of the load phase.
     pub time_limit: Duration,
     /// Latency of messages between nodes.
     pub latency: Latency,

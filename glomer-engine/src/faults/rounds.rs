@@ -82,7 +82,7 @@ pub struct RoundCounts {
     pub with_write: u64,
 }
 
-/// The rounds of a run. Times are measured from the start of the main phase.
+/// The rounds of a run. Times are measured from the start of the load phase.
 pub(super) struct Rounds {
     cuts: Vec<Arc<dyn Fault>>,
     kills: Vec<Arc<dyn Fault>>,

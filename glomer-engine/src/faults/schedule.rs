@@ -32,36 +32,7 @@
 //! follows from the seed. The schedule does not contain the final phase, which follows from the
 //! workload. The file of a smallest run also has `"shrunk": true`.
 //!
-//! Version 2 of the format also has changes to single messages. They are faults without effects:
-//! `{"fault":"message","value":"\"drop:n1:n4:3\"","begin":0.0,"effects":[]}`. See
-//! [`MessageChange`](super::MessageChange).
-//!
-//! Version 3 also has the [options](glomer_runtime::Context::choose) of nodes, unless they have their
-//! first values: `{"fault":"choice","value":"[\"pre_vote\" \"true\"]","begin":0.0,"effects":[]}`. It
-//! also has the faults `hold` and `late-copy`. The effect `partition` of the first holds messages, and
-//! the effect `duplicate` of the second delays the copies.
-//!
-//! Version 4 is that of a run with [`Delivery::InTurn`](glomer_runtime::sim::Delivery::InTurn). In its
-//! replay, a node handles messages with a latency in the order of their arrival. In the replay of an earlier
-//! version, the turn latency reorders the messages of different senders, as it did in the recorded run.
-//!
-//! Version 5 also has the kill of all nodes that follows the probes, whose `begin` has no meaning:
-//! `{"fault":"power-loss","value":":after-probes","begin":0.0,"effects":[]}`. The key `keeps-order` says
-//! whether messages are ordered as in version 4.
-//!
-//! Version 6 also has *triggers*, which are the writes that ended rounds:
-//! `{"fault":"trigger","value":":acknowledged-write","begin":2.31,"end":2.36,"effects":[]}`. If a replay
-//! acknowledges a write that began between these times earlier or later than `end`, the rest of the schedule
-//! moves with it. Version 6 also has the fault `time-jump`. With the value `:wall-clock`, its effect `leap` sets
-//! the offset of a wall clock, which may be negative.
-//!
-//! Version 7 also has kills inside a turn, and the fault `power-loss`. Their value is
-//! `#glomer/crash {:target :one, :after-steps 3, :drops-unsynced? true}`, or a part of that. The entry of version 5
-//! may have the value `[:after-probes :kill]` or `[:after-probes :power-loss]`, and then ends the nodes at the
-//! acknowledgement of the last write, and not after its turn.
-//!
-//! In version 8, that map may also have the kind of step for which the kill waits, as in
-//! `:from-step [:rename "snapshot"]`, and a second crash during the restart, as in `:in-restart 2`.
+//! `docs/formats.md` in the repository lists the versions of the format, and the entries that each added.
 
 pub(crate) mod check;
 pub(crate) mod codec;
@@ -89,7 +60,7 @@ pub struct Schedule {
     pub nodes: Vec<String>,
     /// Number of threads that perform operations.
     pub concurrency: usize,
-    /// Duration of the main phase.
+    /// Duration of the load phase.
     #[serde(with = "seconds")]
     pub time_limit: Duration,
     /// Arguments of the command that created the schedule, if one did.

@@ -30,7 +30,7 @@ pub struct Script {
     pub seed: u64,
     /// The nodes, and the threads that use them.
     pub cast: Cast,
-    /// Duration of the main phase.
+    /// Duration of the load phase.
     pub time_limit: Duration,
     /// Whether the turn latency keeps the order of all messages to a node, if they have a latency.
     pub keeps_order: bool,

@@ -214,7 +214,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     ///
     /// The run drops the future when a request exceeds the [`timeout`](Workload::timeout). It also drops an
     /// operation that does not end, such as one that retries for ever. That happens 60 s or twelve timeouts,
-    /// whichever is longer, after the end of the main phase, or after the operation's start if that is later.
+    /// whichever is longer, after the time limit, or after the operation's start if that is later.
     /// The outcome is then unknown, and the run gets a caveat. An operation that has had 100,000 replies,
     /// timeouts and sleeps only waits for that moment.
     ///
@@ -288,7 +288,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     ///
     /// If clients retry, their requests and replies have the latency of the nodes' messages, and network
     /// faults lose, copy and delay them. In a partition, a client is on the side of one node: for half of
-    /// the clients their own, otherwise a random one. The faults end with the main phase, so that the last
+    /// the clients their own, otherwise a random one. The faults end at the time limit, so that the last
     /// operations can finish. Probes have fault-free links.
     ///
     /// To retry, [`perform`](Workload::perform) uses [`Call::timeout`], [`Client::sleep`] and [`Client::id`].
@@ -429,7 +429,7 @@ pub struct Setting {
     pub requires_progress: bool,
     /// Whether the other nodes must also pass their probes while each node in turn is cut off.
     pub requires_failover: bool,
-    /// What the run asks the nodes after the main phase and its final reads.
+    /// What the run asks the nodes after the main phase.
     #[doc(hidden)]
     pub asks: Asks,
     /// Whether the run accepts any history, because only what the nodes report matters.

@@ -7,7 +7,7 @@ pub(super) use self::counters::CounterReads;
 pub(super) use self::sets::SetReads;
 use glomer_checkers_core::history::typed::Operation;
 
-/// What a run asks the nodes after the main phase and its final reads.
+/// What a run asks the nodes after the main phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Asks {
     /// The run has no epilogue.

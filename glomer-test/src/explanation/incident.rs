@@ -180,7 +180,7 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
         &[]
     };
     let to_node = |event: &&NetEvent| {
-        // The messages that set up a node may end just as the main phase begins.
+        // The messages that set up a node may end just as the load phase begins.
         let is_relevant = event.time > 0 || event.time == 0 && incident.time == 0;
         is_relevant && event.kind != EventKind::Send && *event.dest == incident.node
     };

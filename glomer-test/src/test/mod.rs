@@ -192,7 +192,7 @@ impl Test {
         self
     }
 
-    /// Sets the duration of the main phase. Operations in flight may end after it. Default: 60 s.
+    /// Sets how long clients start operations. Those in flight may end later. Default: 60 s.
     pub fn time_limit(mut self, time_limit: Duration) -> Test {
         self.case.time_limit = Some(time_limit);
         self

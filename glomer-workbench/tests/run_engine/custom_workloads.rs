@@ -520,7 +520,7 @@ impl Workload for Whole {
     }
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Go> {
-        // Two final operations, if `completed` received the outcomes of the main phase.
+        // Two final operations, if `completed` received the outcomes of the load phase.
         if cx.done < 2 && self.ended > 0 {
             FinalStep::Invoke(Go)
         } else {

@@ -24,7 +24,7 @@ use glomer_workbench::internal::engine::{Action, Engine};
 use glomer_workbench::workloads::{Asks, Broadcast, Echo, Kafka, LinKv, TxnListAppend, Workload};
 use serde_json::{Value, json};
 
-/// Returns a plan that ends with the main phase.
+/// Returns a plan that ends with the load phase.
 fn plan(workload: impl Workload, nodes: usize) -> Plan {
     let mut plan = plan_of(&AnyWorkload::new(workload), nodes);
     plan.setting.asks = Asks::Nothing;

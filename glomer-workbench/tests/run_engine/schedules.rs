@@ -226,7 +226,7 @@ fn slow_ends_in_a_replay_with_another_latency() {
         schedule.faults.truncate(1);
         plan.latency = replayed;
 
-        // Without an end, the end of the main phase heals the fault.
+        // Without an end, the end of the load phase heals the fault.
         for end in [Some(ms(100)), None] {
             schedule.faults[0].end = end;
             let plan = Arc::new(schedule.clone()).plan(&plan).unwrap();

@@ -248,7 +248,7 @@ impl PlannedFault {
         }
     }
 
-    /// Returns whether this entry is a fault of the main phase, as opposed to an option of the nodes, a
+    /// Returns whether this entry is a fault of the load phase, as opposed to an option of the nodes, a
     /// change to a message, a trigger or the crash after the probes.
     pub fn is_fault(&self) -> bool {
         !matches!(

@@ -47,7 +47,7 @@ fn init(_: &Store, cx: &Context) {
     cx.after(ms(5_500), Forget {});
 }
 
-/// Loses the lowest or the highest key, half a second after the main phase.
+/// Loses the lowest or the highest key, half a second after the time limit.
 #[handler("forget")]
 fn forget(store: &mut Store, cx: &Context) {
     match cx.choose("forgets", ["nothing", "first", "last"]) {
