@@ -47,7 +47,11 @@ fn with_table(page: &str, table: &str) -> Result<String, &'static str> {
 
 fn table(costs: &[Cost]) -> Result<String, std::fmt::Error> {
     let mut table = format!("{HEADER}\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n");
-    for cost in costs {
+    // The plot has the other combinations.
+    for cost in costs
+        .iter()
+        .filter(|cost| cost.nodes == 25 || cost.rate == 50.0)
+    {
         writeln!(table, "{}", cost.row())?;
     }
     Ok(table)

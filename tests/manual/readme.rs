@@ -13,7 +13,6 @@ use serde_json::Value;
 #[allow(dead_code)]
 mod how_to {
     use glomer_tests::flood::{Flood as Node, Flood as State};
-    use glomer_workbench::{Test, workloads};
 
     include!("snippets/replay.rs");
     include!("snippets/shard.rs");

@@ -4,7 +4,7 @@
 //! This command regenerates the page of options, and the failure in the README:
 //! `GLOMER_WRITE_DOCS=1 cargo test-all --test manual`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -65,6 +65,9 @@ fn options() -> String {
     let grammar = grammar(&Workloads::default());
     let mut commands: Vec<_> = grammar.get_subcommands().collect();
     commands.sort_by_key(|command| command.get_display_order());
+    // Later commands do not repeat the description of an option or a value.
+    let mut rows = BTreeMap::new();
+    let mut described = BTreeSet::new();
     for command in commands {
         if command.is_hide_set() || command.get_name() == "help" {
             continue;
@@ -113,14 +116,20 @@ fn options() -> String {
             let help = help.map(ToString::to_string).unwrap_or_default();
             // The first paragraph is a line without a period.
             let mut meaning = cell(&help.replacen("\n\n", ". ", 1).replace(".. ", ". "));
+            let first = *rows
+                .entry((name.clone(), help))
+                .or_insert(command.get_name());
+            if first != command.get_name() {
+                meaning = format!("As for `{first}`");
+            }
             let possible = argument.get_possible_values();
             let possible = possible.iter().filter(|value| !value.is_hide_set());
             let possible: Vec<String> = possible
                 .map(|value| match value.get_help() {
-                    Some(help) => {
+                    Some(help) if described.insert(help.to_string()) => {
                         format!("<br>`{}`: {}.", value.get_name(), cell(&help.to_string()))
                     }
-                    None => format!(" `{}`,", value.get_name()),
+                    _ => format!(" `{}`,", value.get_name()),
                 })
                 .collect();
             if takes_values && !possible.is_empty() {

@@ -1,4 +1,4 @@
-//! All ways to run a test give the verdicts of the table in the reference.
+//! All ways to run a test give the verdicts of the table in `verdicts.md`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -15,7 +15,7 @@ use glomer_workbench::faults::{Partition, Pause};
 use glomer_workbench::internal::outcome::case::Case;
 use glomer_workbench::{Test, Tests, workloads};
 
-const REFERENCE: &str = include_str!("../../docs/reference/verdicts.md");
+const REFERENCE: &str = include_str!("verdicts.md");
 const NODE: &str = env!("CARGO_BIN_EXE_scenario");
 const FORGETFUL: &str = env!("CARGO_BIN_EXE_forgetful");
 
