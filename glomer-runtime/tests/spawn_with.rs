@@ -22,6 +22,7 @@ impl Sum {
 
     #[handler("double_twice")]
     async fn double_twice(this: &Shared<Self>, cx: &Context) {
+        #![allow(unused_variables)]
         for _ in 0..2 {
             cx.spawn_with(this, async |this, _| this.with(|sum| sum.0 *= 2));
         }

@@ -185,7 +185,9 @@ impl Items {
                 }
             }
         }
-        if let Some(body) = task_state::annotate(&function.sig, &function.body) {
+        // `function.body` also has the inner attributes, which a `Block` cannot parse.
+        let block = &method.block;
+        if let Some(body) = task_state::annotate(&function.sig, &syn::parse_quote!(#block)) {
             method.block = syn::parse_quote!(#body);
         }
         method.attrs = function.attrs;
