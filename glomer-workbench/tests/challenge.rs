@@ -174,10 +174,7 @@ fn an_invalid_challenge_is_explained() {
     let runs = "1 of 2 runs passed; the last one failed";
     assert!(printed.contains(runs), "{printed}");
     assert!(printed.contains(" is lost"), "{printed}");
-    let (_, smallest) = printed
-        .split_once("The smallest run that fails in the same way:\n")
-        .expect(&printed);
-    assert!(smallest.contains(" → 1 operation, 0 faults ("), "{printed}");
+    assert!(printed.contains(" → 1 operation, 0 faults\n"), "{printed}");
     let printed = printed + &stderr(&ran);
     assert_eq!(printed.matches("Why: ").count(), 1, "{printed}");
     let printed = stdout(&ran);

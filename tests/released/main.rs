@@ -91,8 +91,11 @@ const AT_330496A6: Release = Release {
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
 
-/// A test that compares an explanation word for word, and does not run: the words may improve.
-const WORDS: &str = "the_test_finds_a_node_that_trusts_its_clock";
+/// Tests that compare an explanation word for word, and do not run: the words may improve.
+const WORDS: [&str; 2] = [
+    "the_test_finds_a_node_that_trusts_its_clock",
+    "a_failure_does_not_list_each_retry",
+];
 
 /// A test that expects a path from the root of its workspace. Here, that path begins with the commit,
 /// because Cargo would confuse packages with equal paths in the shared build folder. The test is patched, since
@@ -168,15 +171,9 @@ fn released_programs_build() {
 
 #[test]
 fn released_programs_work() {
-    for_each_release(&[
-        "test",
-        "--offline",
-        "--quiet",
-        "--no-fail-fast",
-        "--",
-        "--skip",
-        WORDS,
-    ]);
+    let mut args = vec!["test", "--offline", "--quiet", "--no-fail-fast", "--"];
+    args.extend(WORDS.into_iter().flat_map(|test| ["--skip", test]));
+    for_each_release(&args);
 }
 
 fn for_each_release(args: &[&str]) {
