@@ -57,6 +57,12 @@ async fn add_left(sums: &Shared<Sums>, _: &Context) {
     sums.with(|sums| sums.left.0 += 1);
 }
 
+#[handler("add_twice")]
+fn add_twice(sums: &mut Sums, cx: &Context) {
+    cx.spawn_with::<Sums>(&sums, add_left);
+    cx.spawn_with::<Sums>(&&*sums, add_left);
+}
+
 #[handler("add_to_each")]
 async fn add_to_each(state: &Shared<Sums>, cx: &Context) {
     cx.spawn_with(state, async |sums, _| sums.with(|sums| sums.left.0 += 10));
@@ -91,6 +97,13 @@ fn the_task_of_a_part_gets_that_part_and_its_context() {
     cluster.call("n0", AddRight {}).unwrap();
     cluster.run_for(secs(2));
     assert_eq!(cluster.call("n0", Both {}), Ok((1, 5, Some(5))));
+}
+
+#[test]
+fn a_named_state_type_accepts_a_borrowed_reference() {
+    let mut cluster = Cluster::<Sums>::new(1).start();
+    cluster.call("n0", AddTwice {}).unwrap();
+    assert_eq!(cluster.call("n0", Both {}), Ok((2, 0, None)));
 }
 
 #[test]

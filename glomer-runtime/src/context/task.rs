@@ -129,6 +129,22 @@ impl<S: 'static> StateOrShared<S> for S {
     }
 }
 
+// `spawn_with::<State>(&state, …)` may borrow a reference. The same `impl` for `Box<S>` would make
+// `S` ambiguous for a state that is itself a `Box`.
+#[diagnostic::do_not_recommend]
+impl<S: 'static> StateOrShared<S> for &S {
+    fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
+        S::task_arguments(self, cx)
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<S: 'static> StateOrShared<S> for &mut S {
+    fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
+        S::task_arguments(self, cx)
+    }
+}
+
 impl<S: 'static> StateOrShared<S> for Shared<S> {
     fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
         let state = self.clone();
