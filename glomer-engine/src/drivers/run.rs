@@ -161,12 +161,12 @@ impl Run {
         let mut warnings = engine.warnings().to_vec();
         let caught = node_errors.caught_panics.iter();
         warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));
-        let (mut script, main_entries) = engine.take_script();
+        let (mut script, load_entries) = engine.take_script();
         let lacks_final_phase = engine.lacks_final_phase();
         let epilogue = engine.take_epilogue();
         let (history, journal, problem) = engine.finish();
         // By now, the checker has released its copy of the operations.
-        script.add_invoked(&history.0[..main_entries]);
+        script.add_invoked(&history.0[..load_entries]);
         Run {
             history,
             epilogue,

@@ -211,7 +211,7 @@ pub struct Engine {
     /// Faults of the run so far. Its operations are in the history.
     script: Script,
     /// Number of entries in the history up to the last invocation of the load phase.
-    main_entries: usize,
+    load_entries: usize,
     op_seeds: Rng,
     /// Seed of the next operation, if the engine has already tried to start it.
     op_seed: Option<u64>,
@@ -345,7 +345,7 @@ impl Engine {
             scheduled_crash: followed.and_then(|script| script.final_crash),
             reads_after_writes: VecDeque::new(),
             script,
-            main_entries: 0,
+            load_entries: 0,
             op_seeds,
             op_seed: None,
             final_rng,
@@ -452,14 +452,14 @@ impl Engine {
     /// Returns the operations and faults of the run so far.
     pub fn schedule(&self) -> Schedule {
         let mut script = self.script.clone();
-        script.add_invoked(&self.history.0[..self.main_entries]);
+        script.add_invoked(&self.history.0[..self.load_entries]);
         script.into()
     }
 
     /// Takes the script of a run that is over. It lacks its operations, which are among the first
     /// entries of the history. Also returns the number of these entries.
     pub(crate) fn take_script(&mut self) -> (Script, usize) {
-        (std::mem::take(&mut self.script), self.main_entries)
+        (std::mem::take(&mut self.script), self.load_entries)
     }
 
     /// Returns the plan of the run.

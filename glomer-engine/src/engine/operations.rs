@@ -24,7 +24,7 @@ const WARNINGS: usize = 5;
 impl Engine {
     pub(super) fn invoke(&mut self, now: Duration, thread: usize, op: Invocation) {
         if matches!(self.phase, Phase::Load) {
-            self.main_entries = self.history.0.len() + 1;
+            self.load_entries = self.history.0.len() + 1;
         }
         self.threads.begin(thread);
         let process = self.threads.process(thread);
