@@ -77,8 +77,12 @@ fn slow_the_default_limit_lets_a_small_node_shrink_to_the_end() {
         .rate(10.0)
         .time_limit(secs(20));
     let tests = test.nemesis(faults::network()).run::<Node>();
-    assert!(tests.smallest().unwrap().is_smallest);
-    Failure::new(tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
+    let smallest = tests.smallest().unwrap();
+    assert!(smallest.is_smallest);
+    assert_eq!(smallest.schedule.operations.len(), 1);
+    // Each of the three tries on each of two hops may need its own fault, since shrinking never lengthens one.
+    assert!(smallest.schedule.faults.len() <= 6, "{smallest}");
+    Failure::within(75, tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
 }
 
 #[test]

@@ -27,8 +27,13 @@ struct Failure(String);
 impl Failure {
     #[track_caller]
     fn new(tests: Tests) -> Failure {
-        let text: String = panic_of(|| tests.assert_valid());
-        assert!(text.lines().count() <= 60, "the output is too long");
+        Failure::within(60, tests)
+    }
+
+    #[track_caller]
+    fn within(lines: usize, tests: Tests) -> Failure {
+        let text = panic_of(|| tests.assert_valid());
+        assert!(text.lines().count() <= lines, "the output is too long");
         Failure(text)
     }
 
