@@ -55,7 +55,8 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
         .get("nemesis")
         .into_iter()
         .flat_map(|names| names.split(','));
-    if nemesis.any(|name| faults::set_or_fault(name).is_err()) {
+    // Under `power-loss`, the command traces the node, and crashes it at system calls that a `Test` does not have.
+    if nemesis.any(|name| name == "power-loss" || faults::set_or_fault(name).is_err()) {
         return;
     }
     case.way = Way::Search;
