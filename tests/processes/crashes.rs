@@ -83,7 +83,8 @@ fn assert_found(fault: &str, wrong: &str, fixed: &str, why: &str) {
 }
 
 #[test]
-fn a_search_finds_a_node_that_replies_before_it_writes() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_search_finds_a_node_that_replies_before_it_writes() {
     assert_found("kill", "replies-first", "appends", "killed right after");
 }
 

@@ -414,7 +414,8 @@ fn challenge() -> Test {
 }
 
 #[test]
-fn kafka_shows_each_mistake() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_kafka_shows_each_mistake() {
     assert_found(&challenge(), Logs::new, MISTAKES);
 }
 
