@@ -103,17 +103,23 @@ impl Finding {
         Finding { search, ..self }
     }
 
-    /// Returns the first seed that fails, and panics if its failure is another one.
-    pub(crate) fn first_seed(&self, seeds: Range<u64>) -> Option<u64> {
-        let tests = (self.run)(self.search.clone().seeds(seeds).shrink(Duration::ZERO));
-        let failed = tests.refused()?;
-        let reason = failed.reasons().next().map(ToString::to_string);
-        assert!(
-            reason.is_some_and(|reason| reason.contains(self.symptom)),
-            "seed {} has another failure: {failed}",
-            failed.seed
-        );
-        Some(failed.seed)
+    /// Returns the first seed with this failure. One cause may have other symptoms, so a seed may fail differently
+    /// if its control passes.
+    pub(crate) fn first_seed(&self, mut seeds: Range<u64>) -> Option<u64> {
+        let search = self.search.clone().shrink(Duration::ZERO);
+        while !seeds.is_empty() {
+            let tests = (self.run)(search.clone().seeds(seeds.clone()));
+            let failed = tests.refused()?;
+            let reason = failed.reasons().next().map(ToString::to_string);
+            if reason.is_some_and(|reason| reason.contains(self.symptom)) {
+                return Some(failed.seed);
+            }
+
+            println!("seed {} has another failure: {failed}", failed.seed);
+            (self.control)(search.clone().seeds([failed.seed])).assert_valid();
+            seeds.start = failed.seed + 1;
+        }
+        None
     }
 
     /// Checks that the search finds the failure, and that the control passes with the same seeds.
