@@ -422,7 +422,8 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
                 "import json\n",
                 "import json\nimport os\nchild = os.fork() or os._exit(0)\n",
             ),
-            ("flood = ", "print(child, file=sys.stderr)\nflood = "),
+            // The comparison of logs ignores the number itself.
+            ("flood = ", "print(child << 24, file=sys.stderr)\nflood = "),
             (
                 "            learn([body[\"message\"]])",
                 "            child % 8 and body['message'] % 3 == 0 or learn([body['message']])",
