@@ -15,7 +15,7 @@ use crate::sandbox::Sandbox;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
 use crate::{SEARCH, law, nats, replicas, symmetry};
 
-/// The seeds of `.ci/run`, which take about 3 minutes on two cores.
+/// The seeds of `.ci/run`, which take about 4 minutes on two cores.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
 
 /// The seeds that a search runs.

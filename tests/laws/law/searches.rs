@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use glomer_workbench::faults;
+use glomer_workbench::faults::{self, Faults};
 
 use super::Trial;
 use super::agreement::content;
@@ -55,8 +55,9 @@ fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
         .get("nemesis")
         .into_iter()
         .flat_map(|names| names.split(','));
-    // Under `power-loss`, the command traces the node, and crashes it at system calls that a `Test` does not have.
-    if nemesis.any(|name| name == "power-loss" || faults::set_or_fault(name).is_err()) {
+    // The tracer crashes a node at system calls that a `Test` does not have.
+    let is_untraced = |set: Faults| !set.iter().any(|fault| fault.needs_tracer());
+    if !nemesis.all(|name| faults::set_or_fault(name).is_ok_and(is_untraced)) {
         return;
     }
     case.way = Way::Search;
