@@ -103,28 +103,36 @@ impl Finding {
         Finding { search, ..self }
     }
 
+    /// Returns the first seed that fails, and whether it has this finding's symptom.
+    fn first_failure(&self, seeds: Range<u64>) -> Option<(u64, bool)> {
+        let tests = (self.run)(self.search.clone().seeds(seeds).shrink(Duration::ZERO));
+        let failed = tests.refused()?;
+        let reason = failed.reasons().next().map(ToString::to_string);
+        let has_symptom = reason.is_some_and(|reason| reason.contains(self.symptom));
+        if !has_symptom {
+            println!("seed {} has another failure: {failed}", failed.seed);
+        }
+        Some((failed.seed, has_symptom))
+    }
+
     /// Returns the first seed with this failure. One cause may have other symptoms, so a seed may fail differently
     /// if its control passes.
     pub(crate) fn first_seed(&self, mut seeds: Range<u64>) -> Option<u64> {
-        let search = self.search.clone().shrink(Duration::ZERO);
         while !seeds.is_empty() {
-            let tests = (self.run)(search.clone().seeds(seeds.clone()));
-            let failed = tests.refused()?;
-            let reason = failed.reasons().next().map(ToString::to_string);
-            if reason.is_some_and(|reason| reason.contains(self.symptom)) {
-                return Some(failed.seed);
+            let (seed, has_symptom) = self.first_failure(seeds.clone())?;
+            if has_symptom {
+                return Some(seed);
             }
-
-            println!("seed {} has another failure: {failed}", failed.seed);
-            (self.control)(search.clone().seeds([failed.seed])).assert_valid();
-            seeds.start = failed.seed + 1;
+            (self.control)(self.search.clone().seeds([seed])).assert_valid();
+            seeds.start = seed + 1;
         }
         None
     }
 
     /// Checks that the search finds the failure, and that the control passes with the same seeds.
     fn confirm(self) {
-        let seed = self.first_seed(0..MAX_RUNS).expect("no run failed");
+        let (seed, has_symptom) = self.first_failure(0..MAX_RUNS).expect("no run failed");
+        assert!(has_symptom, "seed {seed} lacks {:?}", self.symptom);
         println!("seed {seed} fails");
         (self.control)(self.search.seeds(0..CONTROL_RUNS.max(seed + 1))).assert_valid();
     }
