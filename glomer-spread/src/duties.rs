@@ -193,6 +193,7 @@ where
             let source = gap.source;
             let asked = gap.asked;
             gap.asked += 1;
+            let source = self.useful_source(index, source);
             let timeout = self.timeout(source);
             let wait = (timeout * (1 << asked)).min(PROBE).max(timeout);
             if let Some(gap) = self.holdings.gap_mut(index) {
@@ -202,6 +203,18 @@ where
             let want = fact(stream.id, stream.len());
             self.draft(source).want.push(want);
         }
+    }
+
+    /// Returns whom to ask for more of a stream. That is `source` until it has sent all that it has,
+    /// and then the reachable node that has the most.
+    fn useful_source(&self, index: usize, source: u32) -> u32 {
+        let len = self.holdings.streams()[index].len();
+        self.peers
+            .iter()
+            .filter(|(_, peer)| peer.has(index) > len)
+            .filter(|(rank, _)| **rank == source || !self.out_of_reach.contains(rank))
+            .max_by_key(|(rank, peer)| (**rank == source, peer.has(index)))
+            .map_or(source, |(rank, _)| *rank)
     }
 
     // Report to the parent.

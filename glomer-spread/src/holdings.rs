@@ -31,7 +31,7 @@ pub(super) struct Stream<T> {
 pub(super) struct Gap {
     /// The known length of the stream.
     pub(super) goal: u64,
-    /// A node with that length.
+    /// The node to ask first. It may have only some of the part.
     pub(super) source: u32,
     pub(super) ask_at: Duration,
     /// The number of requests since the last new part.

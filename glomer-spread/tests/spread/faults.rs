@@ -8,6 +8,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{Cluster, Delivery, EntryKind, Latency, check, ms, secs};
 use glomer_spread_support::{Load, Read, State};
+use serde_json::{Value, json};
 
 /// A cluster with its load and its faults.
 struct FaultyCluster {
@@ -346,6 +347,45 @@ fn inject(cluster: &mut Cluster<State>, part: &str) {
     let body = format!(r#"{{"type":"spread","run":7,"parts":[{part}]}}"#);
     let line = format!(r#"{{"src":"n1","dest":"n2","body":{body}}}"#);
     cluster.inject("n2", line);
+}
+
+/// Runs until a node requests a missing part, and returns whom it asks.
+fn next_asked(cluster: &mut Cluster<State>) -> Value {
+    let seen = cluster.journal().entries().count();
+    for _ in 0..1_000 {
+        cluster.run_for(ms(10));
+        for entry in cluster.journal().entries().skip(seen) {
+            if let EntryKind::Sent { line, .. } = &entry.what
+                && let Ok(message) = serde_json::from_str::<Value>(line)
+                && message["body"]["want"].is_array()
+            {
+                return message["dest"].clone();
+            }
+        }
+    }
+    panic!("no node requests a part");
+}
+
+#[test]
+fn a_node_asks_for_the_rest_of_a_gap_where_it_exists() {
+    // The test plays `n0`, which has three values of a stream, and `n1`, which has the first.
+    let mut cluster = Cluster::<State>::new(3).record_all().start();
+    cluster.crash("n0");
+    cluster.crash("n1");
+    let report = |node: &str, len: u64| {
+        let body = json!({"type": "spread", "run": 7, "have": [[1, 222, len]]});
+        json!({"src": node, "dest": "n2", "body": body}).to_string()
+    };
+
+    cluster.inject("n2", report("n0", 3));
+    assert_eq!(next_asked(&mut cluster), "n0");
+    assert_eq!(next_asked(&mut cluster), "n0");
+    cluster.inject("n2", report("n1", 1));
+    assert_eq!(next_asked(&mut cluster), "n1");
+
+    inject(&mut cluster, r#"{"of":[1,222],"at":0,"values":[42]}"#);
+    cluster.inject("n2", report("n0", 3));
+    assert_eq!(next_asked(&mut cluster), "n0");
 }
 
 #[test]
