@@ -119,6 +119,27 @@ fn a_trail_names_the_handler_that_removed_the_value() {
 }
 
 #[test]
+fn a_reply_is_not_confused_with_those_of_the_operations_around_it() {
+    // The client begins each operation at the moment at which the one before it ends.
+    let operations = [
+        op(0, 0.5, "write", "[1 1]"),
+        op(0, 0.5, "write", "[0 1]"),
+        op(0, 0.5, "read", "[1 nil]"),
+        op(1, 4.0, "read", "[0 nil]"),
+    ];
+    for turn_latency in [ms(0), ms(2)] {
+        let test = Test::new(workloads::LinKv::default()).turn_latency(turn_latency);
+        let trail = trail(&failure(
+            scheduled(test, "lin-kv", &operations, &[]),
+            "trims",
+        ));
+        assert_eq!(rows(&trail), TRIMMED, "{turn_latency:?}");
+        let holders = &trail["rows"][2]["event"]["in_memory"];
+        assert_eq!(*holders, json!(["n0", "n1", "n2"]));
+    }
+}
+
+#[test]
 fn a_process_has_the_trail_of_a_test_even_with_a_large_state() {
     for habits in ["trims", "trims,large"] {
         let failure = failure(write_and_read(&[]), habits);

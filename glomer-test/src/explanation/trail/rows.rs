@@ -254,13 +254,7 @@ impl<'a> Reader<'a> {
             event.kind == EventKind::Send && is_client(&event.dest) && ids.contains(&event.id)
         })?;
 
-        // The reply may have waited for the disk since its step.
-        let since = self.position_at(operation.begun.time - 1);
-        let step = (since + 1..=self.position_at(sent.time)).find(|position| {
-            let Sighting { node, seen, .. } = &self.sightings[position - 1];
-            self.replay.schedule.nodes[*node] == *sent.src
-                && matches!(seen, Seen::Step(step) if step.clients.iter().any(|client| *client == *sent.dest))
-        });
+        let step = self.step_of_reply(&sent, operation.begun.time);
         let position = step.unwrap_or(self.position_at(sent.time));
 
         let CitedWrite {
@@ -291,6 +285,34 @@ impl<'a> Reader<'a> {
             }
         };
         Some(self.draft(step, &sent.src, sent.time, event))
+    }
+
+    /// Returns the position of the step that sent a reply, which may then have waited for the disk.
+    ///
+    /// A step names only the client, which may also get the replies to its previous and its next operation in this
+    /// time. So count that client's replies backwards, from the last one of the same moment.
+    fn step_of_reply(&self, sent: &NetEvent, since: i64) -> Option<usize> {
+        let later_replies = self
+            .replay
+            .journal
+            .since(sent.time)
+            .take_while(|event| event.time == sent.time)
+            .filter(|event| event.kind == EventKind::Send)
+            .skip_while(|event| event.id != sent.id)
+            .skip(1)
+            .filter(|event| event.src == sent.src && event.dest == sent.dest)
+            .count();
+        let positions = self.position_at(since - 1) + 1..=self.position_at(sent.time);
+        let replies = positions.flat_map(|position| {
+            let Sighting { node, seen, .. } = &self.sightings[position - 1];
+            let clients: &[String] = match seen {
+                Seen::Step(step) if self.replay.schedule.nodes[*node] == *sent.src => &step.clients,
+                _ => &[],
+            };
+            let to_client = clients.iter().filter(|client| **client == *sent.dest);
+            to_client.map(move |_| position)
+        });
+        replies.rev().nth(later_replies)
     }
 
     /// Returns the nodes that held the value in some way, or `None` if no node was ever seen to.
