@@ -84,6 +84,32 @@ fn the_printed_line_replays_a_run_of_the_command() {
     assert_eq!(format!("{}.", reason.headline()), why);
 }
 
+#[test]
+fn neighbours_without_the_recorded_run_get_a_warning() {
+    let sandbox = Sandbox::new();
+    let node = Path::new(env!("CARGO_BIN_EXE_flood"));
+    sandbox.test(node, "--time-limit 1 --seed 7");
+    let folder = sandbox.0.path();
+    fs::copy(
+        folder.join("store/latest/schedule.json"),
+        folder.join("kept.json"),
+    )
+    .unwrap();
+
+    for (seed, warns) in [
+        ("", false),
+        ("--seed 5", true),
+        ("--seed 6", false),
+        ("--seed 8", true),
+    ] {
+        let options = format!("--schedule kept.json --runs 2 {seed}");
+        let output = sandbox.command(node, options.trim()).output().unwrap();
+        let text = String::from_utf8(output.stderr).unwrap();
+        assert!(text.contains("2 runs"), "{text}");
+        assert_eq!(text.contains("omit the seed 7"), warns, "{options}: {text}");
+    }
+}
+
 fn regression(file: &Path) -> glomer_workbench::Tests {
     let test = Test::new(workloads::Broadcast::default()).regression(file);
     test.shrink(Duration::ZERO).run::<Flood>()

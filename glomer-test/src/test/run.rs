@@ -147,13 +147,16 @@ impl Test {
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
             warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls));
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
-                (_, Some(seeds)) => ("`seeds`", seeds.contains(&schedule.seed)),
-                (chosen, None) => (
+                (None, Some(seeds)) => (
+                    "`seeds`",
+                    case.rules.tries_neighbours || seeds.contains(&schedule.seed),
+                ),
+                (chosen, _) => (
                     "GLOMER_SEED",
                     chosen.is_none_or(|seed| seed == schedule.seed),
                 ),
             };
-            if !has_seed && !case.rules.tries_neighbours {
+            if !has_seed {
                 let seed = schedule.seed;
                 warnings.push(format!("{source} replaces the seed {seed} of the schedule, so its failure may not recur"));
             }

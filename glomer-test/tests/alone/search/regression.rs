@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::Command;
 use std::time::Duration;
 
 use glomer_runtime::prelude::*;
@@ -97,6 +98,30 @@ fn the_recorded_run_comes_first_and_has_the_settings_of_its_file() {
     assert_eq!(refused.run.schedule.time_limit, ms(1_200));
     assert_eq!(refused.plan.latency.mean(), ms(5));
     assert_eq!(tests.warnings(), [""; 0]);
+}
+
+#[test]
+#[ignore = "the next test runs it with GLOMER_SEED"]
+fn with_a_chosen_seed() {
+    run(broadcast().regression(lost()), secs(4)).assert_valid();
+}
+
+#[test]
+fn a_chosen_seed_that_replaces_the_recorded_run_gets_a_warning() {
+    for (seed, warns) in [("0", true), ("7", false)] {
+        let output = Command::new(std::env::current_exe().unwrap())
+            .args(["regression::with_a_chosen_seed", "--ignored", "--nocapture"])
+            .env("GLOMER_SEED", seed)
+            .output()
+            .unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(text.contains("1 passed"), "{text}");
+        assert_eq!(
+            text.contains("GLOMER_SEED replaces the seed 7"),
+            warns,
+            "{text}"
+        );
+    }
 }
 
 #[test]

@@ -211,10 +211,17 @@ fn runs(
     nodes: NodeKind<'_>,
 ) -> io::Result<ExitCode> {
     let selection = &options.selection;
-    let seeds = Seeds::new(
-        selection,
-        case.schedule.as_ref().map(|schedule| schedule.seed),
-    )?;
+    let recorded = case.schedule.as_ref().map(|schedule| schedule.seed);
+    let seeds = Seeds::new(selection, recorded)?;
+    if let Some(seed) = recorded
+        && case.rules.tries_neighbours
+        && !seeds.contains(seed)
+    {
+        print_error(&format!(
+            "Warning: these runs omit the seed {seed} of the schedule, so its failure may not recur; \
+             to include it, use --runs without --seed"
+        ));
+    }
     let is_parallel = seeds.total() != Some(1) && case.is_virtual();
     let job = Job {
         logs: if is_parallel {

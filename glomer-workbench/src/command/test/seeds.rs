@@ -56,6 +56,15 @@ impl Seeds {
             .map(|left| left.saturating_add(self.listed.len() as u64))
     }
 
+    /// Returns whether a run gets this seed. Without a limit, seeds before the first do not count.
+    pub(super) fn contains(&self, seed: u64) -> bool {
+        let is_consecutive = match self.left {
+            Some(left) => seed.wrapping_sub(self.first) < left,
+            None => seed >= self.first,
+        };
+        is_consecutive || self.listed.contains(&seed)
+    }
+
     pub(super) fn indices(&self) -> Range<u64> {
         0..self.total().unwrap_or(u64::MAX)
     }
