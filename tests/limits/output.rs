@@ -1,5 +1,5 @@
 //! No output of nodes exhausts the workbench. With `--nocapture`, the tests print the figures of
-//! docs/reference/limits.md.
+//! benches/README.md.
 #![cfg(target_os = "linux")]
 
 use std::fs;
