@@ -49,6 +49,9 @@ impl Mirror {
         for peer in cx.peers() {
             cx.send(peer, Replicate { key, value });
         }
+        if self.has("retracts") && key == 0 {
+            cx.send("n1", Trim {});
+        }
     }
 }
 

@@ -7,8 +7,8 @@ use glomer_runtime::sim::CrashCause;
 
 use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MAX_FAULTS};
-use crate::explanation::crashes;
 use crate::explanation::unhandled::ErrorKind;
+use crate::explanation::{crashes, trail};
 
 const LOG: char = '»';
 const CRASH: char = '†';
@@ -81,12 +81,27 @@ impl Diagram<'_> {
             rows.push(row(*time, node, CRASH, format!("{node} {crash}")));
         }
         for trail in &self.tested.results.why.trails {
+            let mut previous = (i64::MIN, 0);
             for change in trail.rows.iter().filter(|row| row.event.is_change()) {
                 let text = change.words(&trail.value);
-                rows.push(row(change.turn.time, &change.turn.node, CHANGE, text));
+                let mut row = row(change.turn.time, &change.turn.node, CHANGE, text);
+                // A turn may handle several messages. The changes still keep their order.
+                let order = self.order_of_cause(change, shown).unwrap_or(row.order);
+                previous = previous.max((row.time, order));
+                row.order = previous.1;
+                rows.push(row);
             }
         }
         rows
+    }
+
+    /// Returns the order of the row that delivers the message of a change.
+    fn order_of_cause(&self, change: &trail::Row, shown: &BTreeSet<usize>) -> Option<usize> {
+        let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
+        let message = messages.find(|message| Some(message.sent.id) == change.message())?;
+        let mut ends = message.ends.iter();
+        let end = ends.find(|end| end.kind == EventKind::Recv && end.time == change.turn.time)?;
+        Some(end.order + 2)
     }
 
     /// Returns the crash that the first reason names, and in a small run the last ones that say more than their faults.

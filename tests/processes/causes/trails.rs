@@ -119,6 +119,19 @@ fn a_trail_names_the_handler_that_removed_the_value() {
 }
 
 #[test]
+fn each_change_within_a_turn_belongs_to_its_own_message() {
+    // n1 gets `replicate` and `trim` at the same moment.
+    let failure = failure(
+        write_and_read(&[]).turn_latency(ms(0)),
+        "retracts,skips-disk",
+    );
+    let rows = rows(&trail(&failure));
+    assert!(rows.contains(&"n1 changed trim".to_owned()), "{rows:?}");
+    assert!(!rows.iter().any(|row| row.contains("received")), "{rows:?}");
+    failure.assert_shows(&["put 1 into", "trim delivered", "± n1 removed 1"], &[]);
+}
+
+#[test]
 fn a_reply_is_not_confused_with_those_of_the_operations_around_it() {
     // The client begins each operation at the moment at which the one before it ends.
     let operations = [

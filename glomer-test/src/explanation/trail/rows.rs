@@ -215,8 +215,10 @@ impl<'a> Reader<'a> {
                 .find(|position| self.sightings[**position - 1].time >= event.time);
             let mut draft = self.draft(step.copied(), &event.dest, event.time, Event::Missed);
             draft.message = Some(event.id);
+            // The receiver may hold the value before the step, only until its next step, or by the end of the turn.
             let around = [
                 draft.position.saturating_sub(1),
+                draft.position,
                 self.position_at(draft.time),
             ];
             if around
