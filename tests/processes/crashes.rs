@@ -392,6 +392,44 @@ fn a_node_that_cannot_restart_names_what_it_had_not_synced() {
 }
 
 #[test]
+fn a_node_that_cannot_restart_in_a_long_run_gets_its_last_crash() {
+    if !has_tracer() {
+        return;
+    }
+    let node = STORES.replace(
+        "elements = load()",
+        "assert not os.path.exists(PATH) or os.path.getsize(PATH)\nelements = load()",
+    );
+    let sandbox = sandbox(&node);
+    let add = |thread: u32| {
+        let at = f64::from(thread) / 2.0 + 0.1;
+        json!({"thread": thread, "at": at, "f": "add", "value": thread.to_string()})
+    };
+    // Only the last kill lands between the truncation and the write.
+    let kill = |second: u32| {
+        let steps = if second == 6 { 1 } else { 2 };
+        json!({
+            "fault": "kill", "value": format!("#glomer/crash {{:after-steps {steps}}}"),
+            "begin": second, "end": f64::from(second) + 0.3, "effects": [{"kill": "n0"}],
+        })
+    };
+    let schedule = json!({
+        "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 13, "time-limit": 7.0,
+        "operations": Vec::from_iter((0..13).map(add)), "faults": Vec::from_iter((1..=6).map(kill)),
+    });
+    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+
+    let options = "--schedule run.json --clock virtual --no-shrink";
+    let (code, text) = glomer(&sandbox, options, "rewrites");
+    assert_eq!(code, Some(255), "{text}");
+    let (_, why) = text.split_once("Why: ").expect(&text);
+    assert!(
+        why.contains("At 6.10") && why.contains("truncation"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
     let sandbox = sandbox(STORES);
     let (code, text) = replay(

@@ -106,13 +106,14 @@ fn with_restart(reason: Reason, run: &Run) -> Reason {
 
 /// Returns the crash that most likely undid what a reason is about.
 pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
+    let has_ended = ended_by_itself(run).is_some();
     // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
     let is_suspect = |crash: &Crash| {
         if is_small(run) {
             crash.after.is_some() || !crash.lost.is_empty() || !crash.unsynced.is_empty()
         } else {
             !crash.unsynced.is_empty()
-                || is_at_file(crash) && run.journal.crashes().len() <= FEW_CRASHES
+                || is_at_file(crash) && (has_ended || run.journal.crashes().len() <= FEW_CRASHES)
                 || !crash.lost.is_empty() && (crash.disk_lied || crash.cause == CrashCause::Wipe)
         }
     };
