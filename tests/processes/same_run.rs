@@ -85,6 +85,19 @@ fn the_printed_line_replays_a_run_of_the_command() {
 }
 
 #[test]
+fn the_printed_line_overwrites_no_earlier_regression_test() {
+    let sandbox = Sandbox::new();
+    let tests = sandbox.0.path().join("tests");
+    fs::create_dir(&tests).unwrap();
+    fs::write(tests.join("failure.json"), "{}").unwrap();
+
+    let options = "--nemesis partition --rate 10 --time-limit 2 --recovery-time 1 --seed 0";
+    sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), options);
+    let (_, text) = sandbox.glomer(&["shrink", "store/latest"]);
+    assert_eq!(text.matches("tests/failure-2.json").count(), 2, "{text}");
+}
+
+#[test]
 fn neighbours_without_the_recorded_run_get_a_warning() {
     let sandbox = Sandbox::new();
     let node = Path::new(env!("CARGO_BIN_EXE_flood"));

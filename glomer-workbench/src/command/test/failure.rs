@@ -17,9 +17,6 @@ use crate::command::terminal::layout::width;
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::drivers::NodeKind;
 
-/// The file that the printed test replays.
-const KEPT: &str = "tests/failure.json";
-
 /// The rows below a failure: the closing line, and the prompt.
 const ROWS_BELOW: usize = 2;
 
@@ -69,10 +66,11 @@ impl Job<'_> {
         if !is_built_by_cargo(&launch.program) || self.case.state_checks().next().is_some() {
             return None;
         }
-        let test = tested.case.as_test(&self.workload, Path::new(KEPT))?;
+        let kept = unused_test_file();
+        let test = tested.case.as_test(&self.workload, Path::new(&kept))?;
         let schedule = dir.join(SCHEDULE);
         Some(format!(
-            "To keep it as a test, copy {} to {KEPT}:\n  {test}",
+            "To keep it as a test, copy {} to {kept}:\n  {test}",
             schedule.display()
         ))
     }
@@ -83,6 +81,17 @@ impl Job<'_> {
         let command = shell_command(&[this_program(), words, option("limit", limit)].concat());
         format!("To shrink it with a higher limit:\n  {command}")
     }
+}
+
+/// Returns a file for the printed test to replay. An existing one belongs to an earlier regression test.
+fn unused_test_file() -> String {
+    let mut file = "tests/failure.json".to_owned();
+    let mut number = 1;
+    while Path::new(&file).exists() {
+        number += 1;
+        file = format!("tests/failure-{number}.json");
+    }
+    file
 }
 
 /// Returns whether a program is in the folder where Cargo builds programs or examples.
