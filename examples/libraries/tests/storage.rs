@@ -74,5 +74,11 @@ fn persy() {
 
 #[test]
 fn sled() {
-    assert_fails("sled", "durable");
+    // The first failure is the finding `unfinished_snapshot`, which needs no power loss.
+    let (code, text) = search("sled", "durable");
+    let (_, why) = text.split_once("Why: ").expect(&text);
+    assert!(
+        code == Some(255) && why.contains("while it restarted") && why.contains(".generating"),
+        "{text}"
+    );
 }
