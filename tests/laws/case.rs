@@ -175,8 +175,12 @@ impl Case {
     }
 
     /// Leaves the first node without clients. A planted bug may need its clients, and `eventually` its set-up.
+    /// Beside idle backups, it may be the only node that serves.
     fn draw_client_nodes(&mut self) {
-        let is_possible = self.nodes.len() > 2 && !self.is_wrong() && !self.has("eventually");
+        let is_possible = self.nodes.len() > 2
+            && !self.is_wrong()
+            && !self.has("eventually")
+            && !self.node.has_idle_backups();
         if is_possible && Rng::named(self.seed, &["client nodes"]).chance(0.2) {
             self.set("client-nodes", self.nodes[1..].join(","));
         }
