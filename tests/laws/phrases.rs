@@ -27,7 +27,7 @@ phrases! {
         from ["The first such failure at {} was the {}.", "`{}` of {} (operation {})"];
     CANNOT_DO_WITHOUT = "the cluster cannot do without ";
     NONE_SUCCEEDED = "no `{}` succeeded";
-    NEVER_BEGAN = "fault `{}` never began";
+    NEVER_BEGAN = "fault `{}` never began in the load phase";
     NO_EFFECT = "fault `{}` had no effect";
     NO_OPERATION = "clients performed no operation";
     NOT_REPRODUCIBLE = "may not reproduce its run";

@@ -565,7 +565,8 @@ impl fmt::Display for Summary {
 /// Says that a fault did nothing.
 fn idle(fault: &FaultUse) -> String {
     match fault.began {
-        Some(0) => format!("the fault `{}` never began", fault.name),
+        // The crash of all nodes after the probes may still have been a power loss.
+        Some(0) => format!("the fault `{}` never began in the load phase", fault.name),
         _ => format!("the fault `{}` had no effect", fault.name),
     }
 }

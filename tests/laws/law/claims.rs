@@ -100,7 +100,11 @@ pub(super) fn holds(claim: &Claim, run: &Stored) -> Option<bool> {
         Claim::NotServed(node, index) => {
             operations.any(|op| op.index == *index && op.node == *node && !op.is_ok())
         }
-        Claim::FaultNeverBegan(fault) => run.events("fault").all(|event| event["fault"] != *fault),
+        Claim::FaultNeverBegan(fault) => {
+            let final_crash = &run.summary["findings"]["epilogue"]["power_loss"];
+            run.events("fault")
+                .all(|event| event["fault"] != *fault || event["time"] == *final_crash)
+        }
         Claim::FaultHadNoEffect(fault) => !had_effect(fault, run)?,
         Claim::OperationAt(index, time, node) => operations.any(|op| {
             let is_then = is_near(op.began, time) || op.ended.is_some_and(|end| is_near(end, time));

@@ -212,7 +212,10 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
             "`recovery_time` has no effect on the workload echo",
         ),
         (with(never.clone().into()), "`hold-message` had no effect"),
-        (with(Kill.into()).time_limit(secs(0)), "`kill` never began"),
+        (
+            with(Kill.into()).time_limit(secs(0)),
+            "`kill` never began in the load phase",
+        ),
         (
             echo_test().nemesis_interval(secs(1)),
             "`nemesis_interval` has no effect without `nemesis`",

@@ -113,7 +113,7 @@ fn an_aimed_fault_without_a_target_gets_a_warning() {
         .warnings()
         .join("\n");
     assert!(
-        warnings.contains("the fault `kill-learner` never began; check that a node has its state"),
+        warnings.contains("the fault `kill-learner` never began in the load phase; check that a node has its state"),
         "{warnings}"
     );
 }
