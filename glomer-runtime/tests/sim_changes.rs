@@ -91,6 +91,7 @@ fn with_changes(changes: &str) -> (Output, String) {
 fn an_environment_variable_changes_messages_of_a_test() {
     let (output, text) = with_changes("drop:n0:n1:1");
     assert!(output.status.success(), "{text}");
+    assert_eq!(text.matches("GLOMER_WHAT_IF is set").count(), 1, "{text}");
     let (output, text) = with_changes("drop:n0:n1:1, drop:n0:n1:2");
     assert!(!output.status.success());
     assert!(text.contains("n1 has [3]"), "{text}");

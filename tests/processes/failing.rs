@@ -212,6 +212,7 @@ fn an_environment_variable_changes_messages_of_a_test() {
     };
     let (passed, text) = run("delay:n0:n1:1:0.1");
     assert!(passed, "{text}");
+    assert_eq!(text.matches("GLOMER_WHAT_IF is set").count(), 1, "{text}");
     let (passed, text) = run("drop:n0:n1:1");
     assert!(!passed);
     assert!(text.contains("the network lost the message"), "{text}");

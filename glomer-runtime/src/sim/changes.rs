@@ -1,6 +1,7 @@
 //! Changes to the fate of single messages: what if this one had been lost?
 
 use super::passage::{Dropped, Fate, MessageId, Passage};
+use super::warning::warn;
 use std::collections::BTreeMap;
 use std::env;
 use std::fmt;
@@ -91,6 +92,7 @@ impl MessageChange {
     }
 
     /// Returns the changes in the environment variable `GLOMER_WHAT_IF`, for a test with these nodes.
+    /// Warns if there are any, because a forgotten variable may let a failing test pass.
     ///
     /// # Panics
     /// If the text is not a list of changes, or names another node.
@@ -113,7 +115,11 @@ impl MessageChange {
             Ok(change)
         };
         let changes: Result<Vec<MessageChange>, String> = text.split(',').map(read).collect();
-        changes.unwrap_or_else(|error| panic!("{WHAT_IF_VARIABLE}: {error}"))
+        let changes = changes.unwrap_or_else(|error| panic!("{WHAT_IF_VARIABLE}: {error}"));
+        warn(&format!(
+            "{WHAT_IF_VARIABLE} is set to {text:?}; unset it to run the test with unchanged messages"
+        ));
+        changes
     }
 }
 
