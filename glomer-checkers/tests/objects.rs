@@ -167,6 +167,22 @@ fn a_history_of_another_workload_is_an_error_with_a_solution() {
 }
 
 #[test]
+fn the_only_read_of_a_lost_value_is_cited_once() {
+    assert_wrong(
+        "set-full",
+        "
+        0 invoke add 1
+        1 invoke read
+        1 ok read #{1}
+        1 invoke read
+        1 ok read #{}",
+        "value 1 is lost.
+  The store first returned it at 0.002 s (operation 1).
+  The read from the store at 0.003 s (operation 3) lacks it.",
+    );
+}
+
+#[test]
 fn every_read_of_a_set_is_checked() {
     let lines = |last: &str| {
         format!(

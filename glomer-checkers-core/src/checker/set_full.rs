@@ -26,7 +26,7 @@ use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
 use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Carried, Lack, Reason, Validity, Verdict};
-use crate::words::{entry, entry_as};
+use crate::words::{counted, entry, entry_as};
 
 /// The maximum number of stale elements in results.
 const WORST_SHOWN: usize = 8;
@@ -273,9 +273,9 @@ fn verdict<Op, Output, E: Clone + Into<Edn> + Ord>(
             " (Maelstrom accepts duplicates)"
         };
         format!(
-            "reads returned {} elements more than once, such as {}, {times} times in one \
+            "reads returned {} more than once, such as {}, {times} times in one \
              read: a set contains each element once{aside}",
-            duplicated.len(),
+            counted(duplicated.len(), "element"),
             Excerpt(&edn(*element))
         )
     });
@@ -422,7 +422,8 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     };
     let value = edn(element.value);
     let shown = Excerpt(&value).to_string();
-    let known = ended_at(history, known.at).map(|operation| {
+    let first = ended_at(history, known.at);
+    let known = first.map(|operation| {
         let who = history.who_got(operation);
         let index = operation.invoked.index;
         let did = if known.by_a_read {
@@ -445,6 +446,7 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     });
     let returned = element
         .last_present
+        .filter(|read| first.is_none_or(|first| first.invoked != *read))
         .and_then(|read| begun_at(history, read));
     let read = begun_at(history, *absent);
     let mut reason = Reason::new(format!("value {shown} is lost")).of_kind("value # is lost");
