@@ -430,6 +430,49 @@ fn a_node_that_cannot_restart_in_a_long_run_gets_its_last_crash() {
 }
 
 #[test]
+fn a_diagram_shows_each_kill_at_a_file() {
+    if !has_tracer() {
+        return;
+    }
+    let sandbox = sandbox(STORES);
+    let fault = crash("kill", "#glomer/crash {:after-steps 1 :in-restart 1}");
+    let (code, text) = replay(&sandbox, 0, fault, "rewrites");
+    assert_eq!((code, text.matches('†').count()), (Some(1), 2), "{text}");
+    let (_, text) = sandbox.glomer(&["explain", "store/latest", "--all"]);
+    assert_eq!(text.matches('†').count(), 2, "{text}");
+}
+
+#[test]
+fn a_trail_has_the_second_restart_of_a_node_that_still_had_the_value() {
+    if !has_tracer() {
+        return;
+    }
+    // Each start empties the file, so a value survives only one restart.
+    let node = STORES.replace(
+        "elements = load()",
+        "elements = load()\nos.truncate(PATH, 0)",
+    );
+    let sandbox = sandbox(&node);
+    let kill = |second: f64| json!({"fault": "kill", "value": ":one", "begin": second, "end": second + 0.5, "effects": [{"kill": "n0"}]});
+    let schedule = json!({
+        "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 4.0,
+        "operations": [
+            {"thread": 0, "at": 0.0, "f": "add", "value": "1"},
+            {"thread": 0, "at": 2.0, "f": "read", "value": "nil"},
+        ],
+        "faults": [kill(1.0), kill(3.0)],
+    });
+    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+
+    let options = "--schedule run.json --clock virtual --no-shrink";
+    let (code, text) = glomer(&sandbox, options, "appends");
+    assert_eq!(code, Some(1), "{text}");
+    for row in ["1.500 s n0 restarted", "3.500 s n0 restarted"] {
+        assert!(text.contains(row), "{text}");
+    }
+}
+
+#[test]
 fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
     let sandbox = sandbox(STORES);
     let (code, text) = replay(

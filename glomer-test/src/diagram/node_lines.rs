@@ -128,7 +128,11 @@ impl Diagram<'_> {
             .iter()
             .filter(|event| error.is_none_or(|error| event.time <= error.time));
         let mut shown: Vec<&CrashEvent> = all
-            .filter(|event| event.crash.undid_something() || event.crash.cause != CrashCause::Kill)
+            .filter(|CrashEvent { crash, .. }| {
+                crash.undid_something()
+                    || crash.cause != CrashCause::Kill
+                    || crashes::is_at_file(crash)
+            })
             .collect();
         shown.drain(..shown.len().saturating_sub(max));
         let named = self.why().and_then(|why| crashes::concerning(why, run));

@@ -152,6 +152,6 @@ fn last_seen(reason: &Reason, run: &Run) -> Option<i64> {
     cited.nth_back(1).map(|begun| begun.time)
 }
 
-fn is_at_file(crash: &Crash) -> bool {
+pub(crate) fn is_at_file(crash: &Crash) -> bool {
     !matches!(crash.after, None | Some(NodeStep::Sent(..)))
 }

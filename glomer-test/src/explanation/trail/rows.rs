@@ -201,6 +201,11 @@ impl<'a> Reader<'a> {
                     self.drafts.push(draft);
                 }
             }
+            // A node that sends the value still has it, so its next restart may lose it.
+            if event.kind == EventKind::Send && self.sight == Sight::Messages && self.is_in(&event)
+            {
+                received.entry(event.src.to_string()).or_default();
+            }
             if event.kind == EventKind::Send || is_client(&event.dest) || !self.is_in(&event) {
                 continue;
             }
