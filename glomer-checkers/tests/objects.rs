@@ -167,6 +167,25 @@ fn a_history_of_another_workload_is_an_error_with_a_solution() {
 }
 
 #[test]
+fn reasons_quote_the_reads_of_transactions_in_words() {
+    let why = |model: &str, txns: &[&str]| {
+        let mut expected = Expected::default();
+        expected.consistency_models = vec![model.parse().unwrap()];
+        let lines = txns
+            .iter()
+            .map(|txn| format!("0 invoke txn [{txn}]\n0 ok txn [{txn}]\n"));
+        check_as("rw-register", &String::from_iter(lines), &expected).reasons()[0].to_string()
+    };
+    let own = why("read-uncommitted", &["[:w 7 1] [:r 7 nil]"]);
+    assert!(own.contains("read key 7 as nil after it wrote 1"), "{own}");
+    let stale = why("strict-serializable", &["[:w 7 1]", "[:w 7 2]", "[:r 7 1]"]);
+    assert!(
+        stale.contains("wrote 2 to key 7") && stale.contains("read 1"),
+        "{stale}"
+    );
+}
+
+#[test]
 fn the_only_read_of_a_lost_value_is_cited_once() {
     assert_wrong(
         "set-full",

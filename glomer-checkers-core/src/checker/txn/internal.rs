@@ -97,8 +97,9 @@ pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
             };
             let end = ok.at.index;
             let text = format!(
-                "T{end} read {} {relation} it wrote {} to that key",
-                Excerpt(&read.to_edn(txns.write)),
+                "T{end} read key {} as {} {relation} it wrote {} to that key",
+                Excerpt(&read.key),
+                Excerpt(&read.value),
                 Excerpt(value)
             );
             Some(Impossible {

@@ -72,17 +72,16 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
             let writer = missed.end;
             let reader = ok.at.index;
             let key = &read.key;
-            let read = read.to_edn(txns.write);
             let text = format!(
-                "T{writer} wrote {} and ended before T{reader} began, but T{reader} read {}",
+                "T{writer} wrote {} to key {} and ended before T{reader} began, but T{reader} read {}",
                 Excerpt(missed.value),
-                Excerpt(&read)
+                Excerpt(key), Excerpt(&read.value)
             );
             Some(StaleRead {
                 sentence: Sentence::new(text, vec![writer, reader], Some(key)),
                 case: Edn::map([
                     ("op", entry(reader)),
-                    ("mop", read),
+                    ("mop", read.to_edn(txns.write)),
                     ("writer", entry(writer)),
                     ("value", missed.value.clone()),
                 ]),
