@@ -63,7 +63,13 @@ impl Subjects<'_> {
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let Trial { case, outcome, .. } = trial;
     if outcome.code != 0 && !case.has("results") {
-        let is_plain = !terminal::has_edn(&outcome.text);
+        // The results of `--json` are data, and quote values as the history has them.
+        let data = if case.has("json") {
+            &outcome.stdout
+        } else {
+            ""
+        };
+        let is_plain = !terminal::has_edn(outcome.text.strip_suffix(data).unwrap());
         tally.check(Check::FailureHasNoRawEdn, is_plain, || outcome.shown());
     }
     for run in trial.runs().filter(|run| run.is_invalid()) {
