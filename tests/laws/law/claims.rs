@@ -8,7 +8,7 @@ use super::Trial;
 use super::printed::{NO_SHRINKING, without_shrinking};
 use crate::child;
 use crate::sandbox::quoted;
-use crate::stored::{Message, Stored, list, number};
+use crate::stored::{Message, Stored, list, number, time};
 use crate::tally::{Check, Tally};
 use crate::terminal::{self, Claim, ROUNDING};
 
@@ -148,16 +148,25 @@ fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
             event["fault"] != fault && names.iter().any(|name| event["fault"] == *name)
         })
     };
-    let dropped = |cause: &str| run.events("drop").any(|event| event["cause"] == cause);
     let is_changed = list(&run.schedule["faults"])
         .iter()
         .any(|entry| entry["fault"] == "message");
     match fault {
         "partition" | "one-way-partition" => {
             let others = ["partition", "one-way-partition", "isolate-holder"];
-            (!began(&others)).then(|| dropped("partition"))
+            // Failovers partition the network, too, after all faults have ended.
+            let failover = run
+                .events("fault")
+                .find(|event| event["fault"] == "failover");
+            let mut drops = run
+                .events("drop")
+                .filter(|event| event["cause"] == "partition");
+            (!began(&others))
+                .then(|| drops.any(|event| failover.is_none_or(|first| time(event) < time(first))))
         }
-        "loss" | "p-loss" if !is_changed => Some(dropped("loss")),
+        "loss" | "p-loss" if !is_changed => {
+            Some(run.events("drop").any(|event| event["cause"] == "loss"))
+        }
         "duplicate" | "p-duplicate" if !began(&["late-copy"]) => {
             let mut seen = BTreeSet::new();
             Some(
