@@ -75,7 +75,8 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
             let text = format!(
                 "T{writer} wrote {} to key {} and ended before T{reader} began, but T{reader} read {}",
                 Excerpt(missed.value),
-                Excerpt(key), Excerpt(&read.value)
+                Excerpt(key),
+                Excerpt(&read.value)
             );
             Some(StaleRead {
                 sentence: Sentence::new(text, vec![writer, reader], Some(key)),
