@@ -1,11 +1,13 @@
 //! The record is what happened: events, diagram and page have the order in which a witness read and wrote.
 
-use serde_json::Value;
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
 
 use super::Trial;
 use crate::catalogue::{Behaviour, Source};
 use crate::page::Page;
-use crate::stored::{Message, Stored, number, time};
+use crate::stored::{Message, Stored, list, number, time};
 use crate::tally::{Check, Tally};
 
 /// A line in the log of a witness.
@@ -64,6 +66,26 @@ fn cut_turn(trial: &Trial<'_>, run: &Stored) -> Vec<u64> {
     cut.map(|event| number(&event["id"])).collect()
 }
 
+/// Returns the times of the turns in which a node was killed, each with the messages that never left.
+fn killed_turns<'a>(run: &'a Stored, node: &str) -> BTreeMap<i64, &'a [Value]> {
+    let message = |event: &Value| &run.messages[&number(&event["id"])];
+    let crashes = run.events("crash");
+    crashes
+        .filter(|event| event["node"] == node && !event["crash"]["after"].is_null())
+        .filter_map(|crash| {
+            let sent = run
+                .events("send")
+                .filter(|event| message(event).src == node);
+            let received = run
+                .events("receive")
+                .filter(|event| message(event).dest == node);
+            let steps = sent.chain(received).map(time);
+            let turn = steps.filter(|step| *step <= time(crash)).max()?;
+            Some((turn, list(&crash["crash"]["unsent"])))
+        })
+        .collect()
+}
+
 fn log(run: &Stored, node: &str) -> Vec<Entry> {
     let message = |json: &str| serde_json::from_str(json).unwrap();
     let entry = |line: &str| match line.split_at_checked(2) {
@@ -95,6 +117,9 @@ fn is_same(logged: &Value, message: &Message) -> bool {
 
 /// Compares the events of a node with its log. A turn may have several messages, so the events of one moment
 /// may have all reads before the writes.
+///
+/// A kill inside a turn keeps a traced node from reading the rest of it. Another node finishes the turn, and the crash
+/// must list what it then wrote.
 fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Result<(), String> {
     let events = run.events.iter().enumerate();
     let of_node = |kind: &'static str, end: fn(&Message) -> &str| {
@@ -105,16 +130,34 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
             events.map(|(index, event)| (index, time(event), &run.messages[&number(&event["id"])]));
         events.filter(move |(_, _, message)| end(message) == node)
     };
-    let mut received = of_node("receive", |message| &message.dest);
+    let mut received = of_node("receive", |message| &message.dest).peekable();
     // The network sends this message in the name of a node.
     let sent = of_node("send", |message| &message.src);
-    let mut sent = sent.filter(|(_, _, message)| message.body["type"] != "reconnected");
+    let mut sent = sent
+        .filter(|(_, _, message)| message.body["type"] != "reconnected")
+        .peekable();
+    let killed = killed_turns(run, node);
     let is_cut = |index: usize| cut.contains(&number(&run.events[index]["id"]));
     let mut last_read = 0;
     let mut now = i64::MIN;
-    for entry in log {
+    // The end of the log ends a life, too.
+    for entry in log.iter().chain([&Entry::Started]) {
+        let is_unsent = |logged: &Value| {
+            let message = json!([logged["body"]["type"], logged["dest"]]);
+            killed
+                .get(&now)
+                .is_some_and(|unsent| unsent.contains(&message))
+        };
+        let has_sent_all = sent.peek().is_none_or(|(_, time, _)| *time > now);
         let (logged, event) = match entry {
-            Entry::Started => continue,
+            Entry::Started => {
+                while received
+                    .next_if(|(_, time, _)| *time == now && killed.contains_key(time))
+                    .is_some()
+                {}
+                continue;
+            }
+            Entry::Wrote(logged) if has_sent_all && is_unsent(logged) => continue,
             Entry::Read(logged) => (logged, received.next()),
             Entry::Wrote(logged) => (logged, sent.next()),
         };
@@ -147,11 +190,21 @@ fn compare_events(run: &Stored, node: &str, log: &[Entry], cut: &[u64]) -> Resul
     }
 }
 
-/// Checks that a node read those of these messages that went to it, in this order.
+/// Checks that a node read those of these messages that went to it, in this order. `compare_events` checks the
+/// turns in which it was killed.
 fn check_arrivals(check: Check, run: &Stored, node: &str, ids: &[u64], tally: &mut Tally) {
     let log = log(run, node);
     let mut entries = log.iter();
-    let shown = ids.iter().map(|id| (id, &run.messages[id]));
+    let killed = killed_turns(run, node);
+    let in_killed_turns: Vec<u64> = run
+        .events("receive")
+        .filter(|event| killed.contains_key(&time(event)))
+        .map(|event| number(&event["id"]))
+        .collect();
+    let shown = ids
+        .iter()
+        .filter(|id| !in_killed_turns.contains(id))
+        .map(|id| (id, &run.messages[id]));
     for (id, message) in shown.filter(|(_, message)| message.dest == node) {
         let is_read =
             entries.any(|entry| matches!(entry, Entry::Read(read) if is_same(read, message)));
