@@ -454,20 +454,9 @@ fn a_trail_has_the_second_restart_of_a_node_that_still_had_the_value() {
     );
     let sandbox = sandbox(&node);
     let kill = |second: f64| json!({"fault": "kill", "value": ":one", "begin": second, "end": second + 0.5, "effects": [{"kill": "n0"}]});
-    let schedule = json!({
-        "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 4.0,
-        "operations": [
-            {"thread": 0, "at": 0.0, "f": "add", "value": "1"},
-            {"thread": 0, "at": 2.0, "f": "read", "value": "nil"},
-        ],
-        "faults": [kill(1.0), kill(3.0)],
-    });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
-
-    let options = "--schedule run.json --clock virtual --no-shrink";
-    let (code, text) = glomer(&sandbox, options, "appends");
+    let (code, text) = replay(&sandbox, 0, json!([kill(1.25), kill(2.25)]), "appends");
     assert_eq!(code, Some(1), "{text}");
-    for row in ["1.500 s n0 restarted", "3.500 s n0 restarted"] {
+    for row in ["1.750 s n0 restarted", "2.750 s n0 restarted"] {
         assert!(text.contains(row), "{text}");
     }
 }

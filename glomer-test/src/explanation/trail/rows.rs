@@ -171,6 +171,8 @@ impl<'a> Reader<'a> {
 
     /// Adds the messages that carried the value to a receiver whose state does not show it: for each life of that
     /// receiver, the first delivery of each type, and the first drop before any delivery.
+    ///
+    /// Without states, also adds each restart of a node that has had the value, because any of them may have lost it.
     fn add_messages(&mut self) {
         let mut handled: HashMap<u64, Vec<usize>> = HashMap::new();
         let mut restarts: Vec<usize> = Vec::new();
@@ -187,6 +189,7 @@ impl<'a> Reader<'a> {
         let mut restarts = restarts.into_iter().peekable();
         let mut received: HashMap<String, HashSet<String>> = HashMap::new();
         let mut missed: HashSet<String> = HashSet::new();
+        let mut informed: HashSet<String> = HashSet::new();
         for event in self.events() {
             while let Some(position) =
                 restarts.next_if(|position| self.sightings[position - 1].time <= event.time)
@@ -197,16 +200,19 @@ impl<'a> Reader<'a> {
                 };
                 let draft = self.draft_at(position, restart);
                 missed.remove(&draft.node);
-                if received.remove(&draft.node).is_some() && self.sight == Sight::Messages {
+                received.remove(&draft.node);
+                if informed.contains(&draft.node) && self.sight == Sight::Messages {
                     self.drafts.push(draft);
                 }
             }
-            // A node that sends the value still has it, so its next restart may lose it.
-            if event.kind == EventKind::Send && self.sight == Sight::Messages && self.is_in(&event)
-            {
-                received.entry(event.src.to_string()).or_default();
+            if !self.is_in(&event) {
+                continue;
             }
-            if event.kind == EventKind::Send || is_client(&event.dest) || !self.is_in(&event) {
+            if event.kind == EventKind::Send {
+                informed.insert(event.src.to_string());
+                continue;
+            }
+            if is_client(&event.dest) {
                 continue;
             }
 
@@ -240,6 +246,7 @@ impl<'a> Reader<'a> {
                     && self.periods.contains_key(&*event.dest)
                     && !is_client(&event.src);
                 draft.event = Event::Received { is_unkept };
+                informed.insert(draft.node.clone());
                 received
                     .entry(draft.node.clone())
                     .or_default()
