@@ -462,6 +462,19 @@ fn a_trail_has_the_second_restart_of_a_node_that_still_had_the_value() {
 }
 
 #[test]
+fn a_kill_in_a_restart_counts_among_the_kills_of_a_lost_value() {
+    if !has_tracer() {
+        return;
+    }
+    let fault = crash("kill", "#glomer/crash {:after-steps 1 :in-restart 1}");
+    let (_, text) = replay(&sandbox(STORES), 0, fault, "rewrites");
+    assert!(
+        text.contains("was killed 2 times, last at 2.000 s"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
     let sandbox = sandbox(STORES);
     let (code, text) = replay(

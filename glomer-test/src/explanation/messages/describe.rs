@@ -205,7 +205,9 @@ impl Messages<'_> {
         };
         // Messages do not show which of these kills lost the value, if any did.
         let kills: BTreeSet<i64> = self.kills(node, last_had, until).collect();
-        let when = match kills.last().filter(|last| **last > killed) {
+        let in_restarts = self.kills_in_restarts(node, killed, until);
+        let kills: Vec<i64> = kills.into_iter().chain(in_restarts).collect();
+        let when = match kills.iter().max().filter(|_| kills.len() > 1) {
             Some(last) => format!("{} times, last at {}", kills.len(), seconds(*last)),
             None => format!("at {}", seconds(killed)),
         };
@@ -493,6 +495,15 @@ impl Messages<'_> {
         let kills = self.faults.iter().filter(move |fault| fault.killed(node));
         let times = kills.map(|fault| fault.start);
         times.filter(move |time| (from..=until).contains(time))
+    }
+
+    /// Returns the times at which a node was killed while it restarted. No fault begins then.
+    fn kills_in_restarts(&self, node: &str, from: i64, until: i64) -> impl Iterator<Item = i64> {
+        let crashes = self.journal.crashes().iter();
+        crashes
+            .filter(move |event| event.node == node && event.crash.in_restart)
+            .map(|event| event.time)
+            .filter(move |time| (from..=until).contains(time))
     }
 }
 
