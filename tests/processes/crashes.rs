@@ -475,6 +475,34 @@ fn a_kill_in_a_restart_counts_among_the_kills_of_a_lost_value() {
 }
 
 #[test]
+fn neighbours_find_a_crash_point_that_an_edit_has_moved() {
+    if !has_tracer() {
+        return;
+    }
+    let rewrites_at_start = STORES.replace(
+        "elements = load()",
+        "elements = load()\nwrite(PATH, os.O_TRUNC, elements)",
+    );
+    for (node, how, point, moved) in [
+        (STORES, "rewrites", ":after-steps 2", "2 to 1"),
+        (&rewrites_at_start, "appends", ":in-restart 1", "1 to 3"),
+    ] {
+        let sandbox = sandbox(node);
+        let fault = crash("kill", &format!("#glomer/crash {{{point}}}"));
+        let (code, text) = replay(&sandbox, 0, fault, how);
+        assert_eq!(code, Some(0), "{text}");
+
+        let options = "--schedule run.json --clock virtual --no-shrink --runs 200 --until-failure";
+        let (code, text) = glomer(&sandbox, options, how);
+        assert_eq!(code, Some(1), "{text}");
+        assert!(
+            text.contains(&format!("a crash moved from step {moved}")),
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
     let sandbox = sandbox(STORES);
     let (code, text) = replay(

@@ -1,11 +1,13 @@
 //! The neighbours of a schedule: runs in which its failure may show again after an edit of the nodes.
 //!
 //! Any edit shifts the random numbers and the timers of nodes, and so the run of a schedule. Other seeds try other
-//! orders of events. Stretched times let faults outlast a longer timeout.
+//! orders of events. Stretched times let faults outlast a longer timeout. A moved crash finds its step again after an
+//! edit that adds or removes steps.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use glomer_engine::faults::Effect;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{ScheduleExt, Script};
 use glomer_runtime::Rng;
@@ -19,18 +21,38 @@ pub const NEIGHBOURS: u64 = 200;
 const UNSTRETCHED: f64 = 0.3;
 const MAX_FACTOR: f64 = 3.0;
 
+/// The share of the neighbours that move a crash, if the schedule counts the steps to one.
+const MOVES_CRASH: f64 = 0.4;
+/// Maximum number of steps by which a crash moves.
+const MAX_MOVE: u64 = 4;
+
 impl Case {
     /// Returns the replay of a seed. If the case tries neighbours, each seed but the recorded one draws a factor
-    /// for all times.
+    /// for all times, and may move a crash.
     pub(super) fn neighbour(&self, seed: u64) -> Result<Case, String> {
         let mut case = self.clone();
         let Some(schedule) = &self.schedule else {
             return Ok(case);
         };
+        if !self.rules.tries_neighbours || seed == schedule.seed {
+            return Ok(case);
+        }
+
+        let mut script = Script::decode(schedule).map_err(|error| error.to_string())?;
+        let mut drawn = Vec::new();
         let factor = draw_factor(seed);
-        if self.rules.tries_neighbours && seed != schedule.seed && factor != 1.0 {
-            case.schedule = Some(Arc::new(stretched(schedule, factor)?));
-            case.drawn = vec![format!("times stretched by {factor}")];
+        if factor != 1.0 {
+            stretch(&mut script, factor);
+            drawn.push(format!("times stretched by {factor}"));
+        }
+        if let Some((from, to)) = move_crash(&mut script, seed) {
+            drawn.push(format!("a crash moved from step {from} to {to}"));
+        }
+        if !drawn.is_empty() {
+            let mut neighbour = Schedule::from(script);
+            neighbour.set_command(schedule.command().to_vec());
+            case.schedule = Some(Arc::new(neighbour));
+            case.drawn = drawn;
         }
         Ok(case)
     }
@@ -45,8 +67,7 @@ fn draw_factor(seed: u64) -> f64 {
     (MAX_FACTOR.powf(rng.unit()) * 10.0).round() / 10.0
 }
 
-fn stretched(schedule: &Schedule, factor: f64) -> Result<Schedule, String> {
-    let mut script = Script::decode(schedule).map_err(|error| error.to_string())?;
+fn stretch(script: &mut Script, factor: f64) {
     let later = |time: Duration| duration(time.as_secs_f64() * factor);
     for op in &mut script.operations {
         op.at = later(op.at);
@@ -59,8 +80,29 @@ fn stretched(schedule: &Schedule, factor: f64) -> Result<Schedule, String> {
         *write = later(write.start)..later(write.end);
     }
     script.time_limit = later(script.time_limit);
+}
 
-    let mut stretched = Schedule::from(script);
-    stretched.set_command(schedule.command().to_vec());
-    Ok(stretched)
+/// May change one count of steps, and then returns its old and new value. The others stay, as the bug may need them.
+fn move_crash(script: &mut Script, seed: u64) -> Option<(u64, u64)> {
+    let effects = script
+        .faults
+        .iter_mut()
+        .flat_map(|fault| &mut fault.effects);
+    let mut counts: Vec<&mut u64> = effects
+        .filter_map(|effect| match effect {
+            Effect::AfterSteps { 0: steps, .. } | Effect::InRestart { 0: steps, .. } => Some(steps),
+            _ => None,
+        })
+        .collect();
+    let rng = Rng::named(seed, &["neighbour", "crash"]);
+    if counts.is_empty() || !rng.chance(MOVES_CRASH) {
+        return None;
+    }
+
+    let steps = counts.swap_remove(rng.below(counts.len() as u64) as usize);
+    let from = *steps;
+    let near = from.saturating_sub(MAX_MOVE).max(1)..=from + MAX_MOVE;
+    let others: Vec<u64> = near.filter(|to| *to != from).collect();
+    *steps = *rng.choose(&others)?;
+    Some((from, *steps))
 }

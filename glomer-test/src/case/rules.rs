@@ -18,7 +18,7 @@ pub struct Rules {
     pub tolerates_unknown: bool,
     /// Whether the seed chose the latency, so that the user expects no reply in time.
     pub drew_latency: bool,
-    /// Whether the run is one of a regression test, whose other seeds also stretch the times of the schedule.
+    /// Whether the run is one of a regression test, whose other seeds also vary the schedule.
     pub tries_neighbours: bool,
 }
 

@@ -409,7 +409,7 @@ impl Test {
     ///
     /// A single replay is brittle: any edit of a node may shift its timers, and so hide the bug. A neighbour has
     /// the same operations and faults with another seed, and most neighbours stretch all times by a factor of up
-    /// to 3. Default: 200 runs; [`seeds`](Test::seeds) chooses other neighbours.
+    /// to 3. Some move a crash by up to 4 steps. Default: 200 runs; [`seeds`](Test::seeds) chooses other neighbours.
     ///
     /// The file has the settings of the run, but not the code of its test. So keep invariants and custom faults.
     /// `cargo test` resolves a relative path from the folder of your `Cargo.toml`.
