@@ -122,8 +122,11 @@ fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
         fs::set_permissions(sandbox.path(path), fs::Permissions::from_mode(mode)).unwrap();
     };
     fs::create_dir(sandbox.path("tmp")).unwrap();
-    // Another user may not reach the folder of the build.
-    fs::copy(env!("CARGO_BIN_EXE_workbench"), sandbox.path("glomer")).unwrap();
+    // Another user may not reach the folder of the build. With `fs::copy`, the child of another test could inherit the
+    // open file, and Linux would refuse to run it.
+    let mut copy = Command::new("cp");
+    copy.args(["-p", env!("CARGO_BIN_EXE_workbench")]);
+    assert!(copy.arg(sandbox.path("glomer")).status().unwrap().success());
     for (path, mode) in [("", 0o755), ("tmp", 0o777), ("store/test", 0o555)] {
         allow(path, mode);
     }
