@@ -348,6 +348,10 @@ fn a_value_that_is_nested_too_deeply_is_an_error() {
         let write = format!(r#"{{"type":"write","key":"k","value":{}}}"#, nested(depth));
         assert_eq!(kv.ask_text("n0", &write).unwrap(), r#"{"type":"write_ok"}"#);
     }
+    let objects = format!("{}1{}", r#"{"k":"#.repeat(1_000), "}".repeat(1_000));
+    let write = format!(r#"{{"type":"write","key":"k","value":{objects}}}"#);
+    assert_eq!(kv.ask_text("n0", &write).unwrap(), r#"{"type":"write_ok"}"#);
+
     let write = format!(
         r#"{{"type":"write","key":"k","value":{},"msg_id":7}}"#,
         nested(1_001)

@@ -226,34 +226,52 @@ impl Json {
     }
 }
 
-/// Prints JSON as Clojure prints the value. It uses loops instead of iterators, so that each level
-/// needs little stack.
+/// Prints JSON as Clojure prints the value.
+///
+/// Without optimisation, each temporary takes room on the stack. So the recursion has small functions, and loops
+/// instead of iterators: `MAX_DEPTH` levels must fit into the 2 MiB of a test's thread.
 fn print(json: &str, out: &mut String, depth: usize) -> Result<(), String> {
     if depth > MAX_DEPTH {
         return Err(format!("it is nested deeper than {MAX_DEPTH} levels"));
     }
     match json.as_bytes().first() {
-        Some(b'{') => {
-            let fields: BTreeMap<String, &RawValue> = parse(json)?;
-            out.push('{');
-            for (i, (key, value)) in fields.into_iter().enumerate() {
-                out.push_str(if i == 0 { "" } else { ", " });
-                out.push_str(&json!(key).to_string());
-                out.push(' ');
-                print(value.get(), out, depth + 1)?;
-            }
-            out.push('}');
-        }
-        Some(b'[') => {
-            let items: Vec<&RawValue> = parse(json)?;
-            out.push('[');
-            for (i, value) in items.into_iter().enumerate() {
-                out.push_str(if i == 0 { "" } else { " " });
-                print(value.get(), out, depth + 1)?;
-            }
-            out.push(']');
-        }
-        Some(b'"') => out.push_str(&json!(parse::<String>(json)?).to_string()),
+        Some(b'{') => print_object(json, out, depth),
+        Some(b'[') => print_array(json, out, depth),
+        _ => print_scalar(json, out),
+    }
+}
+
+fn print_object(json: &str, out: &mut String, depth: usize) -> Result<(), String> {
+    let fields: BTreeMap<String, &RawValue> = parse(json)?;
+    out.push('{');
+    for (i, (key, value)) in fields.iter().enumerate() {
+        out.push_str(if i == 0 { "" } else { ", " });
+        print_string(key, out);
+        out.push(' ');
+        print(value.get(), out, depth + 1)?;
+    }
+    out.push('}');
+    Ok(())
+}
+
+fn print_array(json: &str, out: &mut String, depth: usize) -> Result<(), String> {
+    let items: Vec<&RawValue> = parse(json)?;
+    out.push('[');
+    for (i, value) in items.iter().enumerate() {
+        out.push_str(if i == 0 { "" } else { " " });
+        print(value.get(), out, depth + 1)?;
+    }
+    out.push(']');
+    Ok(())
+}
+
+fn print_string(text: &str, out: &mut String) {
+    out.push_str(&json!(text).to_string());
+}
+
+fn print_scalar(json: &str, out: &mut String) -> Result<(), String> {
+    match json.as_bytes().first() {
+        Some(b'"') => print_string(&parse::<String>(json)?, out),
         Some(b'n') => out.push_str("nil"),
         Some(b't' | b'f') => out.push_str(json),
         _ if json == "-0" => out.push('0'),
