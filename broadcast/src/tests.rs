@@ -72,11 +72,11 @@ fn the_deepest_value_spreads_and_a_deeper_one_is_refused() {
 
 /// Kills all nodes at once, repeatedly, while values arrive. Returns the acknowledged values that
 /// are missing at the end.
-fn lost(seed: u64, program: Program) -> Vec<u64> {
+fn lost(seed: u64, program: Program, sync: Duration) -> Vec<u64> {
     let mut cluster = Cluster::<State>::new(5)
         .seed(seed)
         .latency(Latency::exponential(ms(50)))
-        .disk_latency(Latency::exponential(ms(2)));
+        .disk_latency(Latency::exponential(sync));
     for node in NODES {
         cluster = cluster.program(node, program.clone());
     }
@@ -117,14 +117,14 @@ const NODES: [&str; 5] = ["n0", "n1", "n2", "n3", "n4"];
 #[test]
 fn no_acknowledged_value_is_lost_when_all_nodes_are_killed_at_once() {
     check(0..100, |seed| {
-        assert_eq!(lost(seed, Program::of::<State>()), [0; 0]);
+        assert_eq!(lost(seed, Program::of::<State>(), ms(2)), [0; 0]);
     });
 }
 
 #[test]
 fn without_a_disk_acknowledged_values_are_lost() {
     for seed in 0..10 {
-        let lost = lost(seed, Program::of::<State>().in_memory());
+        let lost = lost(seed, Program::of::<State>().in_memory(), Duration::ZERO);
         assert!(!lost.is_empty(), "seed {seed}");
     }
 }
@@ -136,8 +136,9 @@ fn values_of_other_nodes_are_on_the_disk_within_a_second() {
         .start();
     cluster.call("n0", Broadcast { message: 7.into() }).unwrap();
     cluster.run_for(ms(1500));
-    cluster.partition(["n2"], ["n0", "n1"]);
-    cluster.crash("n2");
+    for node in ["n0", "n1", "n2"] {
+        cluster.crash(node);
+    }
     cluster.restart("n2");
     assert_eq!(cluster.call("n2", Read {}), Ok([7.into()].into()));
 }
@@ -147,7 +148,7 @@ const SYNC: Duration = ms(10);
 
 /// Returns the messages per operation, and the median and maximum time in milliseconds until all
 /// nodes had a value, for 25 nodes as in challenges 3d and 3e.
-fn broadcast_costs(program: fn() -> Program) -> [f64; 3] {
+fn broadcast_costs(program: fn() -> Program, sync: Duration) -> [f64; 3] {
     let measured = Arc::new(Mutex::new([0.0; 3]));
     let figures = measured.clone();
     Test::new(workloads::Broadcast::default())
@@ -155,7 +156,7 @@ fn broadcast_costs(program: fn() -> Program) -> [f64; 3] {
         .rate(100.0)
         .latency(Latency::constant(ms(100)))
         .delivery(Delivery::InTurn)
-        .disk_latency(Latency::constant(SYNC))
+        .disk_latency(Latency::constant(sync))
         .time_limit(secs(10))
         .seeds([1])
         .judge(move |tested| {
@@ -176,8 +177,8 @@ fn broadcast_costs(program: fn() -> Program) -> [f64; 3] {
 
 #[test]
 fn a_disk_adds_no_messages_and_at_most_two_syncs_of_latency() {
-    let disk = broadcast_costs(Program::of::<State>);
-    let memory = broadcast_costs(|| Program::of::<State>().in_memory());
+    let disk = broadcast_costs(Program::of::<State>, SYNC);
+    let memory = broadcast_costs(|| Program::of::<State>().in_memory(), Duration::ZERO);
     let syncs = 2.0 * SYNC.as_secs_f64() * 1e3;
     let may = [1.05 * memory[0], memory[1] + syncs, memory[2] + syncs];
     let is_within = disk.iter().zip(may).all(|(cost, may)| *cost <= may);

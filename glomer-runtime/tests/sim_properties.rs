@@ -6,7 +6,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, EntryKind, Fate, Latency, check, ms, secs};
 use serde::Serialize;
 use serde_json::Value;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 // A node with handlers of all kinds.
 
@@ -170,7 +170,12 @@ fn some_latency(rng: &mut Rng) -> Latency {
     }
 }
 
-fn some_fault(cluster: &mut Cluster<State>, rng: &mut Rng, names: &mut [String]) {
+fn some_fault(
+    cluster: &mut Cluster<State>,
+    rng: &mut Rng,
+    names: &mut [String],
+    crashed: &mut BTreeSet<String>,
+) {
     rng.shuffle(names);
     let (one, other) = names.split_at(rng.below(names.len() as u64 + 1) as usize);
     let node = &names[0];
@@ -182,10 +187,17 @@ fn some_fault(cluster: &mut Cluster<State>, rng: &mut Rng, names: &mut [String])
         4 => cluster.set_duplicate(rng.unit()),
         5 => cluster.slow(rng.unit() * 10.0),
         6 => cluster.set_link_latency(node, "lin-kv", some_latency(rng)),
+        7 if crashed.contains(node) => {}
         7 => cluster.pause(node),
         8 => cluster.resume(node),
-        9 => cluster.crash(node),
-        10 => cluster.restart(node),
+        9 => {
+            crashed.insert(node.clone());
+            cluster.crash(node);
+        }
+        10 => {
+            crashed.remove(node);
+            cluster.restart(node);
+        }
         _ => cluster.set_latency(some_latency(rng)),
     }
 }
@@ -345,9 +357,10 @@ fn with_all_faults_each_request_to_a_running_node_gets_one_reply() {
             .record_all()
             .start();
         let mut names: Vec<String> = cluster.nodes().map(str::to_owned).collect();
+        let mut crashed = BTreeSet::new();
         for token in 0..200 {
             if rng.chance(0.15) {
-                some_fault(&mut cluster, &mut rng, &mut names);
+                some_fault(&mut cluster, &mut rng, &mut names, &mut crashed);
             }
             let node = rng.choose(&names).unwrap();
             if rng.chance(0.2) {

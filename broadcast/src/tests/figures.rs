@@ -16,7 +16,6 @@ use super::super::State;
 /// Challenge 3b.
 fn small(time: u64) -> Test {
     let test = Test::new(Broadcast::default()).nodes(5).rate(10.0);
-    let test = test.nemesis_interval(secs(10));
     let test = test.delivery(Delivery::InTurn).turn_latency(ms(0));
     test.time_limit(secs(time)).seeds(0..5)
 }
@@ -25,6 +24,11 @@ fn small(time: u64) -> Test {
 fn large(time: u64) -> Test {
     let test = small(time).nodes(25).rate(100.0);
     test.latency(Latency::constant(ms(100)))
+}
+
+/// Adds faults at Maelstrom's interval.
+fn with_faults(test: Test, faults: impl Into<Faults>) -> Test {
+    test.nemesis(faults).nemesis_interval(secs(10))
 }
 
 #[derive(Debug)]
@@ -107,7 +111,7 @@ fn slow_twenty_five_nodes_with_exponential_latency() {
 
 #[test]
 fn five_nodes_with_partitions() {
-    let test = small(40).nemesis(Partition);
+    let test = with_faults(small(40), Partition);
     assert_figures(test, |figures| {
         figures.messages <= 6.0 && figures.disagreed <= secs(2)
     });
@@ -116,7 +120,7 @@ fn five_nodes_with_partitions() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_twenty_five_nodes_with_partitions() {
-    let test = large(40).nemesis(Partition).seeds(0..3);
+    let test = with_faults(large(40), Partition).seeds(0..3);
     assert_figures(test, |figures| {
         figures.messages <= 8.0 && figures.disagreed <= secs(3)
     });
@@ -128,9 +132,11 @@ fn slow_twenty_five_nodes_with_every_other_fault() {
     // With seed 1, the nemesis never kills all nodes at once, which would lose all values.
     let one = large(40).seeds([1]);
     let lossy = large(40).seeds([1]).p_loss(0.1);
-    assert_figures(one.nemesis(Kill), |figures| figures.disagreed <= secs(3));
+    assert_figures(with_faults(one, Kill), |figures| {
+        figures.disagreed <= secs(3)
+    });
     for faults in [Faults::from(Pause), Loss.into(), Duplicate.into()] {
-        assert_figures(lossy.clone().nemesis(faults), |figures| {
+        assert_figures(with_faults(lossy.clone(), faults), |figures| {
             figures.disagreed <= secs(3)
         });
     }
