@@ -11,10 +11,24 @@ use serde::{Deserialize, Serialize};
 use super::shrink::{Origin, Smallest, is_complete};
 use crate::checks::finding::Identity;
 
+/// The version of the shrinker: its source, since nobody would remember to raise a number.
+const SHRINKER: &[&str] = &[
+    include_str!("shrink/budget.rs"),
+    include_str!("shrink/frequency.rs"),
+    include_str!("shrink/mod.rs"),
+    include_str!("shrink/passes.rs"),
+    include_str!("shrink/race.rs"),
+    include_str!("shrink/replays.rs"),
+    include_str!("shrink/result.rs"),
+    include_str!("shrink/runner.rs"),
+    include_str!("shrink/short_runs.rs"),
+    include_str!("shrink/suspects.rs"),
+];
+
 /// The file with the smallest run of a test, and the failure that the run must have.
 pub(crate) struct SearchCache {
     file: PathBuf,
-    /// Hash of the failure, the whole schedule and the limit of the search.
+    /// Hash of the failure, the whole schedule, the limit of the search and the version of the shrinker.
     failure: u64,
 }
 
@@ -37,12 +51,17 @@ impl SearchCache {
         failure: &Identity,
         turns: u64,
     ) -> Option<SearchCache> {
+        let search = (whole.to_json().ok()?, failure, turns);
+        Some(SearchCache::with_key(file, search, SHRINKER))
+    }
+
+    fn with_key(file: PathBuf, search: impl Hash, shrinker: &[&str]) -> SearchCache {
         let mut hasher = DefaultHasher::new();
-        (whole.to_json().ok()?, failure, turns).hash(&mut hasher);
-        Some(SearchCache {
+        (search, shrinker).hash(&mut hasher);
+        SearchCache {
             file,
             failure: hasher.finish(),
-        })
+        }
     }
 
     /// Returns the result of an earlier search for the same failure.
@@ -69,6 +88,41 @@ impl SearchCache {
         let folder = self.file.parent().map(fs::create_dir_all);
         if matches!(folder, Some(Ok(()))) && fs::write(&unfinished, text).is_ok() {
             let _ = fs::rename(unfinished, &self.file);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn another_shrinker_does_not_get_the_result() {
+        let dir = tempfile::tempdir().unwrap();
+        let cache = |shrinker| SearchCache::with_key(dir.path().join("run.json"), 7, shrinker);
+        let found = CachedSearch {
+            failure: cache(SHRINKER).failure,
+            is_smallest: true,
+            schedule: None,
+            origin: None,
+        };
+        fs::write(cache(SHRINKER).file, serde_json::to_vec(&found).unwrap()).unwrap();
+
+        assert!(cache(SHRINKER).get().is_some());
+        assert!(cache(&SHRINKER[1..]).get().is_none());
+    }
+
+    #[test]
+    fn the_version_has_each_file_of_the_shrinker() {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/search/shrink");
+        for file in fs::read_dir(folder).unwrap() {
+            let file = file.unwrap().path();
+            let source = fs::read_to_string(&file).unwrap();
+            assert!(
+                SHRINKER.contains(&source.as_str()) || file.ends_with("tests.rs"),
+                "add {} to SHRINKER",
+                file.display()
+            );
         }
     }
 }
