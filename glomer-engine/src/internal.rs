@@ -16,6 +16,9 @@ pub use crate::workloads::experiment::{Experiment, Follow, MessageOnLink};
 pub use crate::workloads::known::Workloads;
 pub use crate::workloads::recheck::Recheck;
 
+/// Whether Cargo optimised this crate, in which searches spend most of their time.
+pub const IS_OPTIMISED: bool = !cfg!(unoptimised);
+
 pub mod limits {
     pub use crate::faults::limits::*;
 }

@@ -1,7 +1,7 @@
 //! Finds what tests need on this machine, and shows which tests are skipped.
 
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, thread};
 
@@ -23,6 +23,16 @@ pub fn skip_unless_ci(reason: &str) {
     let is_ci = env::var_os("CI").is_some_and(|value| value == "true");
     assert!(!is_ci, "CI=true forbids skipping this test, but {reason}");
     skip(reason);
+}
+
+/// Returns the Cargo profile of the running test, so that the test can build a program beside itself.
+pub fn profile() -> String {
+    let test = env::current_exe().unwrap();
+    let folder = test.ancestors().nth(2).and_then(Path::file_name).unwrap();
+    match folder.to_str().unwrap() {
+        "debug" => "dev".to_owned(),
+        profile => profile.to_owned(),
+    }
 }
 
 /// Looks for a program on the `PATH`.

@@ -28,19 +28,66 @@ fn tree(options: &str) -> BTreeSet<String> {
     lines.map(|line| line.replace(" (*)", "")).collect()
 }
 
-#[test]
-fn all_tests_reuse_the_build_of_the_default_tests() {
+/// Returns the packages that `cargo glomer-dev` builds, with their features.
+fn built_by_the_quick_start() -> BTreeSet<String> {
     let config = read(".cargo/config.toml");
-    let (_, alias) = config.split_once("test-all = \"test ").unwrap();
-    let (selection, _) = alias.split_once('"').unwrap();
-    let default = tree("--edges=normal,build,dev");
-    let all = tree(&format!("--edges=normal,build,dev {selection}"));
-    assert!(default.len() > 100, "{default:?}");
-    let again: Vec<&String> = default.difference(&all).collect();
+    let (_, alias) = config.split_once("glomer-dev = \"run ").unwrap();
+    let (alias, _) = alias.split_once('"').unwrap();
+    assert!(!alias.contains("--profile"), "{alias}");
+    let mut words = alias.split(' ').skip_while(|word| *word != "--package");
+    tree(&format!(
+        "--edges=normal,build -p {}",
+        words.nth(1).unwrap()
+    ))
+}
+
+#[test]
+fn the_quick_start_builds_each_library_once() {
+    let command = built_by_the_quick_start();
+    assert!(command.len() > 80, "{command:?}");
+
+    let tests = tree("--edges=normal,build,dev");
+    let again: Vec<&String> = command.difference(&tests).collect();
     assert!(
         again.is_empty(),
-        "`cargo test-all` gives {again:#?} more features; turn them on in tests/smoke/Cargo.toml"
+        "`cargo test` gives {again:#?} more features; turn them on in tests/smoke/Cargo.toml"
     );
+
+    let node = tree("--edges=normal,build -p broadcast");
+    let mut again = node.difference(&command);
+    assert!(
+        again.all(|package| package.starts_with("broadcast ")),
+        "{node:#?}"
+    );
+}
+
+/// Other features anywhere below the runtime or the engine would make Cargo build all of Glomer again.
+#[test]
+fn the_tests_of_each_crate_reuse_the_simulator_of_the_quick_start() {
+    let simulator = built_with("glomer-test");
+    assert!(simulator.is_subset(&built_by_the_quick_start()));
+    let without_features = |line: &String| Vec::from_iter(line.split(' ').take(2)).join(" ");
+    for package in [
+        "broadcast",
+        "challenges",
+        "glomer-checkers",
+        "glomer-engine",
+        "glomer-test",
+        "glomer-tests",
+        "glomer-workbench",
+        "locks",
+        "tutorial",
+    ] {
+        let built = tree(&format!("--edges=normal,build,dev -p {package}"));
+        let names: BTreeSet<String> = built.iter().map(without_features).collect();
+        let again: Vec<&String> = (simulator.difference(&built))
+            .filter(|library| names.contains(&without_features(library)))
+            .collect();
+        assert!(
+            again.is_empty(),
+            "`cargo test -p {package}` gives {again:#?} other features"
+        );
+    }
 }
 
 #[test]

@@ -230,7 +230,7 @@ fn mistake(documented: &DocumentedCommand, targets: &Targets) -> Option<String> 
     let words: Vec<&str> = documented.words.iter().map(String::as_str).collect();
     let command = words.join(" ") + " ";
     let glomer = match words[..] {
-        ["cargo", "glomer", ..] => &words[1..],
+        ["cargo", "glomer" | "glomer-dev", ..] => &words[1..],
         ["glomer" | "maelstrom" | "target/release/glomer", ..] => &words[..],
         _ => &[],
     };
@@ -356,7 +356,8 @@ fn the_runs_of_the_readme_end_as_it_says() {
         .iter()
         .filter(|command| command.complete)
         .filter_map(|command| {
-            let start = command.words.iter().position(|word| word == "glomer")? + 1;
+            let is_glomer = |word: &String| word == "glomer" || word == "glomer-dev";
+            let start = command.words.iter().position(is_glomer)? + 1;
             let args = &command.words[start..];
             matches!(args[0].as_str(), "test" | "challenge").then_some(args)
         });

@@ -87,6 +87,11 @@ const AT_330496A6: Release = Release {
     ],
 };
 
+const AT_13DB897C: Release = Release {
+    commit: "13db897c",
+    packages: AT_330496A6.packages,
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -171,7 +176,9 @@ fn released_programs_build() {
 
 #[test]
 fn released_programs_work() {
-    let mut args = vec!["test", "--offline", "--quiet", "--no-fail-fast", "--"];
+    // Their searches need the optimised simulator.
+    let mut args = vec!["test", "--profile", "test-all"];
+    args.extend(["--offline", "--quiet", "--no-fail-fast", "--"]);
     args.extend(WORDS.into_iter().flat_map(|test| ["--skip", test]));
     for_each_release(&args);
 }
@@ -188,6 +195,7 @@ fn for_each_release(args: &[&str]) {
         AT_A9FA16F6,
         AT_42C1969F,
         AT_330496A6,
+        AT_13DB897C,
     ] {
         run_cargo(&release, args);
     }

@@ -1,14 +1,16 @@
 //! The `glomer` command and the crates behind it, once from end to end. `cargo test-all` tests them in depth.
 
+use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use glomer_engine::internal::IS_OPTIMISED;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-const GLOMER: &str = env!("CARGO_BIN_EXE_smoke-glomer");
+const GLOMER: &str = env!("CARGO_BIN_EXE_glomer-dev");
 const BROADCAST: &str = env!("CARGO_BIN_EXE_smoke-broadcast");
 const PYTHON_NODES: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -102,6 +104,50 @@ fn the_broadcast_node_survives_partitions_and_kills() {
                 --nemesis partition,kill --seed 1";
     let text = glomer(dir.path(), test, &["--bin", BROADCAST], 0);
     assert!(text.contains("Everything looks good!"), "{text}");
+}
+
+#[test]
+fn an_unoptimised_command_names_the_fast_one_once_before_long_work() {
+    let dir = TempDir::new().unwrap();
+    let notes = |arguments: &str, more: &[&str]| {
+        let text = glomer(dir.path(), arguments, more, 0);
+        let notes = text.matches("is not optimised").count();
+        let first = text.lines().next().unwrap_or_default();
+        assert!(notes == 0 || first.contains("`cargo glomer`"), "{text}");
+        notes
+    };
+    let expected = usize::from(!IS_OPTIMISED);
+
+    let node = ["--bin", BROADCAST];
+    let test =
+        "test -w broadcast --node-count 1 --time-limit 1 --rate 50 --recovery-time 0.1 --seed 1";
+    assert_eq!(notes(test, &node), 0);
+    assert_eq!(notes("check store/latest", &[]), 0);
+    let search = format!("{test} --clock virtual --runs 2");
+    assert_eq!(notes(&search, &node), expected);
+    assert_eq!(notes(&format!("{search} --quiet"), &node), 0);
+    assert_eq!(
+        notes("challenge 3a --clock virtual --seed 1", &node),
+        expected
+    );
+
+    let value = "x".repeat(1 << 20);
+    let [invoke, ok] = ["invoke", "ok"]
+        .map(|kind| json!({"type": kind, "process": 0, "f": "generate", "value": value}));
+    fs::write(dir.path().join("long.jsonl"), format!("{invoke}\n{ok}\n")).unwrap();
+    assert_eq!(notes("check -w unique-ids long.jsonl", &[]), expected);
+}
+
+#[test]
+fn a_printed_command_begins_with_the_alias_that_ran() {
+    let dir = TempDir::new().unwrap();
+    let test = "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --seed 1 --bin";
+    let mut command = Command::new(GLOMER);
+    command.args(test.split(' ')).arg(BROADCAST);
+    command.env("GLOMER_ALIAS", "glomer-dev");
+    let output = command.current_dir(dir.path()).output().unwrap();
+    let text = String::from_utf8(output.stderr).unwrap();
+    assert!(text.contains("\n  cargo glomer-dev test "), "{text}");
 }
 
 #[test]

@@ -31,6 +31,7 @@ pub fn example(package: &str, name: &str) -> PathBuf {
     if !program.exists() {
         let mut build = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
         build.args(["build", "--package", package, "--example", name]);
+        build.args(["--profile", &glomer_test_machine::profile()]);
         assert!(build.status().unwrap().success());
     }
     program

@@ -45,15 +45,10 @@
 //!         unique(history)
 //!     }
 //! }
-//!
-//! fn main() -> std::process::ExitCode {
-//!     # if true { return std::process::ExitCode::SUCCESS }
-//!     glomer_workbench::Cli::new().workload(Tickets).run()
-//! }
 //! ```
 //!
-//! That `main` is the whole `glomer` command with one more workload: `-w tickets` runs it against
-//! any program, in any language.
+//! A `main` that returns `glomer_workbench::Cli::new().workload(Tickets).run()` is the whole `glomer`
+//! command with one more workload: `-w tickets` runs it against any program, in any language.
 //!
 //! # How a run performs operations
 //!

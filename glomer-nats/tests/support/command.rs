@@ -65,6 +65,7 @@ pub fn solution(name: &str) -> PathBuf {
     if !folder.join(name).exists() {
         let mut build = std::process::Command::new(env!("CARGO"));
         build.args(["build", "--package", "challenges", "--example", name]);
+        build.args(["--profile", &glomer_test_machine::profile()]);
         assert!(build.status().unwrap().success());
     }
     example(name)

@@ -20,6 +20,7 @@ use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 
 use crate::command::options::program::ProgramOptions;
+use crate::command::terminal::speed::note_if_unoptimised;
 use crate::drivers::process::Launch;
 use crate::drivers::processes;
 use crate::drivers::progress::Progress;
@@ -90,6 +91,7 @@ fn loads(broadcast: PathBuf, echo: &Path, max_nodes: usize) -> [Load; 3] {
 pub fn run(args: &Args) -> io::Result<ExitCode> {
     let broadcast = ProgramOptions::or_package(args.broadcast.as_ref(), "broadcast").find()?;
     let echo = ProgramOptions::or_example(args.echo.as_ref(), "challenges", "echo").find()?;
+    note_if_unoptimised();
     let mut out = io::stdout().lock();
     writeln!(
         out,

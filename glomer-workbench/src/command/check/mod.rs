@@ -11,6 +11,7 @@ mod page;
 mod shown;
 mod stored;
 
+use std::fs;
 use std::io::{self, IsTerminal};
 use std::path::Path;
 use std::process::ExitCode;
@@ -34,11 +35,15 @@ use crate::command::stored::settings::{self, CheckOptions};
 use crate::command::stored::upgrade::maelstrom_crash;
 use crate::command::terminal::brief::Paint;
 use crate::command::terminal::layout::{print, print_error};
+use crate::command::terminal::speed::note_if_unoptimised;
 use crate::drivers::terminal;
 
 pub use self::options::Args;
 pub(super) use self::options::with_names;
 pub(super) use self::page::is_of_check;
+
+/// Size of a history file from which an unoptimised check takes seconds.
+const LONG_HISTORY_BYTES: u64 = 1 << 20;
 
 /// Checks the history and prints the results.
 ///
@@ -48,6 +53,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if let Some(dir) = &args.report {
         page::require_free(dir)?;
     }
+    let size = history_in(&args.history).and_then(fs::metadata);
+    if size.is_ok_and(|file| file.len() >= LONG_HISTORY_BYTES) {
+        note_if_unoptimised();
+    }
+
     if let Some((dir, tested)) = stored::run_of(args, workloads)? {
         return stored::check(&dir, &tested, args);
     }

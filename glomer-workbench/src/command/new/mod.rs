@@ -327,7 +327,7 @@ unexpected_cfgs = { level = "warn", check-cfg = ['cfg(target_os, values("qnx"))'
 /// the profile of the tests, so that all three share their libraries.
 const ALIAS: &str = "\
 [alias]
-glomer = \"run --quiet --config term.progress.when='always' --config term.progress.width=80 --features command --example glomer --\"
+glomer = \"run --features command --example glomer --\"
 ";
 
 /// The part of the manifest that lets the command's build of the node share libraries with the tests.

@@ -3,3 +3,4 @@
 pub(crate) mod brief;
 pub(crate) mod layout;
 pub(crate) mod shell;
+pub(crate) mod speed;

@@ -16,6 +16,7 @@ use glomer_test::internal::stored::folder::NODE_LOGS;
 
 use crate::command::options::Output;
 use crate::command::stored::scratch::Scratch;
+use crate::command::terminal::speed::note_if_unoptimised;
 use crate::drivers::NodeKind;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
@@ -90,6 +91,11 @@ impl<'a> Job<'a> {
         nodes: NodeKind<'a>,
         output: Output,
     ) -> Job<'a> {
+        // A run in real time mostly waits for the clock.
+        if case.is_virtual() && !output.quiet {
+            note_if_unoptimised();
+        }
+
         Job {
             workload,
             case,
