@@ -23,7 +23,7 @@ fn assert_why_is_on_the_last_screen(text: &str, rows_below: usize) {
     assert!(rows.sum::<usize>() + rows_below <= 24, "{text}");
 }
 
-/// Returns the output with each command in one line, and without what depends on the machine and the day.
+/// Returns the output with each command in one line, and without what depends on the machine, the day and the draws.
 fn stable(text: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     let mut is_command = false;
@@ -53,8 +53,25 @@ fn stable(text: &str) -> String {
         .filter(|line| !line.ends_with(" per s)") && !line.starts_with("Why, in short: "));
     let lines = lines.map(|line| line.trim_end_matches(" -- --include-ignored"));
     let lines = lines.map(|line| line.trim_end_matches(" (found by an earlier run of this test)"));
+    let lines = lines.map(without_drawn_counts);
     let lines = lines.map(|line| Vec::from_iter(line.split(' ').map(stable_word)).join(" "));
     Vec::from_iter(lines).join("\n")
+}
+
+/// Replaces the counts of the whole run by `N`, since they change whenever a search draws in another way.
+fn without_drawn_counts(line: &str) -> String {
+    let end = if line.starts_with("Smallest run: ") {
+        line.find(" → ")
+    } else {
+        line.find(" errors, such as")
+    };
+    let (counts, rest) = line.split_at(end.unwrap_or(0));
+    let words = counts.split(' ').map(|word| match word {
+        "fault" => "faults",
+        _ if word.parse::<u64>().is_ok() => "N",
+        _ => word,
+    });
+    Vec::from_iter(words).join(" ") + rest
 }
 
 fn command(args: &str) -> String {

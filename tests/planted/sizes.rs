@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use glomer_runtime::sim::{Program, secs};
-use glomer_workbench::Test;
+use glomer_workbench::{Test, Tests};
 use rustix::time::{ClockId, clock_gettime};
 
 use super::catalog::{PLANTED, chosen, limit};
@@ -55,20 +55,25 @@ fn table() {
     }
 }
 
-/// With seed 4, this bug shows after a thousand operations, and none of them can be removed.
+/// With some seeds, this bug shows after a thousand operations, and none of them can be removed.
 #[test]
 fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
     let name = "primary-lagging-backup-takes-over";
     let planted = PLANTED.iter().find(|planted| planted.name == name).unwrap();
-    let test = (planted.test)()
-        .tolerate_unknown()
-        .shrink(secs(10))
-        .seeds(4..100);
+    let test = (planted.test)().tolerate_unknown().shrink(secs(10));
+    let run = |seed| test.clone().seeds([seed]).run_programs(node(name, false));
+    let is_deep = |tests: &Tests| {
+        let needs_short_run = tests
+            .smallest()
+            .is_some_and(|found| found.is_of_another_run());
+        needs_short_run && tests.refused().unwrap().run.schedule.operations.len() > 1_000
+    };
 
+    let first = (0..30).map(run).find(is_deep);
+    let first = first.expect("no deep failure of 30 seeds shrinks in a short run");
     // The second test replays what the first one has found, with the settings of the short run.
-    let [first, second] = [(); 2].map(|()| test.clone().run_programs(node(name, false)));
-    let whole = &first.refused().unwrap().run.schedule;
-    assert!(whole.operations.len() > 1_000 && whole.nodes.len() == 5);
+    let second = run(first.refused().unwrap().seed);
+    assert_eq!(first.refused().unwrap().run.schedule.nodes.len(), 5);
     for tests in [&first, &second] {
         let smallest = tests.smallest().unwrap();
         assert!(smallest.schedule.operations.len() <= 5, "{smallest}");
