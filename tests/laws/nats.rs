@@ -33,8 +33,7 @@ static COMMAND: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
     if command.exists() && Command::new(server).arg("--version").output().is_ok() {
         return Some(command);
     }
-    let missing =
-        "no case runs over NATS: install nats-server, and run `cargo build -p glomer-nats`";
+    let missing = "no case runs over NATS: install nats-server, and run `cargo build --profile test-all -p glomer-nats`";
     // `.ci/run` installs no server.
     match env::var_os("NATS_SERVER") {
         Some(_) => glomer_test_machine::skip_unless_ci(missing),

@@ -15,11 +15,15 @@ use crate::sandbox::Sandbox;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
 use crate::{SEARCH, law, nats, replicas, symmetry};
 
-/// The seeds of `.ci/run`, which take about 4 minutes on two cores.
+/// The seeds that together draw each option, and give each check something to examine.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
 
+/// The seeds of `.ci/run`.
+const FIRST_SEEDS: Range<u64> = 0..30;
+
 /// The seeds that a search runs.
-enum Scope {
+pub(crate) enum Scope {
+    First,
     Fixed,
     /// Those of `LAWS_SEEDS`.
     Given(Range<u64>),
@@ -28,7 +32,7 @@ enum Scope {
 }
 
 impl Scope {
-    fn from_environment() -> Scope {
+    pub(crate) fn from_environment() -> Scope {
         let seeds = variable("LAWS_SEEDS", "a seed or a range such as 0..100", |text| {
             let range: Range<u64> = match text.split_once("..") {
                 Some((first, end)) => first.parse().ok()?..end.parse().ok()?,
@@ -44,16 +48,22 @@ impl Scope {
             (Some(_), Some(_)) => panic!("LAWS_SEEDS and LAWS_MINUTES are both set; unset one"),
             (Some(seeds), None) => Scope::Given(seeds),
             (None, Some(time)) => Scope::New(time),
-            (None, None) => Scope::Fixed,
+            (None, None) => Scope::First,
         }
     }
 
     fn seeds(&self) -> Range<u64> {
         match self {
+            Scope::First => FIRST_SEEDS,
             Scope::Fixed => FIXED_SEEDS,
             Scope::Given(seeds) => seeds.clone(),
             Scope::New(_) => SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64..u64::MAX,
         }
+    }
+
+    /// Real time is slow, and its runs do not repeat.
+    fn includes_real_time(&self) -> bool {
+        matches!(self, Scope::Given(_) | Scope::New(_))
     }
 }
 
@@ -159,12 +169,11 @@ fn check_case(case: &Case, keeps_files: bool) -> Tally {
     tally
 }
 
-/// Runs the seeds that the environment asks for, on `LAWS_JOBS` threads or on all cores.
+/// Runs the seeds of a scope, on `LAWS_JOBS` threads or on all cores.
 ///
 /// # Panics
 /// If a seed breaks a law, or if the fixed seeds leave a check unused.
-pub(crate) fn run() {
-    let scope = Scope::from_environment();
+pub(crate) fn run(scope: Scope) {
     let began = Instant::now();
     let jobs = variable("LAWS_JOBS", "a number above 0", |text| text.parse().ok());
     let jobs: usize = (jobs.or(thread::available_parallelism().ok())).map_or(1, NonZero::get);
@@ -189,15 +198,14 @@ pub(crate) fn run() {
                     .unwrap()
                     .add(case.seed, &words, tally, is_single);
             }
-            // Real time is slow, and its runs do not repeat.
-            if case.way != Way::BothClocks || !matches!(scope, Scope::Fixed) {
+            if case.way != Way::BothClocks || scope.includes_real_time() {
                 let tally = check_case(&case, is_single);
                 totals
                     .lock()
                     .unwrap()
                     .add(case.seed, &case, tally, is_single);
             }
-            if !matches!(scope, Scope::Fixed)
+            if scope.includes_real_time()
                 && let Some(case) = nats::draw(&case)
             {
                 let tally = check_case(&case, is_single);

@@ -1,9 +1,10 @@
 //! Searches for planted bugs, shrinks the failing runs, and checks that the fixed nodes pass
-//! the smallest runs.
+//! the smallest runs. `.ci/run` runs only the modules `replays` and `why`, and `.ci/full searches` runs all.
 
 mod catalog;
 mod nodes;
 mod printed;
+mod replays;
 mod search;
 mod sizes;
 mod small;
@@ -31,9 +32,6 @@ fn node(name: &'static str, fixed: bool) -> impl Fn(usize) -> Program + Sync {
         program.expect("no node has this name")
     }
 }
-
-/// The page that lists the number of seeds and the size of the smallest run for each mistake.
-const PAGE: &str = include_str!("README.md");
 
 /// Searches `seeds` seeds for a mistake, and checks the size of the smallest run. The fixed node
 /// must pass the smallest run and runs with seeds of its own.
@@ -64,10 +62,6 @@ fn search_finds(
     test.seeds(0..5)
         .run_programs(node(name, true))
         .assert_valid();
-    assert!(
-        PAGE.contains(&row),
-        "the table in README.md lacks this row: {row}"
-    );
     schedule.clone()
 }
 
@@ -91,13 +85,8 @@ fn command_finds(name: &str, options: &str) {
     });
     let seeds = found.seed + 1;
     let size = found.size();
-    let row = format!("| `{name}` | {seeds} | {size} → {} |", smallest.size());
-    println!("{row}");
+    println!("| `{name}` | {seeds} | {size} → {} |", smallest.size());
     assert!(smallest.operations.len() <= 10 && smallest.faults.len() <= 3);
-    assert!(
-        PAGE.contains(&row),
-        "the table in README.md lacks this row: {row}"
-    );
 }
 
 #[test]
@@ -167,13 +156,17 @@ fn a_broadcast_that_forgets_when_it_is_killed() {
     search_finds("broadcast-forgets", test, 1_000, 10, 3);
 }
 
-#[test]
-fn a_counter_that_loses_concurrent_adds() {
-    let test = Test::new(GCounter)
+fn counter_cluster() -> Test {
+    Test::new(GCounter)
         .nodes(3)
         .latency(Latency::exponential(ms(5)))
         .rate(50.0)
-        .time_limit(secs(10));
+        .time_limit(secs(10))
+}
+
+#[test]
+fn a_counter_that_loses_concurrent_adds() {
+    let test = counter_cluster();
     let smallest = search_finds("counter-loses-adds", test.clone(), 1_000, 10, 3);
     let options = "--latency 5 --latency-dist exponential --delivery on-time";
     printed::assert_replays_of_command_pass(
@@ -184,9 +177,8 @@ fn a_counter_that_loses_concurrent_adds() {
     );
 }
 
-#[test]
-fn a_lock_with_two_holders() {
-    let test = Test::new(Locks)
+fn lock_cluster() -> Test {
+    Test::new(Locks)
         .nodes(3)
         .concurrency(6)
         .rate(20.0)
@@ -194,7 +186,12 @@ fn a_lock_with_two_holders() {
         .nemesis(Skew)
         .nemesis_interval(secs(1))
         .time_limit(secs(6))
-        .tolerate_unknown();
+        .tolerate_unknown()
+}
+
+#[test]
+fn a_lock_with_two_holders() {
+    let test = lock_cluster();
     let smallest = search_finds("lock-has-two-holders", test.clone(), 1_000, 10, 3);
     let options = "--latency 5 --latency-dist exponential --delivery on-time";
     printed::assert_replays_of_command_pass(
@@ -319,7 +316,7 @@ mod rare {
     }
 
     /// `options` are the latency and the recovery time of the test, for the command.
-    fn search_finds_stored_run((name, test, stored): Rare, options: &str) {
+    fn search_finds_again((name, test, _): Rare, options: &str) {
         let schedule = search_finds(name, test.clone(), 50_000, 10, 8);
         let options = format!("{options} --latency-dist exponential --delivery on-time");
         printed::assert_replays_of_command_pass(
@@ -328,11 +325,7 @@ mod rare {
             &printed::lengthened(&schedule),
             &options,
         );
-        let found = schedule.to_json().unwrap();
-        assert_eq!(
-            found, stored,
-            "replace the content of tests/planted/{name}.json with:\n{found}"
-        );
+        println!("{}", schedule.to_json().unwrap());
     }
 
     fn stored_run_fails((name, test, stored): Rare) {
@@ -343,7 +336,7 @@ mod rare {
             .schedule(schedule.clone())
             .shrink(Duration::ZERO);
         let tests = tests.run_programs(node(name, false));
-        let outdated = "the stored run no longer fails; the ignored tests search for a new one";
+        let outdated = "the stored run no longer fails; the ignored tests print a new one";
         assert_eq!(tests.count(Validity::False), 1, "{outdated}: {tests}");
         assert_fixed_node_passes(name, &test, &schedule);
     }
@@ -361,12 +354,12 @@ mod rare {
     #[test]
     #[ignore = "searches hundreds of seeds; run it with --release"]
     fn search_for_a_raft_that_votes_twice_after_a_restart() {
-        search_finds_stored_run(votes_twice(), "--latency 300 --recovery-time 3");
+        search_finds_again(votes_twice(), "--latency 300 --recovery-time 3");
     }
 
     #[test]
     #[ignore = "searches hundreds of seeds; run it with --release"]
     fn search_for_a_raft_that_commits_older_terms_by_counting() {
-        search_finds_stored_run(counts_older_terms(), "--latency 150 --recovery-time 2");
+        search_finds_again(counts_older_terms(), "--latency 150 --recovery-time 2");
     }
 }

@@ -89,7 +89,8 @@ fn slow_a_search_finds_a_node_that_replies_before_it_writes() {
 }
 
 #[test]
-fn a_search_finds_a_node_that_rewrites_its_only_file() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_search_finds_a_node_that_rewrites_its_only_file() {
     assert_found(
         "kill",
         "rewrites",

@@ -225,7 +225,8 @@ fn a_test_draws_the_same_runs_as_a_search() {
 }
 
 #[test]
-fn a_test_draws_the_same_runs_as_a_swarm() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_test_draws_the_same_runs_as_a_swarm() {
     assert_same_runs(broadcast().swarm(), "--swarm");
     let test = broadcast().swarm().rate(30.0).concurrency(6);
     let test = test.latency(Latency::constant(ms(40)));

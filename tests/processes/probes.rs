@@ -40,16 +40,28 @@ fn check(command: &str, program: &[&str], code: i32, part: &str) -> (Sandbox, St
 
 #[test]
 fn a_stuck_node_function_or_key_is_named_under_any_faults() {
-    for (workload, flaw, caveat) in [
+    assert_stuck(&[
         ("echo", "stuck:5:node:never", "n2 is stuck."),
+        ("pn-counter", "stuck:5:function:11", "n2 is stuck on `"),
+        ("lin-kv", "stuck:2:key:11", "n2 is stuck on key "),
+    ]);
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_stuck_node_function_or_key_is_named_in_other_workloads() {
+    assert_stuck(&[
         ("unique-ids", "stuck:5:node:20", "n2 is stuck."),
         ("g-set", "stuck:5:node:11", "n2 is stuck."),
-        ("pn-counter", "stuck:5:function:11", "n2 is stuck on `"),
         ("lin-kv", "stuck:2:function:11", "n2 is stuck on `"),
-        ("lin-kv", "stuck:2:key:11", "n2 is stuck on key "),
         ("txn-list-append", "stuck:2:key:30", "n2 is stuck on key "),
         ("kafka", "stuck:5:node:11", "n2 is stuck."),
-    ] {
+    ]);
+}
+
+/// Checks that each flaw of n2 is a caveat, and a failure with `--require-progress`.
+fn assert_stuck(cases: &[(&str, &str, &str)]) {
+    for &(workload, flaw, caveat) in cases {
         let command: String = format!(
             "test -w {workload} --node-count 3 --time-limit 8 --rate 20 --nemesis partition,skew \
              --nemesis-interval 1 --no-shrink"

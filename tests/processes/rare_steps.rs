@@ -34,7 +34,8 @@ fn assert_found(bug: &str) {
 }
 
 #[test]
-fn a_search_finds_bugs_in_a_snapshot_and_in_a_recovery() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_search_finds_bugs_in_a_snapshot_and_in_a_recovery() {
     if has_tracer() {
         assert_found("removes-first");
         assert_found("recovery-rewrites");
@@ -165,7 +166,8 @@ fn a_restart_crashes_at_the_call_that_its_schedule_names() {
 }
 
 #[test]
-fn shrinking_drops_a_needless_crash_of_a_restart_and_names_the_crash_in_a_snapshot() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_shrinking_drops_a_needless_crash_of_a_restart_and_names_the_crash_in_a_snapshot() {
     if !has_tracer() {
         return;
     }

@@ -41,7 +41,8 @@ fn slow_few_runs_are_inconclusive() {
 }
 
 #[test]
-fn linearizable_on_a_bad_network() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_linearizable_on_a_bad_network() {
     for nodes in [3, 5] {
         storm(LinKv::default(), network())
             .always(invariants)
@@ -62,7 +63,8 @@ fn linearizable_after_any_single_deviation() {
 }
 
 #[test]
-fn linearizable_when_nodes_are_paused_and_restarted() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_linearizable_when_nodes_are_paused_and_restarted() {
     storm(LinKv::default(), all())
         .require_failover()
         .tolerate_unknown()
@@ -84,7 +86,8 @@ fn linearizable_when_any_nodes_are_killed() {
 
 /// A node that has lost its disk must not vote as if it had never voted.
 #[test]
-fn linearizable_when_disks_are_wiped() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_linearizable_when_disks_are_wiped() {
     let faults: Faults = (Kill, Wipe, Partition).into();
     storm(LinKv::default(), faults)
         .tolerate_unknown()

@@ -198,7 +198,8 @@ fn the_search_recovers_from_wrong_guesses() {
 }
 
 #[test]
-fn a_search_at_its_limit_says_what_it_did_not_prove() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_search_at_its_limit_says_what_it_did_not_prove() {
     let rng = Rng::seeded(1);
     let txns = without_times(
         &rng,
@@ -238,7 +239,8 @@ fn sessions_guide_the_search_where_clocks_disagree() {
 }
 
 #[test]
-fn a_hard_part_hides_no_violation_on_other_keys() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_hard_part_hides_no_violation_on_other_keys() {
     let rng = Rng::seeded(1);
     let hard = store::long(&rng, Store::StrictSerializable, 10_000, 10, 300);
     let mut txns = without_times(&rng, hard);

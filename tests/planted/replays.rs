@@ -1,0 +1,72 @@
+//! Replays a stored failure of each planted bug, which takes a fraction of the time of a search.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use glomer_runtime::sim::secs;
+use glomer_workbench::Test;
+use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::verdict::Validity;
+
+use super::catalog::PLANTED;
+use super::{counter_cluster, lock_cluster, node};
+
+/// Number of variants of a stored run that the correct node must pass.
+const VARIANTS: u64 = 5;
+
+/// Returns the name of each planted bug, and a test that finds it.
+fn bugs() -> impl Iterator<Item = (&'static str, Test)> {
+    let of_protocols = PLANTED.iter().map(|planted| {
+        let test = (planted.add_invariants)((planted.test)());
+        (planted.name, test.time_limit(secs(20)))
+    });
+    let others = [
+        ("counter-loses-adds", counter_cluster()),
+        ("lock-has-two-holders", lock_cluster()),
+    ];
+    (of_protocols.chain(others)).map(|(name, test)| (name, test.tolerate_unknown()))
+}
+
+fn schedule_of(name: &str) -> PathBuf {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("planted/schedules");
+    folder.join(format!("{name}.json"))
+}
+
+/// A regression test also tries variants of its run, so it survives a change that shifts the timing of nodes.
+fn regression(name: &str, test: Test) -> Test {
+    test.regression(schedule_of(name)).shrink(Duration::ZERO)
+}
+
+#[test]
+fn each_planted_bug_fails_its_schedule() {
+    for (name, test) in bugs() {
+        let tests = regression(name, test).run_programs(node(name, false));
+        assert!(tests.count(Validity::False) > 0, "{name}: {tests}");
+    }
+}
+
+#[test]
+fn the_correct_nodes_pass_these_schedules() {
+    for (name, test) in bugs() {
+        let test = regression(name, test);
+        let recorded = Schedule::from_json(&fs::read_to_string(schedule_of(name)).unwrap());
+        let seeds = (0..VARIANTS).chain([recorded.unwrap().seed]);
+        let tests = test.seeds(seeds).run_programs(node(name, true));
+        assert_eq!(tests.count(Validity::False), 0, "{name}: {tests}");
+        assert!(tests.count(Validity::True) > 0, "{name}: {tests}");
+    }
+}
+
+#[test]
+#[ignore = "writes the missing files of the folder `schedules`"]
+fn write_missing_schedules() {
+    for (name, test) in bugs().filter(|(name, _)| !schedule_of(name).exists()) {
+        let search = test.shrink(secs(3)).seeds(0..1_000);
+        let tests = search.run_programs(node(name, false));
+        let smallest = tests
+            .smallest()
+            .unwrap_or_else(|| panic!("{name}: {tests}"));
+        fs::write(schedule_of(name), smallest.schedule.to_json().unwrap()).unwrap();
+    }
+}
