@@ -8,13 +8,17 @@ permissions:
 jobs:
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    # Longer than the limit of `.ci/common`, whose message names the command that hangs.
+    timeout-minutes: 75
+    env:
+      # `tests/ui` compares the compiler's messages, which each release may change.
+      RUSTUP_TOOLCHAIN: "1.95"
     steps:
       - uses: actions/checkout@v6
         with:
           # Tests take released programs out of the history.
           fetch-depth: 0
-      - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
       - run: .ci/run
       - uses: actions/upload-artifact@v7

@@ -15,12 +15,15 @@ jobs:
         job: [released, nats, libraries, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, benches, how_to, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
+    env:
+      # `no_tracer` runs `tests/ui`, as ci.yml does.
+      RUSTUP_TOOLCHAIN: ${{ matrix.job == 'no_tracer' && '1.95' || 'stable' }}
     steps:
       - uses: actions/checkout@v6
         with:
           # Tests take released programs out of the history.
           fetch-depth: 0
-      - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - uses: Swatinem/rust-cache@v2
         with:
           key: ${{ matrix.job }}
@@ -40,9 +43,12 @@ jobs:
   mac:
     runs-on: macos-latest
     timeout-minutes: 60
+    env:
+      # This job runs `tests/ui`, too.
+      RUSTUP_TOOLCHAIN: "1.95"
     steps:
       - uses: actions/checkout@v6
-      - run: rustup toolchain install stable --profile minimal
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: Swatinem/rust-cache@v2
       - run: cargo check --locked --workspace --all-targets
       # `--all-targets` leaves out the test programs that `cargo test` does not run, and overrides `--test`.

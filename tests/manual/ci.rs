@@ -1,4 +1,4 @@
-//! The scripts of CI check what they claim to.
+//! The scripts of CI check what they claim to, and the configuration of Cargo keeps builds short and quiet.
 
 use super::readme::read;
 
@@ -14,5 +14,59 @@ fn checks_of_all_targets_name_the_other_test_programs_separately() {
         let checks_them =
             |line: &str| line.contains("--test '*'") && !line.contains("--all-targets");
         assert!(read(file).lines().any(checks_them), "{file}");
+    }
+}
+
+/// These settings are part of the identity of a build, so a script that sets one builds everything again.
+#[test]
+fn the_scripts_share_their_builds_with_plain_cargo_commands() {
+    for file in [".ci/common", ".ci/run"] {
+        let script = read(file);
+        for variable in ["CARGO_INCREMENTAL", "CARGO_PROFILE_", "RUSTFLAGS"] {
+            assert!(!script.contains(variable), "{file} sets {variable}");
+        }
+    }
+}
+
+/// trybuild copies this profile into a workspace that lacks most packages, and Cargo warns about each.
+#[test]
+fn the_default_profile_names_no_package() {
+    for file in ["Cargo.toml", ".cargo/config.toml"] {
+        let text = read(file);
+        let mut tables = text
+            .lines()
+            .filter(|line| line.starts_with("[profile.dev.package"));
+        assert!(tables.all(|table| table.ends_with(r#"."*"]"#)), "{file}");
+    }
+}
+
+#[test]
+fn the_hosted_jobs_that_compare_compiler_messages_have_one_fixed_toolchain() {
+    let check = read(".github/workflows/ci.yml");
+    let (_, rest) = check.split_once("RUSTUP_TOOLCHAIN: \"").unwrap();
+    let (version, _) = rest.split_once('"').unwrap();
+    assert!(version.starts_with("1."), "{version}");
+
+    let full = read(".github/workflows/full.yml");
+    let pins = full
+        .lines()
+        .filter(|line| line.contains("RUSTUP_TOOLCHAIN:"));
+    assert_eq!(pins.filter(|line| line.contains(version)).count(), 2);
+}
+
+#[test]
+fn each_alias_of_the_command_passes_its_name_and_shows_what_it_compiles() {
+    let config = read(".cargo/config.toml");
+    let aliases = config
+        .lines()
+        .filter_map(|line| line.split_once(" = \"run "));
+    let aliases = Vec::from_iter(aliases);
+    assert_eq!(aliases.len(), 2);
+    for (name, options) in aliases {
+        assert!(
+            options.contains(&format!("GLOMER_ALIAS='{name}'")),
+            "{name}"
+        );
+        assert!(!options.contains("--quiet"), "{name}");
     }
 }
