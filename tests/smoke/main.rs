@@ -111,9 +111,9 @@ fn an_unoptimised_command_names_the_fast_one_once_before_long_work() {
     let dir = TempDir::new().unwrap();
     let notes = |arguments: &str, more: &[&str]| {
         let text = glomer(dir.path(), arguments, more, 0);
+        let (before_totals, _) = text.split_once("2 runs: ").unwrap_or((&text, ""));
         let notes = text.matches("is not optimised").count();
-        let first = text.lines().next().unwrap_or_default();
-        assert!(notes == 0 || first.contains("`cargo glomer`"), "{text}");
+        assert_eq!(before_totals.matches("`cargo glomer`").count(), notes);
         notes
     };
     let expected = usize::from(!IS_OPTIMISED);
