@@ -346,10 +346,16 @@ fn checksum(bytes: &[u8]) -> u32 {
     let (eights, rest) = bytes.as_chunks::<8>();
     let sum = eights.iter().fold(!0, |sum, eight| {
         let eight = u64::from_le_bytes(*eight) ^ u64::from(sum);
-        let bytes = eight.to_le_bytes().into_iter().rev();
-        bytes
-            .zip(&TABLES)
-            .fold(0, |sum, (byte, table)| sum ^ table[usize::from(byte)])
+        // Without optimisation, an iterator over these bytes took nearly half the time of the tests of disks.
+        let bytes = eight.to_le_bytes();
+        TABLES[7][bytes[0] as usize]
+            ^ TABLES[6][bytes[1] as usize]
+            ^ TABLES[5][bytes[2] as usize]
+            ^ TABLES[4][bytes[3] as usize]
+            ^ TABLES[3][bytes[4] as usize]
+            ^ TABLES[2][bytes[5] as usize]
+            ^ TABLES[1][bytes[6] as usize]
+            ^ TABLES[0][bytes[7] as usize]
     });
     !rest.iter().fold(sum, |sum: u32, byte| {
         (sum >> 8) ^ TABLES[0][((sum ^ u32::from(*byte)) & 0xff) as usize]
