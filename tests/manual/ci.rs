@@ -28,15 +28,16 @@ fn the_scripts_share_their_builds_with_plain_cargo_commands() {
     }
 }
 
-/// trybuild copies this profile into a workspace that lacks most packages, and Cargo warns about each.
+/// trybuild copies these profiles into a workspace that lacks most packages, and Cargo warns about each.
 #[test]
-fn the_default_profile_names_no_package() {
-    for file in ["Cargo.toml", ".cargo/config.toml"] {
-        let text = read(file);
-        let mut tables = text
-            .lines()
-            .filter(|line| line.starts_with("[profile.dev.package"));
-        assert!(tables.all(|table| table.ends_with(r#"."*"]"#)), "{file}");
+fn the_profiles_of_the_manifest_name_no_package() {
+    let manifest = read("Cargo.toml");
+    for table in manifest
+        .lines()
+        .filter(|line| line.starts_with("[profile."))
+    {
+        let names_none = !table.contains(".package") || table.ends_with(r#"."*"]"#);
+        assert!(names_none, "move {table} to .cargo/config.toml");
     }
 }
 
