@@ -232,6 +232,8 @@ fn run_cargo(release: &Release, args: &[&str]) {
         // Today's programs of the same names stay as they are.
         .env("CARGO_TARGET_DIR", workspace.join("target"))
         .env("CARGO_BUILD_BUILD_DIR", target)
+        // This workspace has other features, so it shares no build of Glomer with the others.
+        .env("CARGO_INCREMENTAL", "0")
         .output()
         .unwrap();
     assert!(
