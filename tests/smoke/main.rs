@@ -151,6 +151,30 @@ fn a_printed_command_begins_with_the_alias_that_ran() {
 }
 
 #[test]
+fn the_printed_command_of_a_challenge_builds_the_node_again() {
+    let dir = TempDir::new().unwrap();
+    let dir = dir.path();
+    let manifest = "[package]\nname = \"node\"\nedition = \"2024\"\n[workspace]";
+    fs::write(dir.join("Cargo.toml"), manifest).unwrap();
+    fs::create_dir_all(dir.join("src/bin")).unwrap();
+    let source = dir.join("src/bin/broadcast.rs");
+    let starts = format!("std::process::Command::new({BROADCAST:?}).status().unwrap();");
+
+    for program in ["", " --bin broadcast", " --package node"] {
+        fs::write(&source, format!("fn main() {{ {starts} }}")).unwrap();
+        let challenge = format!("challenge 3a --clock virtual --seed 1{program}");
+        let text = glomer(dir, &challenge, &[], 0);
+        let command = text
+            .lines()
+            .find_map(|line| line.trim().strip_prefix(GLOMER));
+
+        fs::write(&source, r#"compile_error!("the edit");"#).unwrap();
+        let text = glomer(dir, command.expect(&text).trim(), &[], 255);
+        assert!(text.contains("the edit"), "{text}");
+    }
+}
+
+#[test]
 fn a_lost_value_is_found_shrunk_checked_again_and_shown() {
     let dir = TempDir::new().unwrap();
     let dir = dir.path();

@@ -20,7 +20,7 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::rules::{ErrorRule, Rules};
-use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
+use glomer_test::internal::case::{Case, ClockKind, option};
 use glomer_test::internal::explanation::incident::without_backtraces;
 use glomer_test::internal::judge::judge_challenge;
 use glomer_test::internal::results::Ending;
@@ -31,7 +31,7 @@ use serde::{Deserialize, Serialize};
 
 use self::table::{CHALLENGES, Challenge};
 use crate::command::options::Output;
-use crate::command::options::program::{self, ProgramOptions};
+use crate::command::options::program::{self, Located, ProgramOptions};
 use crate::command::terminal::brief::servers;
 use crate::command::terminal::layout::{fitted, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
@@ -299,15 +299,12 @@ impl Challenge {
     fn run(
         &self,
         args: &Args,
-        program: PathBuf,
+        Located { path, program }: Located,
         workloads: &Workloads,
         interrupt: &Arc<AtomicBool>,
     ) -> io::Result<ChallengeRun> {
         let case = Case {
-            program: NodeProgram {
-                bin: Some(program.display().to_string()),
-                ..NodeProgram::default()
-            },
+            program,
             args: args.args.clone(),
             clock: Some(args.clock),
             topology: if self.has_topology() {
@@ -328,7 +325,7 @@ impl Challenge {
         let workload = workloads.get(self.workload).map_err(io::Error::other)?;
         let plan = fit::checked_plan(&case, workload, None)?;
         let launch = Launch {
-            program,
+            program: path,
             args: args.args.clone(),
         };
         let output = Output::new(args.store.clone(), args.quiet || args.json);
@@ -615,9 +612,9 @@ impl ChallengeResult {
 }
 
 /// Returns the program of each challenge: the selected one, or one of the workspace.
-fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
+fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<Located>> {
     if let Some(program) = &args.program {
-        return Ok(vec![program.find()?; wanted.len()]);
+        return Ok(vec![program.locate()?; wanted.len()]);
     }
     let found = program::workspace_programs()?;
     let mut chosen = Vec::new();
@@ -636,7 +633,7 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
     if chosen.is_empty()
         && let Ok(program) = program::current_binary()
     {
-        return Ok(vec![program.find()?; wanted.len()]);
+        return Ok(vec![program.locate()?; wanted.len()]);
     }
     if !missing.is_empty() {
         return Err(io::Error::other(format!(
@@ -650,15 +647,15 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<PathBuf>> {
             missing.join(", ")
         )));
     }
-    let mut built: BTreeMap<&ProgramOptions, PathBuf> = BTreeMap::new();
-    let mut paths = Vec::new();
+    let mut built: BTreeMap<&ProgramOptions, Located> = BTreeMap::new();
+    let mut located = Vec::new();
     for program in chosen {
         if !built.contains_key(program) {
-            built.insert(program, program.find()?);
+            built.insert(program, program.locate()?);
         }
-        paths.push(built[program].clone());
+        located.push(built[program].clone());
     }
-    Ok(paths)
+    Ok(located)
 }
 
 #[cfg(test)]

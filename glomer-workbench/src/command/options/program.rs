@@ -73,6 +73,15 @@ pub struct ProgramOptions {
     binary: Option<String>,
 }
 
+/// A program that is ready to run.
+#[derive(Clone)]
+pub(crate) struct Located {
+    pub(crate) path: PathBuf,
+    /// The options for a printed command. If Cargo built the program, they name its source, so that the command
+    /// sees an edit.
+    pub(crate) program: NodeProgram,
+}
+
 /// Former name of [`ProgramOptions`].
 #[deprecated(note = "renamed to `ProgramOptions`")]
 pub type Program = ProgramOptions;
@@ -148,6 +157,19 @@ impl ProgramOptions {
             (None, None) => self.build(&packages_for_example(self.example.as_deref())),
             _ => self.build(&[]),
         }
+    }
+
+    /// Finds or builds the program, as [`find`](ProgramOptions::find) does, and says how a later command gets it.
+    pub(crate) fn locate(&self) -> io::Result<Located> {
+        let path = self.find()?;
+        let is_built = self.package.is_some() || self.bin.as_deref().is_none_or(is_name);
+        let mut program = NodeProgram::from(self);
+        if !is_built {
+            program.bin = Some(path.display().to_string());
+        } else if self.binary.is_some() && self.binary != self.package {
+            program.bin.clone_from(&self.binary);
+        }
+        Ok(Located { path, program })
     }
 
     /// Returns the options as command-line arguments.
