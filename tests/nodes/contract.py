@@ -79,9 +79,13 @@ def send_message(body):
     return {"offset": offset}
 
 
+def in_order(entries):
+    return list(entries)[:: -1 if has("backwards") else 1]
+
+
 def poll(body):
     found = {}
-    for key, start in body["offsets"].items():
+    for key, start in in_order(body["offsets"].items()):
         start = 0 if has("polls-from-0") else start + has("skips-first")
         found[key] = [entry for entry in logs.get(key, []) if entry[0] >= start][: 1 if has("one-message") else None]
         if not found[key] and has("stops-at-empty-key"):
@@ -94,7 +98,7 @@ def poll(body):
 def commit_offsets(body):
     if has("commit-replaces"):
         committed.clear()
-    for key, offset in list(body["offsets"].items())[: 1 if has("commits-one-key") else None]:
+    for key, offset in in_order(body["offsets"].items())[: 1 if has("commits-one-key") else None]:
         if has("first-commit-stays") and key in committed or has("commits-rise") and offset < committed.get(key, 0):
             continue
         committed[key] = offset + has("lists-next")
@@ -103,7 +107,7 @@ def commit_offsets(body):
 def list_committed_offsets(body):
     if has("lists-log-ends"):
         return {"offsets": {key: len(logs[key]) - 1 for key in body["keys"] if key in logs}}
-    keys = committed if has("lists-all") else body["keys"][: 1 if has("lists-one-key") else None]
+    keys = committed if has("lists-all") else in_order(body["keys"])[: 1 if has("lists-one-key") else None]
     return {"offsets": {key: committed.get(key, 0) for key in keys if key in committed or has("lists-0")}}
 
 
@@ -124,7 +128,7 @@ def txn(body):
         writes = {key: value for kind, key, value in reversed(steps) if kind == "w"}
     if writes and has("store-replaced"):
         store.clear()
-    for number, (key, value) in enumerate(writes.items()):
+    for number, (key, value) in enumerate(in_order(writes.items())):
         if number and has("stores-one-key") or key in store and has("first-write-stays"):
             continue
         store[key] = max(value, store.get(key, 0)) if has("larger-wins") else value

@@ -72,6 +72,8 @@ const FINAL_POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Number of keys in a final poll. A node may ask a service for each message in turn. In virtual time, each
 /// reply waits for some ms, so a poll of hundreds of keys would time out only there.
 const KEYS_AT_ONCE: usize = 16;
+/// Number of messages that the probes first send to each new key. A node without committed offsets may return 0.
+const PROBE_MESSAGES: usize = 2;
 /// Time between two such polls.
 const BATCH_INTERVAL: Duration = Duration::from_millis(1);
 
@@ -249,12 +251,11 @@ impl Workload for Kafka {
         finale.step(cx)
     }
 
-    /// Each new key gets two messages, because a node without committed offsets may return 0.
     fn probe(&mut self, node: usize, done: usize) -> Option<Op> {
-        let first = [Access::Send, Access::ListOffset, Access::Send];
+        let first: [Access; PROBE_MESSAGES + 1] = [Access::Send, Access::ListOffset, Access::Send];
         let access = match (self.probes.second_key(node), done.checked_sub(first.len())) {
-            (Some(key), Some(0 | 1)) => (key, Access::Send),
-            (Some(_), Some(_)) => self.probes.next(node, done - 2, &first)?,
+            (Some(key), Some(0..PROBE_MESSAGES)) => (key, Access::Send),
+            (Some(_), Some(_)) => self.probes.next(node, done - PROBE_MESSAGES, &first)?,
             _ => self.probes.next(node, done, &first)?,
         };
         Some(match access {

@@ -1,8 +1,8 @@
 //! Follows which messages and committed offsets each thread has seen since the final phase began.
 //!
 //! Each poll commits what it returns. So a thread polls its two new keys, and its node must then list both offsets.
-//! After another message to the second key, a poll of both must return it, and the node must list the new offset
-//! beside the old one of the first key.
+//! After another message to the second key, the thread polls the last message of each key while the other key has
+//! none to return. The node must then list the new offset beside the old one of the first key.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +10,10 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
 
 use super::{
-    KEYS_AT_ONCE, Offsets, Op, Output, assign, key_of, merge, name, poll, polled_offsets, send_op,
-    sent, sent_offset,
+    KEYS_AT_ONCE, Offsets, Op, Output, PROBE_MESSAGES, assign, key_of, merge, name, poll,
+    polled_offsets, send_op, sent, sent_offset,
 };
 use crate::workloads::{Readback, Setting, Stage, Unseen};
-
-/// Number of messages that the probes of a thread send to its two new keys.
-const FIRST_MESSAGES: usize = 4;
 
 pub(super) struct LogReads {
     /// The highest offset of each key that a client has sent or polled.
@@ -47,8 +44,8 @@ struct Reader {
 }
 
 impl Reader {
-    fn has_second_write(&self) -> bool {
-        self.sent > FIRST_MESSAGES
+    fn has_written_again(&self) -> bool {
+        self.sent > 2 * PROBE_MESSAGES
     }
 
     fn note_probe(&mut self, key: u64, offset: i64) {
@@ -59,8 +56,20 @@ impl Reader {
             probed.1 = offset;
             self.sent += 1;
         }
+        if self.has_written_again() {
+            let (first, last) = self.probed[0];
+            self.polled.insert(first, last.saturating_sub(1));
+        }
         self.assigned.clear();
         self.unlisted = self.probed.first().copied();
+    }
+
+    fn note_poll(&mut self, offsets: &Offsets) {
+        merge(&mut self.polled, offsets);
+        // Its client has skipped to the end of the other key.
+        if self.has_written_again() {
+            self.assigned.clear();
+        }
     }
 
     fn note_listing(&mut self, committed: &Edn) {
@@ -99,12 +108,12 @@ impl LogReads {
 
     /// Returns the threads whose second write a reader's node has not listed as committed, with their nodes.
     fn unlisted_writers(&self, reader: &Reader) -> Vec<(&String, &Reader)> {
-        if !self.requires_progress || !reader.has_second_write() {
+        if !self.requires_progress || !reader.has_written_again() {
             return Vec::new();
         }
         let is_unlisted = |(_, writer): &(&String, &Reader)| {
             let is_higher = |(key, offset): &(u64, i64)| reader.listed.get(key) < Some(offset);
-            writer.has_second_write() && is_higher(&writer.probed[1])
+            writer.has_written_again() && is_higher(&writer.probed[1])
         };
         let writers = self.nodes.iter().zip(&self.threads);
         writers.filter(is_unlisted).collect()
@@ -157,7 +166,7 @@ impl Readback<Op, Output> for LogReads {
             }
             (Op::Poll(_), Outcome::Ok(output)) => match stage {
                 Stage::Main => merge(&mut self.highest, &polled_offsets(&output.value)),
-                _ => merge(&mut reader.polled, &polled_offsets(&output.value)),
+                _ => reader.note_poll(&polled_offsets(&output.value)),
             },
             _ if stage == Stage::Main => {}
             (
@@ -193,7 +202,7 @@ impl Readback<Op, Output> for LogReads {
             return None;
         };
         let message = self.last_message.wrapping_add(1);
-        (!reader.has_second_write()).then(|| send_op(key, message.into()))
+        (!reader.has_written_again()).then(|| send_op(key, message.into()))
     }
 
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
@@ -206,11 +215,11 @@ impl Readback<Op, Output> for LogReads {
         let count: u64 = counts.fold(listings as u64, u64::saturating_add);
         // The poll of another thread would commit, and so hide that a node lacks a commit.
         let follows_commits =
-            |reader: &Reader| reader.unlisted.is_some() || reader.has_second_write();
+            |reader: &Reader| reader.unlisted.is_some() || reader.has_written_again();
         if self.threads.iter().any(follows_commits) {
             lacking.retain(|(key, ..)| reader.probed.iter().any(|(probed, _)| probed == key));
         }
-        let Some((key, _, last)) = lacking.first() else {
+        let Some((key, polled, last)) = lacking.first() else {
             return self.listing(reader, count);
         };
 
@@ -226,13 +235,12 @@ impl Readback<Op, Output> for LogReads {
         });
         let op = if is_assigned {
             poll()
-        } else if reader.has_second_write() {
-            let next = |key: &u64| reader.polled.get(key).map_or(0, |polled| polled + 1);
-            let keys = reader.probed.iter();
-            Op::assign_at(
-                keys.map(|(key, _)| (name(*key), next(key).into()))
-                    .collect(),
-            )
+        } else if reader.has_written_again() {
+            let starts = reader.probed.iter().map(|(probed, end)| {
+                let before = if probed == key { polled } else { end };
+                (name(*probed), before.saturating_add(1).into())
+            });
+            Op::assign_at(starts.collect())
         } else {
             Op::assign_at(
                 keys.map(|(key, polled, _)| (name(*key), (polled + 1).into()))
