@@ -46,7 +46,9 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
 /// Returns the requests that nodes refused before any fault. Conflicts and failed preconditions are no refusals.
 fn refusals(run: &Run, plan: &Plan) -> Option<Requests> {
     // A custom workload may expect errors, and the reason of a stuck node says more.
-    if plan.workload.is_custom() || !run.epilogue.stuck.is_empty() {
+    // A run from before Glomer had probes keeps its stored caveats.
+    let epilogue = &run.epilogue;
+    if plan.workload.is_custom() || !epilogue.stuck.is_empty() || epilogue.former_doubts.is_some() {
         return None;
     }
     let fault_free_until = first_fault(run);
