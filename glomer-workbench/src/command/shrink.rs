@@ -167,8 +167,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         ..Job::new(workload, case, NodeKind::Processes(&launch), output)
     };
     // In virtual time, the seed of a run in real time may not fail.
-    if let Some(challenge) = summary.challenge.clone().filter(|_| was_virtual) {
-        job.challenge.get_or_init(|| challenge);
+    if was_virtual && let Some(challenge) = &summary.challenge {
+        job.challenge.get_or_init(|| challenge.clone());
     }
     let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
     let tested = job.run(case, plan, Purpose::Search(0))?;

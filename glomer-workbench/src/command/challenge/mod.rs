@@ -58,7 +58,7 @@ pub struct Args {
     /// Number of runs, each with a higher seed. Stops at the first run that fails
     ///
     /// Default: 1 in real time or with --seed. In virtual time, the default is 20, or fewer if the runs
-    /// have many messages. 3d and 3e add as many runs under partitions.
+    /// have many messages. 3d and 3e then run again under partitions, with the same limit.
     #[arg(long, value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
@@ -151,7 +151,7 @@ pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Opti
     workload_of(&run.name)?;
     let given = Case {
         program: case.program.clone(),
-        clock: case.clock.filter(|_| case.is_virtual()),
+        clock: case.is_virtual().then_some(ClockKind::Virtual),
         topology: case.topology,
         ..Case::default()
     };

@@ -145,7 +145,6 @@ impl Series<'_> {
             program: self.located.program.clone(),
             args: args.args.clone(),
             clock: Some(args.clock),
-            topology: args.topology.filter(|_| challenge.has_topology()),
             // With these two, a stuck node or a late value fails the run, including in a replay.
             require_progress: Some(true),
             recovery_time: Some(Duration::from_secs(10)),
@@ -155,6 +154,9 @@ impl Series<'_> {
             },
             ..(challenge.case)()
         };
+        if challenge.has_topology() {
+            case.topology = args.topology;
+        }
         if self.part == Part::Partitions {
             case.nemesis = Some(Partition.into());
         }

@@ -10,7 +10,7 @@ use glomer_test::internal::is_installed;
 use glomer_test::internal::stored::folder;
 
 use self::source::Source;
-use crate::command::options::program::{cargo, no_cargo};
+use crate::command::options::workspace::{cargo, no_cargo};
 use crate::drivers::terminal::{print, print_error};
 
 /// The options of `glomer new`.

@@ -4,6 +4,7 @@ mod case;
 pub(super) mod commas;
 mod given;
 pub mod program;
+pub(super) mod workspace;
 
 use std::path::PathBuf;
 

@@ -222,15 +222,15 @@ pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
 fn misspellings(typed: &CaseOptions) -> Result<Vec<String>, String> {
     let case = typed.to_case()?;
     let lists = MissingCommas::find(&case, &typed.bare);
+    let mut caveats: Vec<String> = lists.iter().map(MissingCommas::caveat).collect();
+
     // A schedule has its own nodes.
-    let count = case.count_as_name().filter(|_| typed.schedule.is_none());
-    let count = count
-        .map(|count| format!("only one node ran, called `{count}`: type --node-count {count}"));
-    Ok(lists
-        .iter()
-        .map(MissingCommas::caveat)
-        .chain(count)
-        .collect())
+    if let (Some(count), None) = (case.count_as_name(), &typed.schedule) {
+        caveats.push(format!(
+            "only one node ran, called `{count}`: type --node-count {count}"
+        ));
+    }
+    Ok(caveats)
 }
 
 fn runs(

@@ -8,7 +8,7 @@ use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::stored::folder::SCHEDULE;
 
 use super::job::Job;
-use crate::command::options::program::source_of;
+use crate::command::options::workspace::source_of;
 use crate::drivers::NodeKind;
 
 impl Job<'_> {
