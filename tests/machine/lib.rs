@@ -25,14 +25,35 @@ pub fn skip_unless_ci(reason: &str) {
     skip(reason);
 }
 
-/// Returns the Cargo profile of the running test, so that the test can build a program beside itself.
-pub fn profile() -> String {
+/// Returns the folder of the programs that Cargo has built for the running test.
+pub fn built() -> PathBuf {
     let test = env::current_exe().unwrap();
-    let folder = test.ancestors().nth(2).and_then(Path::file_name).unwrap();
-    match folder.to_str().unwrap() {
-        "debug" => "dev".to_owned(),
-        profile => profile.to_owned(),
+    test.parent().and_then(Path::parent).unwrap().to_owned()
+}
+
+/// Returns the path of an example of another package, and builds it with the profile of the test if it is missing.
+///
+/// # Panics
+/// If the program does not exist and cannot be built.
+pub fn example(package: &str, name: &str) -> PathBuf {
+    let folder = built();
+    let program = folder.join("examples").join(name);
+    if !program.exists() {
+        let profile = match folder.file_name().unwrap().to_str().unwrap() {
+            "debug" => "dev",
+            profile => profile,
+        };
+        let mut build = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
+        build.args(["build", "--package", package, "--example", name]);
+        assert!(
+            build
+                .args(["--profile", profile])
+                .status()
+                .unwrap()
+                .success()
+        );
     }
+    program
 }
 
 /// Looks for a program on the `PATH`.

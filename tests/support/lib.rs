@@ -11,31 +11,10 @@ pub use wire::Wire;
 
 use std::ffi::OsStr;
 use std::io::{BufRead, BufReader, Read, Write};
-use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
 
+pub use glomer_test_machine::{built, example};
 use serde_json::{Value, json};
-
-/// Returns the folder of the programs that Cargo has built for the running test.
-pub fn built() -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    test.parent().and_then(Path::parent).unwrap().to_owned()
-}
-
-/// Returns the path of an example of another package, and builds the example if it is missing.
-///
-/// # Panics
-/// If the program does not exist and cannot be built.
-pub fn example(package: &str, name: &str) -> PathBuf {
-    let program = built().join("examples").join(name);
-    if !program.exists() {
-        let mut build = Command::new(std::env::var_os("CARGO").unwrap_or("cargo".into()));
-        build.args(["build", "--package", package, "--example", name]);
-        build.args(["--profile", &glomer_test_machine::profile()]);
-        assert!(build.status().unwrap().success());
-    }
-    program
-}
 
 /// A running node.
 #[derive(Debug)]

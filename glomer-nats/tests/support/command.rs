@@ -1,7 +1,7 @@
 //! Runs the `glomer-nats` command.
 
 use std::io::{BufRead, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread;
@@ -38,22 +38,16 @@ fn clean_environment(command: &mut Command) -> &mut Command {
     command.env_remove("NATS_URL").env("NO_COLOR", "1")
 }
 
-/// Returns a path in Cargo's output folder. `CARGO_BIN_EXE_…` is not set for a library.
-fn built(name: &str) -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    test.parent().and_then(Path::parent).unwrap().join(name)
-}
-
 /// Returns the command with these arguments.
 pub fn glomer_nats(args: &[&str]) -> Command {
-    let mut command = Command::new(built("glomer-nats"));
+    let mut command = Command::new(glomer_test_machine::built().join("glomer-nats"));
     command.args(args);
     command
 }
 
 /// Returns the path of an example of `glomer-nats`, which cargo builds with the tests.
 pub fn example(name: &str) -> PathBuf {
-    let folder = built("examples");
+    let folder = glomer_test_machine::built().join("examples");
     let program = folder.join(name);
     assert!(program.exists(), "cargo build -p glomer-nats --examples");
     program
@@ -61,14 +55,7 @@ pub fn example(name: &str) -> PathBuf {
 
 /// Returns the path of a program of the package `challenges`, and builds it if it is missing.
 pub fn solution(name: &str) -> PathBuf {
-    let folder = built("examples");
-    if !folder.join(name).exists() {
-        let mut build = std::process::Command::new(env!("CARGO"));
-        build.args(["build", "--package", "challenges", "--example", name]);
-        build.args(["--profile", &glomer_test_machine::profile()]);
-        assert!(build.status().unwrap().success());
-    }
-    example(name)
+    glomer_test_machine::example("challenges", name)
 }
 
 impl Output {
