@@ -18,10 +18,11 @@ fn checks_of_all_targets_name_the_other_test_programs_separately() {
 }
 
 /// These settings are part of the identity of a build, so a script that sets one builds everything again.
+/// A runner, which sets `CI`, has no other build.
 #[test]
 fn the_scripts_share_their_builds_with_plain_cargo_commands() {
     for file in [".ci/common", ".ci/run"] {
-        let script = read(file);
+        let script = read(file).replace(r#"[ -z "${CI:-}" ] || export CARGO_INCREMENTAL=0"#, "");
         for variable in ["CARGO_INCREMENTAL", "CARGO_PROFILE_", "RUSTFLAGS"] {
             assert!(!script.contains(variable), "{file} sets {variable}");
         }
