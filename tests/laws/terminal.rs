@@ -41,7 +41,10 @@ pub(crate) fn commands<'a>(text: &'a str, subcommand: &str) -> Vec<&'a str> {
 pub(crate) fn test_line(text: &str, folder: &Path) -> Option<String> {
     let [_, stored, copy] = fill(phrases::KEEP, text)?;
     let line = text[text.find("Test::new(")?..].lines().next()?;
-    Some(line.replace(&copy, &folder.join(stored).to_string_lossy()))
+    // The line names the copy from the folder of its package.
+    let [file] = fill(".regression(\"{}\")", line)?;
+    assert!(Path::new(&copy).ends_with(&file), "{text}");
+    Some(line.replace(&file, &folder.join(stored).to_string_lossy()))
 }
 
 /// Returns the variables and the arguments of a printed `cargo test`.

@@ -22,8 +22,10 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         Way::Challenge(_) => ("challenge", Check::ChallengeRepeats),
         _ => ("test", Check::CommandRepeats),
     };
-    let commands = terminal::commands(&outcome.text, subcommand);
+    let mut commands = terminal::commands(&outcome.text, subcommand);
     if check == Check::ChallengeRepeats {
+        // The command without a seed is the advice to try other runs.
+        commands.retain(|command| command.contains(" --seed "));
         tally.check(check, commands.len() == 1, || outcome.shown());
     }
     if let (0, Some(printed)) = (outcome.code, commands.first())
