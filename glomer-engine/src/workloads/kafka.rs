@@ -72,10 +72,10 @@ const FINAL_POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Number of keys in a final poll. A node may ask a service for each message in turn. In virtual time, each
 /// reply waits for some ms, so a poll of hundreds of keys would time out only there.
 const KEYS_AT_ONCE: usize = 16;
-/// Number of messages that the probes first send to each new key. A node without committed offsets may return 0.
-const PROBE_MESSAGES: usize = 2;
 /// Time between two such polls.
 const BATCH_INTERVAL: Duration = Duration::from_millis(1);
+/// Number of messages that the probes first send to each new key. A node without committed offsets may return 0.
+const PROBE_MESSAGES: usize = 2;
 
 /// The highest offset of each key.
 type Offsets = BTreeMap<u64, i64>;
