@@ -20,4 +20,7 @@ pub struct Turn {
     pub next: Option<Duration>,
     /// The exit status, if the program ended.
     pub exit: Option<ExitStatus>,
+    /// Whether a thread waits in a loop without a system call. Turns then take far longer, because each compares the
+    /// memory of the program.
+    pub spins: bool,
 }

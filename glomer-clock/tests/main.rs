@@ -5,6 +5,7 @@
 ))]
 
 mod permissions;
+mod polling;
 mod programs;
 mod steps;
 mod support;

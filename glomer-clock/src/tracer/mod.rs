@@ -43,7 +43,7 @@ use pipes::{Input, Output};
 use rng::Rng;
 use steps::Steps;
 use stops::Stop;
-use tasks::{LOOK_AFTER, Process, Resume, State, Task};
+use tasks::{For, LOOK_AFTER, Process, Resume, State, Task};
 use watch::Heartbeat;
 
 pub(crate) const IS_SUPPORTED: bool = true;
@@ -89,6 +89,8 @@ pub(crate) struct Tracer {
     due: i64,
     /// The time up to which the turn has gone ahead for short sleeps.
     ahead: i64,
+    /// The time of the last turn with input or output.
+    active_at: i64,
     /// Selects the thread that runs next.
     order: Rng,
     /// Generates random bytes for the program.
@@ -116,6 +118,9 @@ impl Tracer {
     pub(crate) fn begin(&mut self, now: Duration, input: &[u8]) {
         self.written.look(self.now + self.wall_offset);
         self.set_time(i64::try_from(now.as_nanos()).unwrap_or(i64::MAX / 4));
+        if !input.is_empty() {
+            self.active_at = self.began;
+        }
         self.input.add(input);
         self.reschedule_after_step();
         self.effort = None;
@@ -154,7 +159,12 @@ impl Tracer {
                 limit: Output::LIMIT,
             });
         }
+        if !self.output.bytes.is_empty() || self.output.handed_over > 0 {
+            self.active_at = self.began;
+        }
+        let mut waits = self.tasks.iter().filter_map(Task::wait);
         Ok(Some(Turn {
+            spins: waits.any(|wait| matches!(wait.what, For::Loop { .. })),
             output: std::mem::take(&mut self.output.bytes),
             next: self.next(),
             exit: self.exit,
@@ -231,6 +241,7 @@ impl Tracer {
         let process = task.process;
         self.last = Some(tid);
         self.write_clock_page(process);
+        self.tasks[index].resumed_at = self.now;
         self.set_breakpoint(tid);
         let resumed = if to_exit {
             ptrace::syscall(tid, signal)

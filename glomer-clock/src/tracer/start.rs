@@ -122,6 +122,7 @@ impl Tracer {
             began: 0,
             due: 0,
             ahead: 0,
+            active_at: 0,
             wall_offset: 0,
             order: Rng::new(!seed),
             bytes,

@@ -83,8 +83,14 @@ pub(super) struct Task {
     /// A wait that a signal interrupted and that may continue: its registers and its end.
     pub(super) interrupted: Option<(Registers, Option<i64>)>,
     /// The number of system calls that only pass the time, without any other between them, since
-    /// another thread last woke this one.
+    /// the thread last waited.
     pub(super) idles: u32,
+    /// Whether one of these calls was a poll of files.
+    pub(super) has_polled: bool,
+    /// Whether the thread's last call was the end of a round of polling. It may then wait longer than it asked for.
+    pub(super) dozes: bool,
+    /// The program's time when the thread last continued.
+    pub(super) resumed_at: i64,
     /// The system call that the watch interrupted, and that starts again.
     pub(super) restarts: Option<Restart>,
     /// The number of times that the thread was found to wait in a loop, one after the other.
@@ -216,6 +222,9 @@ impl Task {
             limit: None,
             interrupted: None,
             idles: 0,
+            has_polled: false,
+            dozes: false,
+            resumed_at: 0,
             restarts: None,
             computed: None,
             pages: 0,
@@ -233,6 +242,12 @@ impl Task {
             .iter()
             .position(|info| info.si_signo == signal)?;
         Some(self.raised_again.remove(index))
+    }
+
+    /// Notes that the thread has done more than to pass the time.
+    pub(super) fn end_idling(&mut self) {
+        self.idles = 0;
+        self.has_polled = false;
     }
 
     pub(super) fn is_ready(&self) -> bool {

@@ -81,6 +81,7 @@ impl Tracer {
         };
         let pid = task.process;
         task.ended = None;
+        task.dozes = false;
         if file_times::STATS.contains(&registers.call()) {
             return self.stat(tid, pid, &registers);
         }
@@ -118,6 +119,12 @@ impl Tracer {
         let is_changed = self.renumber(&mut call).unwrap_or(false);
         // An invalid address is an error of the program. The kernel reports it to the program.
         let answer = self.answer(&call).unwrap_or(Answer::Call);
+        if let Answer::Wait(what, _) | Answer::WaitMasked(what, ..) = &answer
+            && !matches!(what, For::Pause)
+            && let Some(task) = self.task(tid)
+        {
+            task.end_idling();
+        }
         let turn = self.began;
         let wait = |what, until, blocked| {
             State::Waits(Box::new(Wait {
@@ -236,7 +243,7 @@ impl Tracer {
         }
         // All calls above may only pass the time.
         if let Some(task) = self.task(call.tid) {
-            task.idles = 0;
+            task.end_idling();
         }
         match call.number {
             libc::SYS_sysinfo => Ok(Answer::CallToExit),
@@ -351,6 +358,16 @@ impl Tracer {
     fn handle_yield(&mut self, call: &Call) -> Answer {
         self.last = None;
         self.idle(call, Answer::Call)
+    }
+
+    /// Handles a look at files that does not wait for them.
+    fn handle_poll(&mut self, call: &Call) -> Answer {
+        let answer = self.idle(call, Answer::Call);
+        if let Some(task) = self.task(call.tid) {
+            task.has_polled = true;
+            task.dozes = matches!(answer, Answer::Wait(For::Pause, _));
+        }
+        answer
     }
 
     /// Handles a system call that only passes the time. After many of them, the thread probably

@@ -84,7 +84,7 @@ impl Tracer {
             return Ok(Answer::Call);
         }
         if until.is_some_and(|until| until <= self.now) {
-            return Ok(self.idle(call, Answer::Call));
+            return Ok(self.handle_poll(call));
         }
         let mut files = Vec::new();
         for (number, events, _) in entries(&mut read(call.pid, at, 8 * count)?) {
@@ -107,7 +107,7 @@ impl Tracer {
         let [count, _, _, _, timeout, masked] = call.arguments;
         let until = self.after(call, timeout, unit)?;
         if until.is_some_and(|until| until <= self.now) {
-            return Ok(self.idle(call, Answer::Call));
+            return Ok(self.handle_poll(call));
         }
         let blocked = if call.number == libc::SYS_pselect6 && masked != 0 {
             mask(call, memory::read_u64(call.pid, masked)?)?

@@ -1,0 +1,57 @@
+//! Loops that poll their input take few turns, and still see it at once.
+
+use std::path::PathBuf;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use glomer_clock::Program;
+
+use super::support::{build_c, command};
+
+static DOZES: LazyLock<PathBuf> = LazyLock::new(|| build_c("dozes"));
+
+#[derive(Debug)]
+struct Polled {
+    turns: u64,
+    rounds: u64,
+}
+
+/// Runs a loop that gets input after a second.
+fn poll(round: &str) -> Polled {
+    let arrival = Duration::from_secs(1);
+    let mut program = Program::spawn(command(&*DOZES, &[round]), 1).unwrap();
+    let mut now = Duration::ZERO;
+    for turns in 1.. {
+        let input: &[u8] = if now == arrival { b"\n" } else { b"" };
+        let turn = program.turn(now, input).unwrap();
+        assert!(!turn.spins);
+        if let Some((millis, rounds)) = str::from_utf8(&turn.output).unwrap().split_once(' ') {
+            let millis: u64 = millis.parse().unwrap();
+            assert!((1_000..=1_002).contains(&millis), "{millis}");
+            let rounds = rounds.trim().parse().unwrap();
+            return Polled { turns, rounds };
+        }
+        let next = turn.next.unwrap();
+        assert!(next - now <= Duration::from_millis(16));
+        now = if now < arrival {
+            next.min(arrival)
+        } else {
+            next
+        };
+    }
+    unreachable!()
+}
+
+#[test]
+fn a_silent_loop_pauses_longer_and_longer() {
+    for round in ["nothing", "clock", "clock and sleep"] {
+        let polled = poll(round);
+        assert!(polled.turns < 80, "{round}: {polled:?}");
+    }
+}
+
+#[test]
+fn a_loop_that_counts_its_sleeps_keeps_time() {
+    let polled = poll("sleep");
+    assert!((995..=1_002).contains(&polled.rounds), "{polled:?}");
+}
