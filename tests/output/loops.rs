@@ -7,7 +7,10 @@ use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::Test;
+use glomer_workbench::faults::Partition;
+use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::workloads::{Echo as Echoes, GCounter};
+use serde_json::json;
 
 use super::{bugs, failure, glomer};
 
@@ -57,6 +60,7 @@ fn a_forwarding_loop_is_named_while_it_runs_and_an_interrupted_search_names_its_
         "{text}"
     );
     assert!(text.contains("` to n0 1000 times"), "{text}");
+    assert!(text.contains("\nA message circles, "), "{text}");
 
     let (code, text) = glomer(&sandbox, &format!("{TEST} --runs 5 --jobs 1 -- interrupts"));
     assert_eq!(code, Some(255), "{text}");
@@ -206,4 +210,207 @@ fn a_loop_whose_messages_differ_is_named_and_delayed_too() {
     ] {
         assert!(why.contains(part), "{text}");
     }
+}
+
+/// Returns a test whose only `add` begins under a partition, which lasts this number of seconds.
+fn partitioned_for(seconds: u64) -> Test {
+    let schedule = json!({
+        "version": 4, "workload": "g-counter", "seed": 1, "nodes": ["n0", "n1"], "concurrency": 2, "time-limit": seconds,
+        "operations": [{"thread": 1, "at": 1, "f": "add", "value": "1"}],
+        "faults": [{"fault": "partition", "value": ":one", "begin": 0, "effects": [{"partition": {"n0": ["n1"]}}]}]
+    });
+    let test = Test::new(GCounter).schedule(Schedule::from_json(&schedule.to_string()).unwrap());
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    test.probes(false).recovery_time(secs(0)).shrink(secs(0))
+}
+
+#[test]
+fn a_loop_is_named_under_faults() {
+    let tests = partitioned_for(9).run_programs(|node| bugs::program("never-creates", node));
+    let warnings = tests.warnings().concat();
+    assert!(warnings.contains("n1 is in a loop"), "{warnings}");
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_loop_is_bounded_under_faults() {
+    let test = partitioned_for(100).probes(true).require_progress();
+    let tests = test.run_programs(|node| bugs::program("never-creates", node));
+    let total = tests.refused().unwrap().run.journal.total();
+    // At full speed, the loop would cause 400,000 events under the partition alone.
+    assert!(total < 250_000, "{total}");
+}
+
+mod waits_for_peer {
+    use std::time::Duration;
+
+    use glomer_runtime::prelude::*;
+
+    /// When it last heard from its peer.
+    #[derive(Debug, Default)]
+    pub(super) struct State(Duration);
+
+    #[handler("echo", reply = "echo")]
+    async fn echo(state: &Shared<State>, cx: &Context, echo: String) -> Result<String, Error> {
+        let began = cx.now();
+        let mut reads = 0;
+        while reads < 200 || state.with(|state| state.0) < began {
+            cx.lin_kv().read_or("config", 0).await?;
+            reads += 1;
+        }
+        Ok(echo)
+    }
+
+    #[every("100ms")]
+    fn tell(_: &State, cx: &Context) {
+        cx.peers().for_each(|peer| cx.send(peer, Beat {}));
+    }
+
+    #[handler("beat")]
+    fn beat(state: &mut State, cx: &Context) {
+        state.0 = cx.now();
+    }
+}
+
+#[test]
+fn a_loop_that_waits_for_the_end_of_a_fault_still_passes() {
+    let test = Test::new(Echoes).nodes(2).concurrency(2).rate(1.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    let test = test.nemesis(Partition).nemesis_interval(secs(15));
+    let test = test.time_limit(secs(40)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::of::<waits_for_peer::State>());
+    assert!(tests.warnings().concat().contains(" is in a loop"));
+    tests.assert_valid();
+}
+
+/// n1 passes requests on to n0. Both nodes answer each reply with an error.
+const BOUNCES: &str = r#"
+for count, line in enumerate(sys.stdin):
+    message = json.loads(line)
+    body, dest = message["body"], message["src"]
+    answer = {"type": "error", "code": 10, "in_reply_to": body["msg_id"], "msg_id": count}
+    if body["type"] == "init":
+        answer["type"] = "init_ok"
+    elif body["type"] == "echo" and message["dest"] == "n1":
+        dest, answer = "n0", body
+    elif body["type"] == "echo":
+        answer.update(type="echo_ok", echo=body["echo"])
+    print(json.dumps({"src": message["dest"], "dest": dest, "body": answer}), flush=True)
+"#;
+
+#[test]
+fn a_loop_of_replies_is_named_with_its_error() {
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(BOUNCES));
+    let test = "test -w echo --bin node.py --clock virtual --node-count 2 --rate 1 --time-limit 15 --latency 0 \
+                --turn-latency 8 --seed 7 --probes false --no-shrink";
+    let (_, text) = glomer(&sandbox, test);
+    let warning = "n1 is in a loop: it has sent the same `error` to n0 1000 times (error 10)";
+    assert!(text.contains(warning), "{text}");
+}
+
+mod load {
+    use glomer_runtime::prelude::*;
+
+    /// The number of keys that it has yet to read.
+    #[derive(Debug)]
+    pub(super) struct State(pub(super) u32);
+
+    #[handler("echo", reply = "echo")]
+    async fn echo(state: &Shared<State>, cx: &Context, echo: String) -> Result<String, Error> {
+        while let key @ 1.. = state.with(|state| state.0) {
+            state.with(|state| state.0 -= 1);
+            cx.lin_kv().read_or(key, 0).await?;
+        }
+        Ok(echo)
+    }
+}
+
+#[test]
+fn reads_of_different_keys_are_progress() {
+    let test = Test::new(Echoes).nodes(1).concurrency(1).rate(5.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    let test = test.time_limit(secs(20)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::with(|_| load::State(40_000)));
+    assert!(!tests.warnings().concat().contains("loop"));
+    tests.assert_valid();
+}
+
+mod drafts {
+    use glomer_runtime::prelude::*;
+
+    /// The number of its drafts.
+    #[derive(Debug, Default)]
+    pub(super) struct State(u32);
+
+    #[handler("echo", reply = "echo")]
+    async fn echo(state: &Shared<State>, cx: &Context, echo: String) -> Result<String, Error> {
+        loop {
+            state.with(|state| state.0 += 1);
+            let draft = state.with(|state| state.0);
+            let root = cx.lin_kv().read_or("root", 0).await?;
+            cx.lin_kv().write(draft, &echo).await?;
+            if cx.lin_kv().cas("root", root, draft).await.is_ok() {
+                return Ok(echo);
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_new_write_in_each_failed_attempt_hides_no_loop() {
+    let test = Test::new(Echoes).nodes(1).concurrency(1).rate(5.0);
+    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+    let test = test.time_limit(secs(3)).require_progress().seeds([1]);
+    let tests = test.run_programs(|_| Program::of::<drafts::State>());
+    let total = tests.refused().unwrap().run.journal.total();
+    // At full speed, the loop would send several million messages.
+    assert!(total < 200_000, "{total}");
+}
+
+mod gossip {
+    use glomer_runtime::prelude::*;
+
+    /// Whether it answers gossip with gossip.
+    #[derive(Debug)]
+    pub(super) struct State(pub(super) bool);
+
+    #[handler("echo", reply = "echo")]
+    fn echo(_: &State, echo: String) -> String {
+        echo
+    }
+
+    #[every("100ms")]
+    fn tell(state: &State, cx: &Context) {
+        if !state.0 || cx.now().as_millis() < 200 {
+            cx.peers().for_each(|peer| cx.send(peer, Gossip {}));
+        }
+    }
+
+    #[handler("gossip")]
+    fn gossip(state: &State, cx: &Context) {
+        if state.0 {
+            cx.send(cx.sender(), Gossip {});
+        }
+    }
+}
+
+#[test]
+fn gossip_that_still_circles_at_the_end_has_a_warning_and_periodic_gossip_has_none() {
+    // Each message arrives just when the timer of its receiver is due.
+    let test = || {
+        let test = Test::new(Echoes).nodes(3).time_limit(secs(20)).seeds([1]);
+        test.latency(Latency::constant(ms(100))).turn_latency(ms(0))
+    };
+    let periodic = test().run_programs(|_| Program::with(|_| gossip::State(false)));
+    assert_eq!(periodic.warnings(), [""; 0]);
+
+    let endless = test().run_programs(|_| Program::with(|_| gossip::State(true)));
+    let warnings = endless.warnings().concat();
+    assert!(
+        warnings.contains("still circled") && warnings.contains("`gossip` between n0, n1 and n2"),
+        "{warnings}"
+    );
+    endless.assert_valid();
 }

@@ -1,4 +1,4 @@
-//! What a failure prints: its layout, loops, and crashed nodes.
+//! What a failure prints: its layout, loops, and crashed nodes. Also what a slow run prints.
 //!
 //! `INSTA_UPDATE=always cargo test-all --test output` rewrites the snapshots.
 
@@ -7,6 +7,7 @@ mod bugs;
 mod crashes;
 mod layout;
 mod loops;
+mod speed;
 
 use std::os::unix::fs::symlink;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -14,6 +14,7 @@ use super::causes::Tracer;
 use super::node_errors::NodeErrors;
 use super::node_records::NodeRecords;
 use super::run::{Incident, Run, Timing, Unsettled};
+use super::slowness::Observation;
 use super::timers::Timers;
 use super::unhandled::UnhandledErrors;
 use super::virtual_time::{Outlet, VirtualNodes, drive};
@@ -45,6 +46,28 @@ pub fn run_with(
     invariants: Vec<Invariant>,
     records: Option<(&mut NodeRecords, StateBudget)>,
 ) -> Run {
+    let observe = &|_: &Observation| {};
+    run_observed(
+        plan,
+        turn_latency,
+        program,
+        changes,
+        invariants,
+        records,
+        observe,
+    )
+}
+
+/// Runs a plan like [`run_with`], and calls `observe` every few seconds of real time.
+pub fn run_observed(
+    plan: Plan,
+    turn_latency: Duration,
+    program: &dyn Fn(usize) -> Program,
+    changes: Vec<MessageChange>,
+    invariants: Vec<Invariant>,
+    records: Option<(&mut NodeRecords, StateBudget)>,
+    observe: &dyn Fn(&Observation),
+) -> Run {
     let usual_disk = plan.disk_latency.mean();
     let names = plan.setting.nodes.iter().cloned().enumerate();
     // The engine uses the seed itself.
@@ -65,6 +88,7 @@ pub fn run_with(
     }
     let mut nodes = InProcess {
         records,
+        observe,
         errors: vec![NodeErrors::default(); plan.setting.nodes.len()],
         panics: NodeErrors::default(),
         host,
@@ -135,6 +159,7 @@ pub fn run_with(
 
 struct InProcess<'a> {
     records: Option<&'a mut NodeRecords>,
+    observe: &'a dyn Fn(&Observation),
     host: Host,
     /// The nodes that have a turn in the next round, once for each delivered message or other cause.
     turns: Vec<(usize, Option<Vec<u8>>)>,
@@ -295,6 +320,10 @@ impl VirtualNodes for InProcess<'_> {
     }
 
     fn warn(&mut self, _: &str) {}
+
+    fn observe(&mut self, observation: &Observation) {
+        (self.observe)(observation);
+    }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
         self.checks_states = engine.checks_states();

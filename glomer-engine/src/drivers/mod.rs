@@ -9,6 +9,7 @@ pub mod in_process;
 pub mod node_errors;
 pub mod node_records;
 pub mod run;
+pub mod slowness;
 pub mod states;
 pub mod timers;
 pub mod unhandled;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use glomer_runtime::internal::World;
 use glomer_runtime::sim::{Health, Latency, NodeStep};
 
+use super::slowness::{Observation, Window};
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::sightings::{Lookout, Seen};
 use crate::engine::{Action, CrashDetails, Engine, Work, wire};
@@ -88,6 +89,14 @@ pub trait VirtualNodes {
     /// Prints a warning. The run records all warnings.
     fn warn(&mut self, text: &str);
 
+    /// Returns the nodes that have a thread which waits in a loop.
+    fn spinning(&self) -> Vec<usize> {
+        Vec::new()
+    }
+
+    /// Gets what the run does, every few seconds of real time and after an interruption.
+    fn observe(&mut self, _: &Observation) {}
+
     /// Handles events outside of the run, such as an interruption by the user.
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine);
 }
@@ -138,6 +147,7 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
         turns: 0,
         busy: BTreeSet::new(),
         are_sending: false,
+        window: None,
     };
     run.perform(false);
     while !run.engine.is_over() {
@@ -145,6 +155,9 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
         if !run.step(Duration::MAX) {
             run.perform(true);
         }
+    }
+    if run.engine.is_interrupted() {
+        run.observe();
     }
     // A run that never began may only have shown which clock the nodes need.
     if run.engine.origin().is_some() {
@@ -168,6 +181,19 @@ struct VirtualRun<'a, N> {
     busy: BTreeSet<usize>,
     /// Whether the busy nodes still send messages.
     are_sending: bool,
+    /// `None` while the nodes start, which takes real time but no virtual time.
+    window: Option<Window>,
+}
+
+impl<N: VirtualNodes> VirtualRun<'_, N> {
+    /// Tells the driver what the run has done in this window, and begins the next one.
+    fn observe(&mut self) {
+        if let Some(window) = self.window.replace(Window::new(self.now, self.engine))
+            && let Some(observation) = window.observe(self.now, self.engine, &self.nodes.spinning())
+        {
+            self.nodes.observe(&observation);
+        }
+    }
 }
 
 impl<N: VirtualNodes> World for VirtualRun<'_, N> {
@@ -201,7 +227,9 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         let now = *now;
         let halted = engine.halted_node();
         engine.perform_due(now, with_timeouts);
+        let mut has_delivered = false;
         for work in engine.take_work() {
+            has_delivered |= matches!(work, Work::Action(Action::Deliver { .. }));
             match work {
                 Work::Action(action) => perform(engine, *nodes, now, action),
                 Work::SetWallClock(node, offset) => nodes.set_wall_clock(node, offset),
@@ -225,6 +253,9 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         match done {
             Ok(nodes) => {
                 self.turns += nodes.len() as u64;
+                if let Some(window) = &mut self.window {
+                    window.add_round(&nodes, has_delivered || has_sent);
+                }
                 if self.rounds > ROUNDS_AT_ONCE / 2 {
                     self.busy.extend(nodes);
                     self.are_sending |= has_sent;
@@ -252,6 +283,10 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         }
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
+        }
+        let is_running = engine.origin().is_some() && !engine.is_over();
+        if is_running && self.window.as_ref().is_none_or(Window::is_full) {
+            self.observe();
         }
     }
 }

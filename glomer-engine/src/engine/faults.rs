@@ -66,6 +66,7 @@ impl Engine {
     pub(super) fn perform_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
         self.land_waiting_kill(now);
         if matches!(self.phase, Phase::Load) {
+            self.loops.note_fault();
             let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if operation.begins {

@@ -201,6 +201,7 @@ impl Engine {
     fn deliver(&mut self, now: Duration, message: Message) {
         self.record_end(now, EventKind::Recv, &message);
         self.note_received(now, &message);
+        self.journal.count_delivery();
         if let Some(count) = &mut self.message_count {
             count.add_delivery(now, message.sent, message.message.len());
         }

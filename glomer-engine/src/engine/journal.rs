@@ -161,6 +161,7 @@ pub struct Journal {
     /// The time after which events do not count for the figures.
     epilogue_start: Option<i64>,
     total: u64,
+    deliveries: u64,
     /// Approximate size of the first events in bytes.
     bytes: usize,
     /// Size of the first events after which the driver stores the others, if it does.
@@ -417,6 +418,16 @@ impl Journal {
     /// Returns the number of all events, including those that are missing here.
     pub fn total(&self) -> u64 {
         self.total
+    }
+
+    /// Returns the number of messages that nodes have handled, including those of the probes.
+    #[doc(hidden)]
+    pub fn deliveries(&self) -> u64 {
+        self.deliveries
+    }
+
+    pub(super) fn count_delivery(&mut self) {
+        self.deliveries += 1;
     }
 
     /// Returns the number of messages from and to clients. As for Maelstrom, every name that starts

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use glomer_runtime::sim::{Address, Role};
+
 use super::limits::memory_limit;
 use super::problem::{Problem, ProblemKind};
 use super::{Engine, wire};
@@ -47,15 +49,9 @@ impl Engine {
                         }
                         if self.admits(node, message.body) {
                             let id = self.next_message_id();
+                            self.follow_chain(now, node, id, dest, message.body);
                             self.send(now, src, dest, message.body.into());
                             self.note_sent(now, node, id, dest, message.body);
-                            if self
-                                .loops
-                                .note_sent(now, id, node, &message.dest, message.body)
-                                && let Some(found) = self.loops.at(node, &self.names[node])
-                            {
-                                self.warn(found.warning());
-                            }
                         }
                         return;
                     }
@@ -69,6 +65,17 @@ impl Engine {
             },
         };
         self.stop(Problem::of(&self.names[node], problem));
+    }
+
+    /// Adds the next message of a node to its chain, and warns of the run's first loop.
+    fn follow_chain(&mut self, now: Duration, node: usize, id: u64, dest: Address, body: &str) {
+        let receiver = &self.names[dest.index()];
+        if self.network.role(dest) != Role::Client
+            && self.loops.note_sent(now, id, node, receiver, body)
+            && let Some(found) = self.loops.at(node, &self.names[node])
+        {
+            self.warn(found.warning());
+        }
     }
 
     /// Returns whether the network has room for a message that a node causes. If not, ends the run.

@@ -1,12 +1,11 @@
-//! Finds nodes that repeat a message without end, while their clients wait in vain.
+//! Finds messages that circle without end.
 //!
 //! A *chain* is a series of messages in which each one makes its receiver send the next at once. Heartbeats and
-//! polling wait for a timer, so their chains are short. A node is in a *loop* if
+//! polling wait for a timer, so their chains are short. A new request that succeeds is progress, and shortens its
+//! chain. So the messages deep within a chain *circle*.
 //!
-//! - an operation has timed out there without a fault, and none of its function has succeeded there since. So
-//!   contended retries, which end at some time, do not count.
-//! - it has since sent the same message many times, deep within chains. If its messages differ, as with a counter of
-//!   hops, it takes far more of them.
+//! A node is in a *loop* if an operation has timed out there, none of its function has succeeded there since, and the
+//! node has meanwhile sent many such messages. Contended retries end at some time, so they do not count.
 //!
 //! In virtual time, each message of a loop takes real time, and each further request of a client may start another
 //! one. So past `MAX_MESSAGES`, such nodes handle their chains later, as over a slow link, and the run continues to
@@ -17,14 +16,25 @@ use std::hash::BuildHasher;
 use std::time::Duration;
 use std::{fmt, mem};
 
+use glomer_runtime::Error;
+use glomer_runtime::sim::Role;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::traffic::{Fields, write_error};
 use crate::workloads::text::excerpt;
 
-/// Number of earlier messages in a chain from which a message counts.
+/// Number of earlier messages in a chain from which a message circles.
 const DEPTH: u32 = 100;
+/// The number from which the content of a message is read, to look for progress. Most runs have no such message.
+const READ_DEPTH: u32 = DEPTH / 2;
+/// By how much progress shortens a chain. Its two messages have lengthened it, and a retry now and then is no loop.
+const PROGRESS: u32 = 3;
+/// In real time, only the timing shows what caused a message. A node may take this long for each message that it gets,
+/// and fall behind by `MAX_BACKLOG`. What it sends later comes from a timer.
+const HANDLING: Duration = Duration::from_millis(2);
+const MAX_BACKLOG: Duration = Duration::from_millis(20);
 /// Number of equal messages that make a loop.
 const REPEATS: u64 = 1_000;
 /// Number of messages, equal or not, that the loops of all nodes may send at full speed.
@@ -57,7 +67,7 @@ struct Repeated {
     total: u64,
     /// The number of the most frequent message.
     count: u64,
-    /// The code and the text of the last reply, if that was an error.
+    /// The code and the text of the last reply or of the message itself, if that was an error.
     error: Option<(i64, String)>,
 }
 
@@ -71,7 +81,10 @@ impl Loop {
     /// Describes the loop of a stuck node. The delay may be what keeps it from ending.
     pub fn explanation(&self) -> String {
         if self.is_delayed {
-            format!("{self}. Glomer delayed all but the first {MAX_MESSAGES} such messages.")
+            format!(
+                "{self}. Glomer delayed all but the first {MAX_MESSAGES} such messages of all nodes. If the loop would \
+                 end by itself, judge it with `--clock real`."
+            )
         } else {
             format!("{self}.")
         }
@@ -95,115 +108,193 @@ impl fmt::Display for Loop {
             } else {
                 write!(f, "{and} `{kind}` to {dest} {total} times without a pause")?;
             }
-            match &message.error {
-                Some((code, text)) if text.is_empty() => write!(f, " (error {code})")?,
-                Some((code, text)) => write!(f, " (error {code}: {text})")?,
-                None => {}
-            }
+            write_error(f, message.error.as_ref())?;
         }
         Ok(())
     }
 }
 
-/// The chains of a run. They are followed only while a client waits in vain, so other runs pay nothing.
+/// The chains of a run.
 #[derive(Default)]
 pub(super) struct Loops {
-    stalled: BTreeMap<usize, Stalled>,
-    /// The depth of each message in flight that is part of a chain.
-    depths: FxHashMap<u64, u32>,
-    /// For each node and service: the time and the depth of its last message.
-    received: FxHashMap<usize, (Duration, u32)>,
+    is_virtual: bool,
+    /// The messages in flight that are part of a chain.
+    hops: FxHashMap<u64, Hop>,
+    /// For each node and service: its last message, and until when that causes what it sends.
+    causes: FxHashMap<usize, (Hop, Duration)>,
+    senders: BTreeMap<usize, Sender>,
+    had_fault: bool,
     has_found_loop: bool,
     has_delayed: bool,
 }
 
-/// A node at which operations time out.
+/// The position of a message in its chain.
+#[derive(Clone, Copy, Default)]
+struct Hop {
+    depth: u32,
+    /// Whether the message circles, and its node has sent it to the same receiver before.
+    is_repeated: bool,
+}
+
+/// What a node has sent deep within chains.
 #[derive(Default)]
-struct Stalled {
-    functions: BTreeSet<String>,
-    /// The number of its messages deep within chains, apart from replies.
+struct Sender {
+    /// The functions that time out at the node. The other fields begin again at the first timeout.
+    blocked: BTreeSet<String>,
+    /// The number of its messages that circle.
     sent: u64,
     /// The number of each message, by the hash of its receiver and content.
     counts: FxHashMap<u64, u64>,
-    /// By receiver and type.
+    /// The messages that circle, by receiver and type.
     types: BTreeMap<(String, String), Repeated>,
-    /// The receiver and type of the requests that wait for a reply, by their `msg_id`.
-    requests: FxHashMap<u64, (String, String)>,
+    /// The requests that wait for a reply, by their `msg_id`.
+    requests: FxHashMap<u64, Request>,
+}
+
+struct Request {
+    dest: String,
+    kind: String,
+    is_new: bool,
 }
 
 impl Loops {
+    pub(super) fn use_virtual_time(&mut self) {
+        self.is_virtual = true;
+    }
+
     pub(super) fn note_timeout(&mut self, node: usize, function: &str) {
-        let stalled = self.stalled.entry(node).or_default();
-        stalled.functions.insert(function.to_owned());
+        // In real time, a loop does not make the run longer.
+        if !self.is_virtual {
+            return;
+        }
+        let sender = self.senders.entry(node).or_default();
+        if sender.blocked.is_empty() {
+            *sender = Sender::default();
+        }
+        sender.blocked.insert(function.to_owned());
     }
 
     pub(super) fn note_success(&mut self, node: usize, function: &str) {
-        let Some(stalled) = self.stalled.get_mut(&node) else {
-            return;
-        };
-        if stalled.functions.remove(function) && stalled.functions.is_empty() {
-            self.stalled.remove(&node);
-        }
-        if self.stalled.is_empty() {
-            self.depths.clear();
+        if let Some(sender) = self.senders.get_mut(&node) {
+            sender.blocked.remove(function);
         }
     }
 
-    /// Notes the end of a message. `receiver` is `None` if the message was dropped.
-    pub(super) fn note_end(&mut self, now: Duration, id: u64, receiver: Option<usize>, body: &str) {
-        if self.stalled.is_empty() {
-            return;
+    pub(super) fn note_fault(&mut self) {
+        self.had_fault = true;
+    }
+
+    /// Lets loops run at full speed again. A loop that only waited for the end of a fault can then finish in time.
+    pub(super) fn note_healing(&mut self) {
+        if mem::take(&mut self.had_fault) {
+            self.senders.values_mut().for_each(|sender| sender.sent = 0);
         }
-        let depth = self.depths.remove(&id).unwrap_or(0);
+    }
+
+    /// Notes the end of a message to a node or a service. `receiver` is `None` if the message was dropped.
+    pub(super) fn note_end(
+        &mut self,
+        now: Duration,
+        id: u64,
+        src: Role,
+        receiver: Option<usize>,
+        body: &str,
+    ) {
+        let mut hop = self.hops.remove(&id).unwrap_or_default();
         let Some(receiver) = receiver else { return };
-        self.received.insert(receiver, (now, depth));
-        if let Some(stalled) = self.stalled.get_mut(&receiver)
-            && depth >= DEPTH
+        if hop.depth >= READ_DEPTH
+            && let Some(sender) = self.senders.get_mut(&receiver)
+            && let Some(request) = sender.note_reply(body)
         {
-            stalled.note_reply(body);
+            // In real time, the next heartbeat may follow an acknowledgement closely.
+            if src == Role::Server && !self.is_virtual {
+                return;
+            }
+            if request.is_new {
+                hop.depth -= PROGRESS;
+            }
+        }
+
+        let (cause, until) = self.causes.entry(receiver).or_default();
+        // Of several possible causes, the last one counts, unless another one circles.
+        if now > *until || cause.depth <= DEPTH.max(hop.depth) {
+            *cause = hop;
+        }
+        *until = if self.is_virtual {
+            now
+        } else {
+            (now.max(*until) + HANDLING).min(now + MAX_BACKLOG)
+        };
+    }
+
+    /// Returns the depth of the next message of a node or a service.
+    fn depth(&self, now: Duration, sender: usize) -> Option<u32> {
+        let (cause, until) = self.causes.get(&sender)?;
+        (now <= *until).then_some(cause.depth.saturating_add(1))
+    }
+
+    /// Notes the reply of a service.
+    pub(super) fn note_served(&mut self, now: Duration, id: u64, service: usize) {
+        if let Some(depth) = self.depth(now, service) {
+            let is_repeated = self.causes[&service].0.is_repeated;
+            self.hops.insert(id, Hop { depth, is_repeated });
         }
     }
 
-    /// Notes a message of a node or a service. Returns whether it completes the first loop of the run.
+    /// Notes a message of a node to a node or a service. Returns whether it completes the first loop of the run.
     pub(super) fn note_sent(
         &mut self,
         now: Duration,
         id: u64,
-        sender: usize,
+        node: usize,
         dest: &str,
         body: &str,
     ) -> bool {
-        if self.stalled.is_empty() {
-            return false;
-        }
-        let cause = self.received.get(&sender).filter(|(time, _)| *time == now);
-        let Some(&(_, depth)) = cause else {
+        let Some(depth) = self.depth(now, node) else {
             return false;
         };
-        self.depths.insert(id, depth.saturating_add(1));
+        let circles = depth > DEPTH;
+        let count = if depth >= READ_DEPTH {
+            let sender = self.senders.entry(node).or_default();
+            sender.count(dest, body, circles)
+        } else {
+            None
+        };
+        let is_repeated = circles && count > Some(1);
+        self.hops.insert(id, Hop { depth, is_repeated });
+        if !circles || self.senders[&node].blocked.is_empty() {
+            return false;
+        }
 
-        if depth < DEPTH {
-            return false;
-        }
-        let Some(stalled) = self.stalled.get_mut(&sender) else {
-            return false;
-        };
-        let has_repeated = stalled.count(dest, body) >= Some(REPEATS);
         let is_too_long = self.is_too_long();
         self.has_delayed |= is_too_long;
-        (has_repeated || is_too_long && self.stalled[&sender].takes_part())
+        let has_repeated = self.senders[&node].has_repeated();
+        (has_repeated || is_too_long && self.senders[&node].takes_part())
             && !mem::replace(&mut self.has_found_loop, true)
     }
 
+    /// Returns whether a message in flight circles.
+    pub(super) fn circles(&self, id: u64) -> bool {
+        self.hops.get(&id).is_some_and(|hop| hop.depth > DEPTH)
+    }
+
+    /// Returns whether the same message still circles, and no loop has had a warning.
+    pub(super) fn has_unreported_circle(&self, now: Duration) -> bool {
+        let handled = self.causes.values().filter(|(_, until)| now <= *until);
+        let mut hops = self.hops.values().chain(handled.map(|(hop, _)| hop));
+        !self.has_found_loop && hops.any(|hop| hop.is_repeated)
+    }
+
     fn is_too_long(&self) -> bool {
-        self.stalled.values().map(|node| node.sent).sum::<u64>() >= MAX_MESSAGES
+        let blocked = self.senders.values();
+        let blocked = blocked.filter(|sender| !sender.blocked.is_empty());
+        blocked.map(|sender| sender.sent).sum::<u64>() >= MAX_MESSAGES
     }
 
     /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no delay.
     pub(super) fn delay(&self, id: u64, node: usize) -> Option<Duration> {
         self.has_delayed.then(|| {
-            let is_deep = self.depths.get(&id).is_some_and(|depth| *depth >= DEPTH);
-            if is_deep && self.is_delayed(node) {
+            if self.circles(id) && self.is_delayed(node) {
                 DELAY
             } else {
                 Duration::ZERO
@@ -212,19 +303,19 @@ impl Loops {
     }
 
     fn is_delayed(&self, node: usize) -> bool {
-        self.stalled.get(&node).is_some_and(Stalled::takes_part) && self.is_too_long()
+        self.senders.get(&node).is_some_and(Sender::takes_part) && self.is_too_long()
     }
 
     /// Returns the loop of a node, if it is in one.
     pub(super) fn at(&self, node: usize, name: &str) -> Option<Loop> {
-        let types = self.stalled.get(&node)?.types.values();
-        let mut messages: Vec<Repeated> = types.cloned().collect();
+        let sender = self.senders.get(&node)?;
         let is_delayed = self.is_delayed(node);
-        if !is_delayed && messages.iter().all(|message| message.count < REPEATS) {
+        if sender.blocked.is_empty() || !is_delayed && !sender.has_repeated() {
             return None;
         }
 
         // A loop may have several messages, such as a `read` and a `cas`.
+        let mut messages: Vec<Repeated> = sender.types.values().cloned().collect();
         messages.sort_by_key(|message| std::cmp::Reverse(message.total));
         let max = messages.first()?.total;
         messages.retain(|message| message.total >= max / RARE);
@@ -237,18 +328,20 @@ impl Loops {
     }
 }
 
-impl Stalled {
-    /// Returns whether the node keeps chains going, and has not only met those of others a few times.
+impl Sender {
+    /// Returns whether the node blocks clients and keeps chains going, and has not only met those of others a few times.
     fn takes_part(&self) -> bool {
-        self.sent >= u64::from(DEPTH)
+        !self.blocked.is_empty() && self.sent >= u64::from(DEPTH)
     }
 
-    /// Returns how often the node has sent this message. Replies only follow the requests that go round.
-    fn count(&mut self, dest: &str, body: &str) -> Option<u64> {
+    fn has_repeated(&self) -> bool {
+        self.types.values().any(|message| message.count >= REPEATS)
+    }
+
+    /// Returns how often the node has sent this message.
+    fn count(&mut self, dest: &str, body: &str, circles: bool) -> Option<u64> {
         let mut fields: Map<String, Value> = serde_json::from_str(body).ok()?;
-        if fields.contains_key("in_reply_to") {
-            return None;
-        }
+        let is_reply = fields.remove("in_reply_to").is_some();
         let msg_id = fields.remove("msg_id").and_then(|id| id.as_u64());
         let own_type = || Some(fields.get("type")?.as_str()?.to_owned());
         let kind = excerpt(super::foreign_kind(body).or_else(own_type)?.as_bytes());
@@ -266,35 +359,43 @@ impl Stalled {
         let count = self.counts.entry(hash).or_default();
         *count += 1;
 
-        let key = (dest.to_owned(), kind.clone());
-        self.requests.extend(msg_id.map(|id| (id, key.clone())));
-        let repeated = self.types.entry(key).or_insert_with(|| Repeated {
-            kind,
-            dest: dest.to_owned(),
-            ..Repeated::default()
-        });
-        repeated.count = repeated.count.max(*count);
-        repeated.total += 1;
-        self.sent += 1;
+        if let Some(id) = msg_id.filter(|_| !is_reply) {
+            let request = Request {
+                dest: dest.to_owned(),
+                kind: kind.clone(),
+                is_new: *count == 1,
+            };
+            self.requests.insert(id, request);
+        }
+        if circles {
+            let key = (dest.to_owned(), kind.clone());
+            let repeated = self.types.entry(key).or_insert_with(|| Repeated {
+                kind,
+                dest: dest.to_owned(),
+                error: is_reply.then(|| Fields::read(body).error()).flatten(),
+                ..Repeated::default()
+            });
+            repeated.count = repeated.count.max(*count);
+            repeated.total += 1;
+            self.sent += 1;
+        }
         Some(*count)
     }
 
-    fn note_reply(&mut self, body: &str) -> Option<()> {
-        #[derive(Deserialize)]
-        struct Reply {
-            #[serde(rename = "type")]
-            kind: String,
-            in_reply_to: u64,
-            code: Option<i64>,
-            #[serde(default)]
-            text: String,
+    /// Notes a message that may be a reply. Returns its request, if that has succeeded.
+    fn note_reply(&mut self, body: &str) -> Option<Request> {
+        let reply = Fields::read(body);
+        let request = self.requests.remove(&reply.in_reply_to?)?;
+        let error = reply.error();
+        // A `read` that finds no key has its result.
+        let allowed = (request.kind == "read").then_some(i64::from(Error::KEY_DOES_NOT_EXIST));
+        let has_failed = error
+            .as_ref()
+            .is_some_and(|(code, _)| Some(*code) != allowed);
+        let key = (request.dest.clone(), request.kind.clone());
+        if let Some(repeated) = self.types.get_mut(&key) {
+            repeated.error = error;
         }
-        let reply: Reply = serde_json::from_str(body).ok()?;
-        let key = self.requests.remove(&reply.in_reply_to)?;
-        self.types.get_mut(&key)?.error = match (reply.kind.as_str(), reply.code) {
-            ("error", Some(code)) => Some((code, excerpt(reply.text.as_bytes()))),
-            _ => None,
-        };
-        Some(())
+        (!has_failed).then_some(request)
     }
 }

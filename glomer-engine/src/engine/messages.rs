@@ -13,6 +13,7 @@ use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
 use super::problem::{NonReply, ProblemKind};
+use super::traffic::Sent;
 use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
 use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
 use crate::workloads::received::{ReceivedReply, is_error};
@@ -177,6 +178,12 @@ impl Engine {
         };
         self.in_flight += PER_MESSAGE + body.len();
         self.record(now, EventKind::Send, id, src, dest, &body);
+        self.traffic.add(Sent {
+            src,
+            dest,
+            body,
+            circles: self.loops.circles(id),
+        });
     }
 
     pub(super) fn record(
@@ -216,7 +223,11 @@ impl Engine {
             .saturating_sub(PER_MESSAGE + end.message.len());
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
         let receiver = (kind == EventKind::Recv).then(|| end.dest.index());
-        self.loops.note_end(now, end.id, receiver, &end.message);
+        let sender = self.network.role(end.src);
+        if self.network.role(end.dest) != Role::Client {
+            self.loops
+                .note_end(now, end.id, sender, receiver, &end.message);
+        }
     }
 
     pub(super) fn arrived(&mut self, now: Duration, mut passage: Passage<Arc<str>>) {
@@ -306,7 +317,7 @@ impl Engine {
                 let reply = service.and_then(|service| service.answer(now, &name, &body, rng));
                 if let Some(reply) = reply.filter(|reply| self.admits(src.index(), reply)) {
                     let id = self.next_message_id();
-                    self.loops.note_sent(now, id, dest.index(), &name, &reply);
+                    self.loops.note_served(now, id, dest.index());
                     self.send(now, dest, src, reply.into());
                 }
             }

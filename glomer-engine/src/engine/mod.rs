@@ -33,6 +33,7 @@ pub mod sightings;
 pub mod stderr;
 mod steps;
 mod storm;
+pub(crate) mod traffic;
 mod unread;
 pub mod wire;
 mod writes;
@@ -77,6 +78,7 @@ use self::replay_clock::ReplayClock;
 use self::replies::Replies;
 use self::steps::Step;
 use self::storm::MessageCount;
+use self::traffic::Traffic;
 use self::unread::UnreadNodes;
 use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
@@ -114,6 +116,8 @@ enum Phase {
     BeforeEpilogue(Duration),
     /// The liveness check: threads find out whether the nodes work on a healed network.
     Probing(Probing),
+    /// All checks are over, and the network stays healed until this time, to see whether a message still circles.
+    Lingering(Duration),
     /// The run is over.
     Over,
 }
@@ -249,6 +253,7 @@ pub struct Engine {
     /// `None` in real time.
     message_count: Option<MessageCount>,
     loops: Loops,
+    traffic: Traffic,
     warnings: Vec<String>,
     /// The types of the requests whose malformed replies have a warning.
     malformed_replies: BTreeSet<Option<String>>,
@@ -368,6 +373,7 @@ impl Engine {
             allowance: Allowance::default(),
             message_count: None,
             loops: Loops::default(),
+            traffic: Traffic::default(),
             warnings: Vec::new(),
             malformed_replies: BTreeSet::new(),
             wrong_src: BTreeSet::new(),
@@ -399,6 +405,7 @@ impl Engine {
         // The network uses the seed itself.
         self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
         self.crashes.use_virtual_time(&self.plan);
+        self.loops.use_virtual_time();
         self.message_count = Some(MessageCount::new(self.nodes.len()));
     }
 
@@ -523,6 +530,10 @@ impl Engine {
         self.stop(Problem::interrupted());
     }
 
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.problem.as_ref().is_some_and(Problem::is_interruption)
+    }
+
     /// Returns the history, the journal and the problem of the run.
     pub fn finish(mut self) -> (History, Journal, Option<Problem>) {
         let left = self.invoked.iter().enumerate();
@@ -612,7 +623,9 @@ impl Engine {
             Phase::Final(phase) => phase,
             // A value that the final reads lack may only be late, unless a node ends the run.
             Phase::Probing(probing) if probing.step != Step::Reread => return true,
-            Phase::BeforeEpilogue(_) | Phase::Probing(_) => return problem.node.is_some(),
+            Phase::BeforeEpilogue(_) | Phase::Probing(_) | Phase::Lingering(_) => {
+                return problem.node.is_some();
+            }
             _ => return self.is_over(),
         };
         let last = self.history.0.last().map_or(0, |op| op.time);
@@ -691,6 +704,7 @@ impl Engine {
                 self.wake(now, client, owner);
             }
             let progressed = self.advance(now);
+            self.look_for_circle(now);
             self.reconnect(now);
             let arrives = self.network.next_due().is_some_and(|due| due <= now);
             if !progressed && !arrives {
@@ -733,7 +747,9 @@ impl Engine {
                 let events = [end, op, read, self.next_nemesis_op()];
                 events.into_iter().flatten().min().map(|at| origin + at)
             }
-            Phase::Recovering(until) | Phase::BeforeEpilogue(until) => Some(*until),
+            Phase::Recovering(until) | Phase::BeforeEpilogue(until) | Phase::Lingering(until) => {
+                Some(*until)
+            }
             Phase::Probing(probing) => probing.next_due(),
             Phase::Final(phase) => {
                 let threads = phase.threads.iter().enumerate();
@@ -767,7 +783,7 @@ impl Engine {
             Phase::Healing(_) => ("healing", None),
             Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
             Phase::Final(_) => ("final operations", None),
-            Phase::BeforeEpilogue(_) => ("probing", None),
+            Phase::BeforeEpilogue(_) | Phase::Lingering(_) => ("probing", None),
             Phase::Probing(probing) => (probing.step.activity(), None),
             Phase::Over => ("over", None),
         };

@@ -123,10 +123,7 @@ impl Engine {
         }
         if ends_operation {
             self.note_timeout(thread, expired);
-            if let Some(operation) = &self.invoked[thread]
-                && self.is_virtual()
-                && self.faults.is_empty()
-            {
+            if let Some(operation) = &self.invoked[thread] {
                 self.loops
                     .note_timeout(expired.node, &operation.op.notation.f);
             }

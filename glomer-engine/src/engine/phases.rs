@@ -16,6 +16,9 @@ impl Engine {
         if self.complete_nemesis_op(now) {
             return true;
         }
+        if matches!(self.phase, Phase::Healing(_)) {
+            self.loops.note_healing();
+        }
         let next = match &mut self.phase {
             Phase::Starting if self.unready.is_empty() => {
                 self.warn_of_early_messages();

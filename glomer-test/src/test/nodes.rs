@@ -151,13 +151,14 @@ impl InProcess<'_> {
         let mut took = Duration::ZERO;
         let mut run = environment::around(plan.seed, recorded.is_some(), || {
             let programs = (self.programs)();
-            let mut run = in_process::run_with(
+            let mut run = in_process::run_observed(
                 plan.clone(),
                 case.turn_latency_of(plan).unwrap_or_default(),
                 &|node| programs.for_node(node),
                 changes.unwrap_or_default(),
                 invariants.iter().map(|new| new()).collect(),
                 recorded,
+                &|observation| self.status.observe(plan.seed, observation),
             );
             took = began.elapsed();
             programs.explain(

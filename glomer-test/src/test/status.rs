@@ -1,8 +1,10 @@
-//! Tells the user what a test does while it shrinks a run.
+//! Tells the user what a test does while it shrinks a run, or while a run is slow.
 
 use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
+
+use glomer_engine::internal::drivers::slowness::Observation;
 
 use crate::printable::printable;
 use crate::search::shrink::Headway;
@@ -16,6 +18,7 @@ pub(super) struct Status {
     is_terminal: bool,
     /// Number of intervals that have their line.
     shown: AtomicU64,
+    has_shown_slow_run: AtomicBool,
 }
 
 impl Status {
@@ -24,6 +27,7 @@ impl Status {
             test: thread::current().name().unwrap_or("test").to_owned(),
             is_terminal: io::stderr().is_terminal(),
             shown: AtomicU64::new(0),
+            has_shown_slow_run: AtomicBool::new(false),
         }
     }
 
@@ -38,14 +42,24 @@ impl Status {
         }
     }
 
-    fn print(&self, text: &str) {
-        let text = printable(text);
-        if self.is_terminal {
-            // `cargo test` holds back the output of `eprintln!` until the test has ended.
-            let line = format!("{}: {text}\n", self.test);
-            let _ = io::stderr().write_all(line.as_bytes());
-        } else {
-            eprintln!("{text}");
+    /// Describes the test's first slow run, even without a terminal, since the test may never end.
+    pub(super) fn observe(&self, seed: u64, observation: &Observation) {
+        if observation.is_slow() && !self.has_shown_slow_run.swap(true, Ordering::Relaxed) {
+            self.print_now(&format!("seed {seed}: {observation}"));
         }
+    }
+
+    fn print(&self, text: &str) {
+        if self.is_terminal {
+            self.print_now(text);
+        } else {
+            eprintln!("{}", printable(text));
+        }
+    }
+
+    /// `cargo test` holds back the output of `eprintln!` until the test has ended.
+    fn print_now(&self, text: &str) {
+        let line = format!("{}: {}\n", self.test, printable(text));
+        let _ = io::stderr().write_all(line.as_bytes());
     }
 }

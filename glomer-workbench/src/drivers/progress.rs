@@ -2,8 +2,11 @@
 
 use std::borrow::Cow;
 use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::engine::{Engine, Status};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
@@ -20,6 +23,8 @@ pub struct Progress {
     rate: f64,
     /// Follows the run from time to time.
     follower: Option<RunFollower>,
+    /// Whether any run of the command has been described as slow.
+    has_shown_slow_run: Arc<AtomicBool>,
 }
 
 /// Receives the engine of a run in real time several times a second.
@@ -54,6 +59,7 @@ impl Progress {
             before: None,
             rate: 0.0,
             follower: None,
+            has_shown_slow_run: Arc::default(),
         }
     }
 
@@ -68,6 +74,7 @@ impl Progress {
             before: None,
             rate: 0.0,
             follower: None,
+            has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
         }
     }
 
@@ -125,6 +132,21 @@ impl Progress {
     pub fn warn(&self, text: &str) {
         if self.prefix.is_none() {
             self.print_always(text);
+        }
+    }
+
+    /// Describes the first slow run, and an interrupted one. Of parallel runs, only slow ones are worth that.
+    pub(super) fn observe(&self, observation: &Observation, is_interrupted: bool) {
+        let text =
+            || format!("{observation} If the nodes must work like that, use `--clock real`.");
+        if is_interrupted {
+            if observation.is_slow() {
+                self.print_always(&text());
+            } else if self.prefix.is_none() {
+                self.print_always(&observation.to_string());
+            }
+        } else if observation.is_slow() && !self.has_shown_slow_run.swap(true, Ordering::Relaxed) {
+            self.print(&text());
         }
     }
 

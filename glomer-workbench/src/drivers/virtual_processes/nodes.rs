@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use glomer_engine::internal::drivers::run::Incident;
+use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{Outlet, VirtualNodes};
@@ -269,6 +270,24 @@ impl VirtualNodes for ProcessNodes<'_> {
     fn warn(&mut self, text: &str) {
         if let Some(progress) = &self.control.progress {
             progress.warn(text);
+        }
+    }
+
+    fn spinning(&self) -> Vec<usize> {
+        let spins = |node: &usize| match &self.slots[*node].process {
+            Some(VirtualProcess::Traced(process) | VirtualProcess::TracedProtocol(process)) => {
+                process.spins()
+            }
+            _ => false,
+        };
+        (0..self.slots.len()).filter(spins).collect()
+    }
+
+    fn observe(&mut self, observation: &Observation) {
+        if let Some(progress) = &self.control.progress
+            && self.failure.is_none()
+        {
+            progress.observe(observation, self.control.interrupt.load(Ordering::Relaxed));
         }
     }
 

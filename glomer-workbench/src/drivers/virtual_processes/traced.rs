@@ -61,6 +61,7 @@ pub(super) struct Traced {
     /// The start of a line that the program has not finished yet.
     unfinished: Vec<u8>,
     has_sent: bool,
+    spins: bool,
 }
 
 impl Traced {
@@ -93,6 +94,7 @@ impl Traced {
             program,
             unfinished: Vec::new(),
             has_sent: false,
+            spins: false,
         })
     }
 
@@ -125,7 +127,11 @@ impl Traced {
         let mut steps = 0;
         let failed = |kind| Ok(Err(Box::new(Problem::of(name, kind))));
         let Turn {
-            output, next, exit, ..
+            output,
+            next,
+            exit,
+            spins,
+            ..
         } = loop {
             logs.watch([])?;
             let proceeded = self.program.proceed(WATCH_INTERVAL);
@@ -174,6 +180,7 @@ impl Traced {
                 }
             }
         };
+        self.spins = spins;
         logs.ids.extend(self.program.new_ids());
         if let Err(kind) = self.hand_over(output, |text| line(outlet, text)) {
             return failed(kind);
@@ -210,6 +217,11 @@ impl Traced {
     /// Returns the size of the waiting input and of the unfinished line, in bytes.
     pub(super) fn backlog(&self) -> usize {
         self.program.waiting_input() + self.unfinished.len()
+    }
+
+    /// Returns whether a thread waited in a loop at the end of the last turn.
+    pub(super) fn spins(&self) -> bool {
+        self.spins
     }
 
     /// Returns the text after the last line break.
