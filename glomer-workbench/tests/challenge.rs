@@ -105,6 +105,76 @@ fn virtual_time_tries_several_seeds() {
 }
 
 #[test]
+fn idle_turns_cost_a_challenge_no_runs() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
+    // A run then has 600 idle turns, and 200 with a message.
+    let text = fs::read_to_string(&node).unwrap();
+    fs::write(&node, text.replace("1_000_000_000", "50_000_000")).unwrap();
+    let bin = node.to_str().unwrap();
+    let args = ["3a", "--clock", "virtual", "--json", "--bin", bin];
+    assert_eq!(outcome(&glomer(dir.path(), &args))["runs"], 20);
+}
+
+/// With a folder as its argument, the second run does not begin before the third one.
+const MEETS: &str = r#"
+import os
+if sys.argv[1:]:
+    starts = os.open(sys.argv[1] + "/starts", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+    os.write(starts, b"x")
+    mode = {2: os.O_RDONLY, 3: os.O_WRONLY}.get(os.lseek(starts, 0, os.SEEK_CUR))
+    if mode is not None:
+        os.open(sys.argv[1] + "/meeting", mode)
+SECOND ="#;
+
+#[test]
+fn later_runs_are_parallel_and_print_what_a_single_core_prints() {
+    let Some(taskset) = glomer_test_machine::find("taskset") else {
+        return glomer_test_machine::skip("taskset is not on the PATH");
+    };
+    if std::thread::available_parallelism().unwrap().get() < 2 {
+        return glomer_test_machine::skip("the machine has one core");
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let node = node(dir.path(), "False");
+    // Each run has a warning, and a later one loses a value.
+    let text = fs::read_to_string(&node).unwrap();
+    let text = text.replacen("\nSECOND =", MEETS, 1);
+    let text = text.replace(
+        r#""src": me"#,
+        r#""src": dest if body["type"] == "read_ok" else me"#,
+    );
+    let text = text.replace("sorted(held)", "sorted(held - {116})");
+    fs::write(&node, text).unwrap();
+    let meeting = Command::new("mkfifo")
+        .arg(dir.path().join("meeting"))
+        .status();
+    assert!(meeting.unwrap().success());
+
+    let args = "3a --clock virtual --seed 2 --runs 9 --no-shrink --bin ./node.py";
+    let args = Vec::from_iter(args.split(' '));
+    let folder = dir.path().to_str().unwrap();
+    let parallel = glomer(dir.path(), &[&args[..], &["--", folder]].concat());
+    let mut single = Command::new(taskset);
+    single
+        .args(["--cpu-list", "0", GLOMER, "challenge"])
+        .args(args);
+    let single = single.current_dir(dir.path()).output().unwrap();
+
+    let [parallel, single] = [parallel, single].map(|output| {
+        let text = stderr(&output) + &stdout(&output);
+        let (text, _) = text.split_once("Report: ").expect(&text);
+        text.to_owned()
+    });
+    assert!(parallel.contains("4 of 5 runs passed"), "{parallel}");
+    assert!(
+        parallel.matches(" whose src is ").count() >= 5,
+        "{parallel}"
+    );
+    assert_eq!(parallel, single);
+}
+
+#[test]
 fn a_missed_target_is_reported_with_its_figure() {
     let dir = tempfile::tempdir().unwrap();
     let node = node(dir.path(), "False");

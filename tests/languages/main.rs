@@ -4,9 +4,10 @@
 
 use std::env;
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 use tempfile::TempDir;
@@ -162,6 +163,51 @@ fn javascript() {
 #[test]
 fn go() {
     language("Go");
+}
+
+#[test]
+fn go_gets_as_many_runs_of_a_challenge_as_python() {
+    let runs = ["Go", "Python"].map(|language| {
+        let sandbox = Sandbox::new();
+        let node = sandbox.node(language)?;
+        let output = sandbox.glomer("challenge 3b --clock virtual --json", &node, "");
+        let outcomes: Value = serde_json::from_slice(&output.stdout).unwrap();
+        outcomes[0]["runs"].as_u64()
+    });
+    // The challenge draws its seeds.
+    if let [Some(go), Some(python)] = runs {
+        assert!(go + 1 >= python, "{runs:?}");
+    }
+}
+
+#[test]
+fn an_interrupted_run_names_the_node_that_spins() {
+    let Some(go) = tool("go") else { return };
+    let sandbox = Sandbox::new();
+    let node = sandbox.path("node");
+    let mut build = Command::new(go);
+    build.args(["build", "-o"]).arg(&node);
+    let built = build.arg(format!("{LANGUAGES}/spins.go")).status();
+    assert!(built.unwrap().success());
+
+    let test =
+        "test -w echo --node-count 1 --time-limit 1000 --clock virtual --log-stderr --bin ./node";
+    let mut command = Command::new(COMMAND);
+    command.args(test.split(' ')).current_dir(sandbox.0.path());
+    command.stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    lines
+        .find(|line| line.as_ref().unwrap() == "n0: 20 requests")
+        .unwrap()
+        .unwrap();
+    let mut kill = Command::new("sh");
+    kill.args(["-c", &format!("kill -INT {}", child.id())]);
+    assert!(kill.status().unwrap().success());
+
+    let printed: String = lines.map(Result::unwrap).collect();
+    assert_eq!(child.wait().unwrap().code(), Some(255));
+    assert!(printed.contains("A thread of n0 spins"), "{printed}");
 }
 
 #[test]

@@ -54,6 +54,18 @@ fn panics_at_two_locations_are_two_kinds_and_each_is_explained_by_its_first_seed
 }
 
 #[test]
+fn a_search_repeats_only_the_failures_that_it_stores() {
+    let sandbox = Sandbox::new();
+    let starts = |runs: u32| {
+        losing_node(&sandbox, 0);
+        let (_, text) = glomer(&sandbox, &format!("{TEST} --no-shrink --runs {runs}"));
+        assert!(text.contains(&format!("{runs} invalid")), "{text}");
+        fs::read(sandbox.0.path().join("starts")).unwrap().len()
+    };
+    assert_eq!(starts(14), starts(10) + 4);
+}
+
+#[test]
 fn a_workload_in_joined_short_options_counts_as_given() {
     let sandbox = Sandbox::new();
     sandbox.node(&[]);

@@ -16,6 +16,7 @@ mod trail;
 pub mod what_if;
 
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use glomer_engine::faults::plan::Plan;
@@ -51,7 +52,7 @@ pub struct Search<'a> {
     /// Whether the first failure ends the search.
     pub ends_at_failure: bool,
     /// Whether the first run is repeated to check for determinism, even if it passes. A failed run
-    /// always is.
+    /// is, if the observer [shows](Observer::shows) it.
     pub repeats_first: bool,
     /// The runs so far.
     pub summary: Mutex<Summary>,
@@ -79,12 +80,18 @@ pub struct Step {
 /// Prints and stores the runs of a search. It gets failed runs in index order, one at a time. An
 /// error ends the search.
 pub trait Observer: Send {
+    /// Returns whether the observer also needs the valid runs in index order. The search then ignores the runs that
+    /// other threads have made beyond the last one.
+    fn needs_order(&self) -> bool {
+        false
+    }
+
     /// Returns whether the search ends with this run, although it could continue.
     fn ends_with(&mut self, _: &Tested) -> bool {
         false
     }
 
-    /// Returns whether the user gets the explanation of a failed run, so that it is worth experiments.
+    /// Returns whether the user gets the explanation of a failed run, so that it is worth a repetition and experiments.
     fn shows(&self, _: &Step) -> bool {
         true
     }
@@ -129,6 +136,8 @@ impl Search<'_> {
         observer: &mut dyn Observer,
     ) -> io::Result<Option<Step>> {
         let open = OpenRuns::default();
+        let needs_order = observer.needs_order();
+        let has_ended = AtomicBool::new(false);
         let observer = Mutex::new(observer);
         let mut indices = indices
             .take_while(|index| *index == 0 || !self.note_interruption())
@@ -136,24 +145,29 @@ impl Search<'_> {
         let run = |thread: usize, index: u64| -> io::Result<Option<Step>> {
             let turn = open.guard(index);
             let (case, plan) = inputs(index).map_err(io::Error::other)?;
-            let mut tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
+            let tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
             let is_interrupted = tested
                 .run
                 .problem
                 .as_ref()
                 .is_some_and(Problem::is_interruption);
             // Of many parallel runs, the user does not wait for a certain one.
-            if is_interrupted && self.note_interruption() && self.threads != Threads::This {
+            let is_one_of_many = self.threads != Threads::This && !needs_order;
+            if is_interrupted && self.note_interruption() && is_one_of_many {
                 let warning = tested.run.warnings.last().cloned();
                 self.summary().interrupted.insert(tested.seed, warning);
                 return Ok(None);
             }
+            if needs_order {
+                turn.wait_for_earlier_runs();
+                if has_ended.load(Ordering::Relaxed) {
+                    return Ok(None);
+                }
+            }
+
             let is_last = tested.has_failed()
                 && (self.ends_at_failure || tested.fails_with_any_seed())
                 || locked(&observer).ends_with(&tested);
-            if !is_last {
-                tested = self.repeat(tested, index, thread);
-            }
             let step = Step {
                 tested,
                 place: index,
@@ -164,6 +178,7 @@ impl Search<'_> {
                 smallest: None,
             };
             if is_last {
+                has_ended.store(true, Ordering::Relaxed);
                 return Ok(Some(step));
             }
             if step.tested.has_failed() {
@@ -177,11 +192,8 @@ impl Search<'_> {
             Threads::New(count) => find_first_on(count, indices, run).map(|(_, last)| last),
         };
         // Several threads may have a last run, and only the earliest of these counts.
-        let Some(mut last) = last.transpose()? else {
-            return Ok(None);
-        };
-        last.tested = self.repeat(last.tested, last.place, last.thread);
-        self.add(last, &observer).map(Some)
+        let last = last.transpose()?;
+        last.map(|last| self.add(last, &observer)).transpose()
     }
 
     /// Returns whether the user wants to stop, and notes that the search then lacks runs.
@@ -193,17 +205,15 @@ impl Search<'_> {
         is_interrupted
     }
 
-    /// Repeats a failed run or the first one, to find out whether the nodes are deterministic.
-    fn repeat(&self, tested: Tested, index: u64, thread: usize) -> Tested {
-        if tested.has_failed() || self.repeats_first && index == 0 {
-            self.nodes.repeat(tested, thread)
-        } else {
-            tested
-        }
-    }
-
     /// Counts a run, and shrinks it if it is the first of its kind of failure.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
+        step.of_its_kind = self.summary().number_in_kind(&step.tested);
+        let is_shown = step.tested.has_failed() && locked(observer).shows(&step);
+        // A repetition shows whether the nodes are deterministic.
+        if is_shown || self.repeats_first && step.place == 0 {
+            step.tested = self.nodes.repeat(step.tested, step.thread);
+        }
+
         step.of_its_kind = self.summary().add(&step.tested);
         if step.of_its_kind == 1 {
             locked(observer).meets_new_kind();
@@ -212,7 +222,7 @@ impl Search<'_> {
         if step.is_shrunk {
             self.nodes.announce(&step.tested);
         }
-        if step.tested.has_failed() && locked(observer).shows(&step) {
+        if is_shown {
             step.tested = experiments::with_experiments(step.tested, self.nodes);
         }
         locked(observer).ran(&mut step)?;

@@ -220,6 +220,14 @@ impl Summary {
         alike.runs
     }
 
+    /// Returns what [`add`](Summary::add) would return for this run.
+    pub(super) fn number_in_kind(&self, tested: &Tested) -> u64 {
+        let failure = tested.identity().filter(|_| tested.has_failed());
+        failure.map_or(0, |failure| {
+            self.failures.get(&failure).map_or(0, |alike| alike.runs) + 1
+        })
+    }
+
     fn add_inconclusive(&mut self, tested: &Tested, why: Inconclusive) {
         let seed = tested.seed;
         let plan = &tested.plan;

@@ -1,4 +1,4 @@
-//! Runs a challenge with one seed after the other, until a run fails or there are enough.
+//! Runs a challenge with one seed after the other, or on all cores, until a run fails or there are enough.
 
 use std::io;
 use std::path::Path;
@@ -17,7 +17,7 @@ use glomer_test::internal::explanation::incident::without_backtraces;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Observer, Step};
+use glomer_test::internal::search::{Observer, Step, Threads};
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
@@ -31,19 +31,22 @@ use crate::command::terminal::brief::servers;
 use crate::command::terminal::layout::fitted;
 use crate::command::test::fit;
 use crate::command::test::job::{Job, Logs};
-use crate::command::test::output::{later_warnings, warn_of_unrepeatable};
+use crate::command::test::output::{later_warnings, live_warnings, warn_of_unrepeatable};
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
 use crate::drivers::NodeKind;
-use crate::drivers::process::Launch;
+use crate::drivers::process::{Launch, cores};
 
 /// Maximum number of runs in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;
-/// Maximum number of node turns in all runs of a challenge with faults. The number of runs depends
-/// on this work and not on the machine, so that a seed reproduces the result.
-const TURNS: u64 = 40_000;
+/// Maximum number of messages that nodes handle in all runs of a challenge with faults. The number of runs depends
+/// on this work, and neither on the machine nor on the language of the nodes.
+const MESSAGES: u64 = 40_000;
 /// The maximum without faults, where runs differ less.
-const TURNS_WITHOUT_FAULTS: u64 = 10_000;
+const MESSAGES_WITHOUT_FAULTS: u64 = 10_000;
+/// Nodes that wake up very often are slow even with few messages. So this many turns count as one message, if that
+/// gives the higher number. Go's runtime needs two to four turns for each.
+const TURNS_PER_MESSAGE: u64 = 5;
 
 /// The options of a series.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,17 +84,20 @@ impl Series<'_> {
             log_stderr: args.log_stderr,
             ..Output::new(args.store.clone(), args.quiet || args.json)
         };
+        let first = match args.seed {
+            Some(seed) if self.part == Part::Official => seed,
+            seed => next_split(&plan, seed.unwrap_or_else(any_seed)),
+        };
+        // The logs of parallel runs would mix.
+        let is_parallel = args.clock == ClockKind::Virtual && !args.log_stderr;
         let job = Job {
             logs: Logs::temporary()?,
+            followed_seed: is_parallel.then_some(first),
             kept_options: self.kept_options(),
             interrupt: Arc::clone(self.interrupt),
             ..Job::new(workload.clone(), case, NodeKind::Processes(&launch), output)
         };
 
-        let first = match args.seed {
-            Some(seed) if self.part == Part::Official => seed,
-            seed => next_split(&plan, seed.unwrap_or_else(any_seed)),
-        };
         let about = match self.part {
             Part::Official => challenge.about,
             Part::Partitions => "The same under partitions, without the targets",
@@ -106,17 +112,25 @@ impl Series<'_> {
             series: self,
             saver: Saver::new(&job),
             runs: 0,
-            turns: 0,
+            work: 0,
             max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
-            max_turns: match (args.runs, &job.case.nemesis) {
+            max_work: match (args.runs, &job.case.nemesis) {
                 (Some(_), _) => u64::MAX,
-                (None, Some(_)) => TURNS,
-                (None, None) => TURNS_WITHOUT_FAULTS,
+                (None, Some(_)) => MESSAGES,
+                (None, None) => MESSAGES_WITHOUT_FAULTS,
             },
         };
-        let search = job.search(Summary::default(), true);
+        // `Runs` ends the search at a failure.
+        let mut search = job.search(Summary::default(), false);
         let inputs = |index: u64| job.input(self.seed(&plan, first, index));
-        let last = search.run(0.., &inputs, &mut runs)?;
+        // Most wrong nodes fail in the first run, so it has the machine and the progress line to itself.
+        let mut last = search.run(0..1, &inputs, &mut runs)?;
+        if last.is_none() {
+            if is_parallel {
+                search.threads = Threads::New(cores());
+            }
+            last = search.run(1..runs.max_runs, &inputs, &mut runs)?;
+        }
         let mut last = last.ok_or_else(|| io::Error::other("the challenge was interrupted"))?;
 
         let verdict = match last.tested.ending() {
@@ -254,9 +268,10 @@ struct Runs<'a> {
     series: &'a Series<'a>,
     saver: Saver<'a>,
     runs: u64,
-    turns: u64,
+    /// The work of the runs so far, in messages.
+    work: u64,
     max_runs: u64,
-    max_turns: u64,
+    max_work: u64,
 }
 
 impl Runs<'_> {
@@ -272,11 +287,24 @@ impl Runs<'_> {
 }
 
 impl Observer for Runs<'_> {
+    fn needs_order(&self) -> bool {
+        true
+    }
+
     fn ends_with(&mut self, tested: &Tested) -> bool {
+        let run = &tested.run;
+        let job = self.saver.job;
         self.runs += 1;
-        self.turns += tested.run.timing.turns();
+        if job.is_parallel(tested.seed) {
+            for warning in live_warnings(tested) {
+                job.progress.warn(warning);
+            }
+            job.progress.set_activity(format!("{} runs", self.runs));
+        }
+
+        self.work += (run.timing.turns() / TURNS_PER_MESSAGE).max(run.journal.deliveries());
         self.runs == self.max_runs
-            || self.turns + self.turns / self.runs > self.max_turns
+            || self.work + self.work / self.runs > self.max_work
             || tested.ending() != Ending::Valid
             || !self.series.missed_targets(tested).is_empty()
     }

@@ -32,6 +32,8 @@ pub(crate) struct Job<'a> {
     pub(crate) logs: Logs,
     /// Number of parallel runs; `None` if the user follows one run after the other.
     pub(crate) jobs: Option<usize>,
+    /// The only seed whose run the user follows, if the other runs may be parallel.
+    pub(crate) followed_seed: Option<u64>,
     /// Options beside the case that each printed command has.
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
@@ -109,6 +111,7 @@ impl<'a> Job<'a> {
             output,
             logs: Logs::in_store(),
             jobs: None,
+            followed_seed: None,
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
             caveats: Vec::new(),

@@ -32,12 +32,17 @@ pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
     }
 }
 
-/// Returns the warnings of a run that did not appear while it lasted.
-pub(crate) fn later_warnings(tested: &Tested) -> impl Iterator<Item = &String> {
+/// Returns the warnings that appear while a run lasts, unless it is one of parallel runs.
+pub(crate) fn live_warnings(tested: &Tested) -> &[String] {
     // Caught panics are known only from the logs, after the run.
     let run = &tested.run;
     let caught = run.node_errors.caught_panics.len();
-    let printed = &run.warnings[..run.warnings.len().saturating_sub(caught)];
+    &run.warnings[..run.warnings.len().saturating_sub(caught)]
+}
+
+/// Returns the warnings of a run that did not appear while it lasted.
+pub(crate) fn later_warnings(tested: &Tested) -> impl Iterator<Item = &String> {
+    let printed = live_warnings(tested);
     let warnings = tested.own_warnings().iter();
     warnings.filter(|warning| !printed.contains(warning))
 }

@@ -100,13 +100,18 @@ impl Nodes for Job<'_> {
 
 impl Job<'_> {
     fn progress_of(&self, seed: u64) -> Progress {
-        self.progress.of_seed(self.jobs.map(|_| seed))
+        self.progress
+            .of_seed(self.is_parallel(seed).then_some(seed))
+    }
+
+    pub(crate) fn is_parallel(&self, seed: u64) -> bool {
+        self.jobs.is_some() || self.followed_seed.is_some_and(|followed| followed != seed)
     }
 
     fn run_seed(&self, case: Case, plan: Plan, thread: usize) -> io::Result<Tested> {
         let mut progress = self.progress_of(plan.seed);
         let mut live_page = None;
-        if self.jobs.is_some() {
+        if self.is_parallel(plan.seed) {
             stay_on_one_core(thread);
         }
         if let Logs::InStore(current) = &self.logs {
