@@ -331,14 +331,8 @@ fn a_program_finds_the_same_machine_in_every_command() {
     let first = kept();
     assert!(first[0].starts_with("2 "), "{}", first[0]);
 
-    let printed = text(&challenge.stdout);
-    let command = printed.lines().find(|line| line.contains(" test -w "));
-    let again = Command::new("sh")
-        .args(["-c", command.unwrap()])
-        .current_dir(sandbox.0.path())
-        .output()
-        .unwrap();
-    assert!(again.status.success(), "{again:?}");
+    let (code, printed) = sandbox.test(&node, "--node-count 1 --seed 5");
+    assert_eq!(code, Some(0), "{printed}");
     assert_eq!(first, kept());
 }
 
