@@ -32,7 +32,7 @@
 //! | clocks, even through the vDSO, `rdtsc` and `/proc/uptime` | the time of the current turn |
 //! | sleeps, waits with a timeout, timers of all kinds | wake-ups in virtual time, at a multiple of [`GRID`] |
 //! | loops that poll without sleeping, and whose iterations change nothing | the next turn, as if they slept |
-//! | loops around `select` with a timeout of zero | a pause that doubles up to 16 ms while the program is silent, and that input ends. A sleep of up to 2 ms in such a loop grows likewise, but only if the loop reads a clock before it. |
+//! | loops without a sleep around `select` or `read` | a pause that doubles up to 16 ms while the program is silent, and that input ends |
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
 //! | the id of its first process (`getpid`) | an id from the seed |
 //! | time stamps of the last 1,000 files that it opened for writing | the time of the last change |

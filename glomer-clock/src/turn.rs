@@ -20,7 +20,6 @@ pub struct Turn {
     pub next: Option<Duration>,
     /// The exit status, if the program ended.
     pub exit: Option<ExitStatus>,
-    /// Whether a thread waits in a loop without a system call. Turns then take far longer, because each compares the
-    /// memory of the program.
+    /// Whether a thread waits in a loop that never blocks, and that at most reads the clock. Turns then take far longer.
     pub spins: bool,
 }

@@ -44,7 +44,7 @@ fn poll(round: &str) -> Polled {
 
 #[test]
 fn a_silent_loop_pauses_longer_and_longer() {
-    for round in ["nothing", "clock", "clock and sleep"] {
+    for round in ["nothing", "clock", "read", "read and clock"] {
         let polled = poll(round);
         assert!(polled.turns < 80, "{round}: {polled:?}");
     }
@@ -52,6 +52,35 @@ fn a_silent_loop_pauses_longer_and_longer() {
 
 #[test]
 fn a_loop_that_counts_its_sleeps_keeps_time() {
-    let polled = poll("sleep");
-    assert!((995..=1_002).contains(&polled.rounds), "{polled:?}");
+    for round in ["sleep", "clock and sleep", "read and sleep"] {
+        let polled = poll(round);
+        assert!(
+            (995..=1_002).contains(&polled.rounds),
+            "{round}: {polled:?}"
+        );
+    }
+}
+
+#[test]
+fn a_known_poller_pauses_soon_after_each_input() {
+    let mut program = Program::spawn(command(&*DOZES, &["read for ever"]), 1).unwrap();
+    let mut output = Vec::new();
+    for millis in 0..6 {
+        let input: &[u8] = if millis % 2 == 1 { b"\n" } else { b"" };
+        output.extend(
+            program
+                .turn(Duration::from_millis(millis), input)
+                .unwrap()
+                .output,
+        );
+    }
+    let output = String::from_utf8(output).unwrap();
+    let (_, rounds) = output.trim().rsplit_once(' ').unwrap();
+    assert!(rounds.parse::<u32>().unwrap() < 20, "{output}");
+}
+
+#[test]
+fn a_loop_that_only_watches_the_clock_spins() {
+    let mut program = Program::spawn(command(&*DOZES, &["clock alone"]), 1).unwrap();
+    assert!(program.turn(Duration::ZERO, b"").unwrap().spins);
 }

@@ -164,7 +164,7 @@ impl Tracer {
         }
         let mut waits = self.tasks.iter().filter_map(Task::wait);
         Ok(Some(Turn {
-            spins: waits.any(|wait| matches!(wait.what, For::Loop { .. })),
+            spins: self.is_ahead() || waits.any(|wait| matches!(wait.what, For::Loop { .. })),
             output: std::mem::take(&mut self.output.bytes),
             next: self.next(),
             exit: self.exit,
@@ -241,7 +241,6 @@ impl Tracer {
         let process = task.process;
         self.last = Some(tid);
         self.write_clock_page(process);
-        self.tasks[index].resumed_at = self.now;
         self.set_breakpoint(tid);
         let resumed = if to_exit {
             ptrace::syscall(tid, signal)

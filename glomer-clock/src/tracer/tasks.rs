@@ -85,12 +85,9 @@ pub(super) struct Task {
     /// The number of system calls that only pass the time, without any other between them, since
     /// the thread last waited.
     pub(super) idles: u32,
-    /// Whether one of these calls was a poll of files.
-    pub(super) has_polled: bool,
-    /// Whether the thread's last call was the end of a round of polling. It may then wait longer than it asked for.
+    /// Whether the thread pauses in a poll of files. That pause grows while the program is silent.
     pub(super) dozes: bool,
-    /// The program's time when the thread last continued.
-    pub(super) resumed_at: i64,
+    pub(super) has_dozed: bool,
     /// The system call that the watch interrupted, and that starts again.
     pub(super) restarts: Option<Restart>,
     /// The number of times that the thread was found to wait in a loop, one after the other.
@@ -222,9 +219,8 @@ impl Task {
             limit: None,
             interrupted: None,
             idles: 0,
-            has_polled: false,
             dozes: false,
-            resumed_at: 0,
+            has_dozed: false,
             restarts: None,
             computed: None,
             pages: 0,
@@ -242,12 +238,6 @@ impl Task {
             .iter()
             .position(|info| info.si_signo == signal)?;
         Some(self.raised_again.remove(index))
-    }
-
-    /// Notes that the thread has done more than to pass the time.
-    pub(super) fn end_idling(&mut self) {
-        self.idles = 0;
-        self.has_polled = false;
     }
 
     pub(super) fn is_ready(&self) -> bool {

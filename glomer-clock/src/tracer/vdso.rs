@@ -16,7 +16,7 @@ pub(super) const PAGE: u64 = 4096;
 pub(super) const FREE: u64 = 256;
 /// The time in nanoseconds by which the clock advances with each read. Programs wait for it to do
 /// so, or measure how long something takes.
-pub(super) const READ: u64 = 1 << 11;
+const READ: u64 = 1 << 11;
 /// The number of clock reads after which a process must ask the tracer, which then writes a new
 /// page.
 const READS: u64 = 1_000;

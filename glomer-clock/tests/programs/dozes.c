@@ -1,4 +1,5 @@
 // Polls its input in a loop, and prints the time at which a line arrives. The argument says what else a round does.
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/select.h>
@@ -11,7 +12,9 @@ static long millis(void) {
     return now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static int has_input(void) {
+static int has_input(int reads) {
+    char byte;
+    if (reads) return read(0, &byte, 1) > 0;
     fd_set files;
     FD_ZERO(&files);
     FD_SET(0, &files);
@@ -19,11 +22,17 @@ static int has_input(void) {
 }
 
 int main(int count, char **arguments) {
-    long began = millis(), rounds = 0;
-    for (; !has_input(); rounds++) {
-        if (strstr(arguments[1], "clock")) millis();
-        if (strstr(arguments[1], "sleep")) usleep(1000);
-    }
-    printf("%ld %ld\n", millis() - began, rounds);
+    long began = millis();
+    while (strstr(arguments[1], "alone")) millis();
+    fcntl(0, F_SETFL, O_NONBLOCK);
+    do {
+        long rounds = 0;
+        for (; !has_input(strstr(arguments[1], "read") != NULL); rounds++) {
+            if (strstr(arguments[1], "clock")) millis();
+            if (strstr(arguments[1], "sleep")) usleep(1000);
+        }
+        printf("%ld %ld\n", millis() - began, rounds);
+        fflush(stdout);
+    } while (strstr(arguments[1], "for ever"));
     return 0;
 }

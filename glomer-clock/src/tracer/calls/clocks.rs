@@ -6,10 +6,7 @@ use nix::libc;
 
 use super::{Answer, Call, failed};
 use crate::tracer::tasks::For;
-use crate::tracer::{Tracer, memory, vdso};
-
-/// The longest sleep that only keeps a polling loop from using a whole core, in nanoseconds.
-const POLLING_SLEEP: i64 = 2_000_000;
+use crate::tracer::{Tracer, memory};
 
 impl Tracer {
     /// Ends a look at the clock. A program that only waits for the clock must not get far ahead of
@@ -71,15 +68,6 @@ impl Tracer {
         if until <= self.now {
             self.last = None;
             return Ok(self.idle(call, Answer::Done(0)));
-        }
-
-        // A loop that counts its sleeps needs them to be exact, and one that reads the clock does not. To compute the
-        // end of a sleep takes one read.
-        let now = self.now;
-        if let Some(task) = self.task(call.tid) {
-            let reads = (now - task.resumed_at) / vdso::READ as i64;
-            let watches_clock = reads > i64::from(clock.is_some());
-            task.dozes = task.has_polled && watches_clock && until - now <= POLLING_SLEEP;
         }
         Ok(Answer::Wait(For::Time, Some(until)))
     }

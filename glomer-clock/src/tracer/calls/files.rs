@@ -14,6 +14,7 @@ use rustix::process::{PidfdGetfdFlags, pidfd_getfd};
 
 use super::{Answer, Call, cores};
 use crate::tracer::tasks::{Awaited, Files, For};
+use crate::tracer::wakes::is_readable;
 use crate::tracer::{Tracer, memory};
 
 /// The major device number of `/dev/random` and `/dev/urandom`.
@@ -105,7 +106,11 @@ impl Tracer {
 
     fn wait_to_read(&mut self, call: &Call, file: OwnedFd, is_socket: bool) -> io::Result<Answer> {
         if fcntl_getfl(&file)?.contains(OFlags::NONBLOCK) {
-            return Ok(Answer::Call);
+            return Ok(if is_readable(&file)? {
+                Answer::Call
+            } else {
+                Answer::Poll
+            });
         }
         let limit = if is_socket {
             socket_timeout(&file, Timeout::Recv).unwrap_or(None)

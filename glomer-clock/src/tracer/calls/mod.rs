@@ -33,6 +33,9 @@ pub(super) use writes::WRITES;
 /// The number of system calls that only pass the time after which a thread pauses until the time
 /// advances. It probably waits for that.
 const MAX_IDLE_CALLS: u32 = 100;
+/// The number for a thread that is known to poll. Its loop otherwise spends most of its time on the calls after each
+/// message.
+const POLLS_BEFORE_DOZING_AGAIN: u32 = 10;
 /// The number of such calls after which the tracer looks whether other threads can read.
 const LOOK_FOR_READERS: u32 = 10;
 
@@ -40,6 +43,8 @@ const LOOK_FOR_READERS: u32 = 10;
 enum Answer {
     /// The kernel executes it.
     Call,
+    /// Like `Call`. It neither waits nor finds anything.
+    Poll,
     /// The kernel executes it, and the thread stops at its end.
     CallToExit,
     /// The kernel executes it, while the tracer waits for this thread alone.
@@ -123,7 +128,7 @@ impl Tracer {
             && !matches!(what, For::Pause)
             && let Some(task) = self.task(tid)
         {
-            task.end_idling();
+            task.idles = 0;
         }
         let turn = self.began;
         let wait = |what, until, blocked| {
@@ -171,7 +176,7 @@ impl Tracer {
                 ignore_killed(changed.set(tid))?;
                 return self.block(tid, true);
             }
-            Answer::Call => State::Ready(Resume::default()),
+            Answer::Call | Answer::Poll => State::Ready(Resume::default()),
             Answer::CallAlone => {
                 if is_changed && let Some(task) = self.task(tid) {
                     task.begun = Some(registers);
@@ -215,7 +220,7 @@ impl Tracer {
     }
 
     fn answer(&mut self, call: &Call) -> io::Result<Answer> {
-        let [first, second, third, fourth, fifth, _] = call.arguments;
+        let [first, second, third, fourth, ..] = call.arguments;
         match call.number {
             libc::SYS_clock_gettime => return self.clock(call, first, second),
             libc::SYS_gettimeofday => return self.time_of_day(call, first),
@@ -241,10 +246,19 @@ impl Tracer {
             }
             _ => {}
         }
-        // All calls above may only pass the time.
-        if let Some(task) = self.task(call.tid) {
-            task.end_idling();
+        // All calls above may only pass the time. Of the others, only a read that finds nothing does.
+        let answer = self.answer_other(call);
+        if let Ok(Answer::Poll) = answer {
+            return Ok(self.handle_poll(call));
         }
+        if let Some(task) = self.task(call.tid) {
+            task.idles = 0;
+        }
+        answer
+    }
+
+    fn answer_other(&mut self, call: &Call) -> io::Result<Answer> {
+        let [first, second, third, fourth, fifth, _] = call.arguments;
         match call.number {
             libc::SYS_sysinfo => Ok(Answer::CallToExit),
             old::SYS_open if files::is_jvm_counters(call, first) => Ok(failed(libc::EACCES)),
@@ -362,10 +376,13 @@ impl Tracer {
 
     /// Handles a look at files that does not wait for them.
     fn handle_poll(&mut self, call: &Call) -> Answer {
+        if let Some(task) = self.task(call.tid).filter(|task| task.has_dozed) {
+            task.idles = task.idles.max(MAX_IDLE_CALLS - POLLS_BEFORE_DOZING_AGAIN);
+        }
         let answer = self.idle(call, Answer::Call);
         if let Some(task) = self.task(call.tid) {
-            task.has_polled = true;
             task.dozes = matches!(answer, Answer::Wait(For::Pause, _));
+            task.has_dozed |= task.dozes;
         }
         answer
     }
