@@ -384,14 +384,15 @@ mod gossip {
     #[every("100ms")]
     fn tell(state: &State, cx: &Context) {
         if !state.0 || cx.now().as_millis() < 200 {
-            cx.peers().for_each(|peer| cx.send(peer, Gossip {}));
+            cx.peers()
+                .for_each(|peer| cx.send(peer, Gossip { hops: 0 }));
         }
     }
 
     #[handler("gossip")]
-    fn gossip(state: &State, cx: &Context) {
+    fn gossip(state: &State, cx: &Context, hops: u32) {
         if state.0 {
-            cx.send(cx.sender(), Gossip {});
+            cx.send(cx.sender(), Gossip { hops: hops + 1 });
         }
     }
 }

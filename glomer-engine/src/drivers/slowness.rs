@@ -13,6 +13,8 @@ use crate::engine::traffic::{CIRCLE_ADVICE, Frequent, some_names};
 
 /// The real time over which the speed of a run is measured.
 const WINDOW: Duration = Duration::from_secs(3);
+/// If turns take longer on average, the number of messages does not explain a run.
+const LONG_TURN: Duration = Duration::from_millis(10);
 /// Idle turns explain a run only if at most one in this many turns has a message. In Go, every second turn is idle.
 const FEW_TURNS: u64 = 4;
 
@@ -48,7 +50,7 @@ impl fmt::Display for Observation {
         }
         writeln!(
             f,
-            "Its last {:.1} s of virtual time took {:.1} s, in {}.",
+            "The last {:.1} s of virtual time took {:.1} s, in {}.",
             self.virtual_time.as_secs_f64(),
             self.real_time.as_secs_f64(),
             counted(self.turns as usize, "turn")
@@ -58,18 +60,22 @@ impl fmt::Display for Observation {
                 f,
                 "A message circles, each copy causing the next: {message}.\n{CIRCLE_ADVICE}."
             ),
+            Work::Message(message) if self.real_time > LONG_TURN * self.turns as u32 => write!(
+                f,
+                "The turns are few and long. The most frequent message is {message}.\nLook for a handler or a timer \
+                 that computes or blocks."
+            ),
             Work::Message(message) if message.is_from_clients => write!(
                 f,
-                "The most frequent message is {message}.\nLower the rate, or look for a slow handler."
+                "The most frequent message is {message}.\nLower the rate."
             ),
             Work::Message(message) => write!(
                 f,
-                "The most frequent message is {message}.\nForward only what is new, resend less often, or look for a \
-                 slow handler."
+                "The most frequent message is {message}.\nTo send fewer, forward only what is new, and resend less often."
             ),
             Work::Spinning(nodes) => write!(
                 f,
-                "A thread of {} spins in a loop that never blocks, such as Go's `select` with an empty `default`.\nLet it \
+                "A thread of {} spins in a loop that never blocks, such as a `select` with an empty `default` in Go.\nLet it \
                  block until a message or a timer is due.",
                 some_names(nodes)
             ),
@@ -87,6 +93,8 @@ impl fmt::Display for Observation {
 pub(super) struct Window {
     began: Instant,
     virtual_start: Duration,
+    /// Whether it began before all nodes were ready.
+    pub(super) is_of_start: bool,
     /// The real time until the end of the last round, and the part of it in rounds without a message.
     elapsed: Duration,
     idle_time: Duration,
@@ -100,6 +108,7 @@ impl Window {
         Window {
             began: Instant::now(),
             virtual_start: now,
+            is_of_start: engine.origin().is_none(),
             elapsed: Duration::ZERO,
             idle_time: Duration::ZERO,
             turns: 0,
@@ -137,6 +146,8 @@ impl Window {
             _ if !spinning.is_empty() => {
                 Work::Spinning(spinning.iter().copied().map(name).collect())
             }
+            // The start of nodes takes real time, but hardly any virtual time.
+            _ if self.is_of_start => return None,
             _ if is_idle => {
                 let max = self.idle_turns.iter().max()?;
                 let nodes = 0..self.idle_turns.len();

@@ -1,6 +1,7 @@
 //! Virtual time: rounds of turns, for nodes of any kind.
 
 use std::collections::BTreeSet;
+use std::mem;
 use std::time::Duration;
 
 use glomer_runtime::internal::World;
@@ -140,6 +141,7 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
     engine.use_virtual_time(turn_latency);
     engine.start(Duration::ZERO);
     let mut run = VirtualRun {
+        window: Window::new(Duration::ZERO, engine),
         engine,
         nodes,
         now: Duration::ZERO,
@@ -147,7 +149,6 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
         turns: 0,
         busy: BTreeSet::new(),
         are_sending: false,
-        window: None,
     };
     run.perform(false);
     while !run.engine.is_over() {
@@ -181,16 +182,14 @@ struct VirtualRun<'a, N> {
     busy: BTreeSet<usize>,
     /// Whether the busy nodes still send messages.
     are_sending: bool,
-    /// `None` while the nodes start, which takes real time but no virtual time.
-    window: Option<Window>,
+    window: Window,
 }
 
 impl<N: VirtualNodes> VirtualRun<'_, N> {
     /// Tells the driver what the run has done in this window, and begins the next one.
     fn observe(&mut self) {
-        if let Some(window) = self.window.replace(Window::new(self.now, self.engine))
-            && let Some(observation) = window.observe(self.now, self.engine, &self.nodes.spinning())
-        {
+        let window = mem::replace(&mut self.window, Window::new(self.now, self.engine));
+        if let Some(observation) = window.observe(self.now, self.engine, &self.nodes.spinning()) {
             self.nodes.observe(&observation);
         }
     }
@@ -253,9 +252,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         match done {
             Ok(nodes) => {
                 self.turns += nodes.len() as u64;
-                if let Some(window) = &mut self.window {
-                    window.add_round(&nodes, has_delivered || has_sent);
-                }
+                self.window.add_round(&nodes, has_delivered || has_sent);
                 if self.rounds > ROUNDS_AT_ONCE / 2 {
                     self.busy.extend(nodes);
                     self.are_sending |= has_sent;
@@ -284,9 +281,10 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }
-        let is_running = engine.origin().is_some() && !engine.is_over();
-        if is_running && self.window.as_ref().is_none_or(Window::is_full) {
+        if self.window.is_full() && !engine.is_over() {
             self.observe();
+        } else if self.window.is_of_start && engine.origin().is_some() {
+            self.window = Window::new(now, engine);
         }
     }
 }

@@ -118,22 +118,14 @@ impl fmt::Display for Loop {
 #[derive(Default)]
 pub(super) struct Loops {
     is_virtual: bool,
-    /// The messages in flight that are part of a chain.
-    hops: FxHashMap<u64, Hop>,
-    /// For each node and service: its last message, and until when that causes what it sends.
-    causes: FxHashMap<usize, (Hop, Duration)>,
+    /// The depth of each message in flight that is part of a chain.
+    depths: FxHashMap<u64, u32>,
+    /// For each node and service: the depth of its last message, and until when that causes what it sends.
+    causes: FxHashMap<usize, (u32, Duration)>,
     senders: BTreeMap<usize, Sender>,
     had_fault: bool,
     has_found_loop: bool,
     has_delayed: bool,
-}
-
-/// The position of a message in its chain.
-#[derive(Clone, Copy, Default)]
-struct Hop {
-    depth: u32,
-    /// Whether the message circles, and its node has sent it to the same receiver before.
-    is_repeated: bool,
 }
 
 /// What a node has sent deep within chains.
@@ -200,9 +192,9 @@ impl Loops {
         receiver: Option<usize>,
         body: &str,
     ) {
-        let mut hop = self.hops.remove(&id).unwrap_or_default();
+        let mut depth = self.depths.remove(&id).unwrap_or_default();
         let Some(receiver) = receiver else { return };
-        if hop.depth >= READ_DEPTH
+        if depth >= READ_DEPTH
             && let Some(sender) = self.senders.get_mut(&receiver)
             && let Some(request) = sender.note_reply(body)
         {
@@ -211,14 +203,14 @@ impl Loops {
                 return;
             }
             if request.is_new {
-                hop.depth -= PROGRESS;
+                depth -= PROGRESS;
             }
         }
 
         let (cause, until) = self.causes.entry(receiver).or_default();
         // Of several possible causes, the last one counts, unless another one circles.
-        if now > *until || cause.depth <= DEPTH.max(hop.depth) {
-            *cause = hop;
+        if now > *until || *cause <= DEPTH.max(depth) {
+            *cause = depth;
         }
         *until = if self.is_virtual {
             now
@@ -230,14 +222,13 @@ impl Loops {
     /// Returns the depth of the next message of a node or a service.
     fn depth(&self, now: Duration, sender: usize) -> Option<u32> {
         let (cause, until) = self.causes.get(&sender)?;
-        (now <= *until).then_some(cause.depth.saturating_add(1))
+        (now <= *until).then_some(cause.saturating_add(1))
     }
 
     /// Notes the reply of a service.
     pub(super) fn note_served(&mut self, now: Duration, id: u64, service: usize) {
         if let Some(depth) = self.depth(now, service) {
-            let is_repeated = self.causes[&service].0.is_repeated;
-            self.hops.insert(id, Hop { depth, is_repeated });
+            self.depths.insert(id, depth);
         }
     }
 
@@ -254,14 +245,11 @@ impl Loops {
             return false;
         };
         let circles = depth > DEPTH;
-        let count = if depth >= READ_DEPTH {
+        self.depths.insert(id, depth);
+        if depth >= READ_DEPTH {
             let sender = self.senders.entry(node).or_default();
-            sender.count(dest, body, circles)
-        } else {
-            None
-        };
-        let is_repeated = circles && count > Some(1);
-        self.hops.insert(id, Hop { depth, is_repeated });
+            sender.count(dest, body, circles);
+        }
         if !circles || self.senders[&node].blocked.is_empty() {
             return false;
         }
@@ -275,14 +263,14 @@ impl Loops {
 
     /// Returns whether a message in flight circles.
     pub(super) fn circles(&self, id: u64) -> bool {
-        self.hops.get(&id).is_some_and(|hop| hop.depth > DEPTH)
+        self.depths.get(&id).is_some_and(|depth| *depth > DEPTH)
     }
 
-    /// Returns whether the same message still circles, and no loop has had a warning.
+    /// Returns whether a message still circles, and no loop has had a warning.
     pub(super) fn has_unreported_circle(&self, now: Duration) -> bool {
         let handled = self.causes.values().filter(|(_, until)| now <= *until);
-        let mut hops = self.hops.values().chain(handled.map(|(hop, _)| hop));
-        !self.has_found_loop && hops.any(|hop| hop.is_repeated)
+        let mut depths = self.depths.values().chain(handled.map(|(depth, _)| depth));
+        !self.has_found_loop && depths.any(|depth| *depth > DEPTH)
     }
 
     fn is_too_long(&self) -> bool {
@@ -338,8 +326,8 @@ impl Sender {
         self.types.values().any(|message| message.count >= REPEATS)
     }
 
-    /// Returns how often the node has sent this message.
-    fn count(&mut self, dest: &str, body: &str, circles: bool) -> Option<u64> {
+    /// Counts a message, unless it is malformed.
+    fn count(&mut self, dest: &str, body: &str, circles: bool) -> Option<()> {
         let mut fields: Map<String, Value> = serde_json::from_str(body).ok()?;
         let is_reply = fields.remove("in_reply_to").is_some();
         let msg_id = fields.remove("msg_id").and_then(|id| id.as_u64());
@@ -379,7 +367,7 @@ impl Sender {
             repeated.total += 1;
             self.sent += 1;
         }
-        Some(*count)
+        Some(())
     }
 
     /// Notes a message that may be a reply. Returns its request, if that has succeeded.

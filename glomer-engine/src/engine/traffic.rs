@@ -137,7 +137,7 @@ impl Engine {
         self.most_frequent_of(self.traffic.messages.iter())
     }
 
-    /// Warns if the run ends while the same message still circles.
+    /// Warns if the run ends while a message still circles.
     ///
     /// Periodic gossip looks like that if its period equals the latency. So such a run first lingers on the healed
     /// network, where timers no longer follow the messages.
@@ -157,10 +157,13 @@ impl Engine {
         if self.loops.has_unreported_circle(now)
             && let Some(message) = self.most_frequent_of(circling)
         {
-            self.warn(format!(
-                "the run ended while the same message still circled, each copy causing the next: {message}. \
-                 {CIRCLE_ADVICE}"
-            ));
+            let mut text = format!(
+                "the run ended while a message still circled, each copy causing the next: {message}. {CIRCLE_ADVICE}"
+            );
+            if !self.is_virtual() {
+                text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";
+            }
+            self.warn(text);
         }
     }
 
@@ -199,8 +202,11 @@ impl Engine {
             frequent.replies += usize::from(fields.in_reply_to.is_some());
             frequent.circling += usize::from(sent.circles);
         }
-        // A reply whose request is too old counts half, because the request says more.
-        let types = types.into_values();
-        types.max_by_key(|frequent| 2 * frequent.count - frequent.replies)
+        // A reply whose request is too old counts half, because the request says more. In a circle, the step
+        // that fails counts double, such as the `cas` after a `read`.
+        types.into_values().max_by_key(|frequent| {
+            let is_retry = frequent.circles() && frequent.error.is_some();
+            (2 * frequent.count - frequent.replies) * (1 + usize::from(is_retry))
+        })
     }
 }
