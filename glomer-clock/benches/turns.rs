@@ -1,5 +1,5 @@
 //! Measures the cost of a turn: `cargo bench -p glomer-clock`. Each program answers lines, once in
-//! virtual time and once in real time.
+//! virtual time, and once through a pipe, which is its floor.
 
 use std::env;
 use std::error::Error;
@@ -42,8 +42,8 @@ fn main() -> Result<()> {
     if built.is_ok_and(|status| status.success()) {
         programs.push(("Go", vec![&go]));
     }
-    println!("| program | a turn in virtual time | an answer in real time |");
-    println!("| --- | ---: | ---: |");
+    println!("| program | a turn in virtual time | its floor | ratio |");
+    println!("| --- | ---: | ---: | ---: |");
     for (name, words) in programs {
         let command = || {
             let mut command = Command::new(words[0]);
@@ -52,7 +52,8 @@ fn main() -> Result<()> {
         };
         let virtual_time = in_turns(command(), turns)?;
         let real_time = as_it_is(command(), turns)?;
-        println!("| {name} | {virtual_time:.1?} | {real_time:.1?} |");
+        let ratio = virtual_time.div_duration_f64(real_time);
+        println!("| {name} | {virtual_time:.0?} | {real_time:.0?} | {ratio:.1} |");
     }
     Ok(())
 }
