@@ -119,6 +119,12 @@ impl Symptom {
         self.alike.first().unwrap_or(&self.last).index
     }
 
+    /// Returns the time of the first operation that may show it.
+    pub(crate) fn since(&self) -> i64 {
+        let first = self.earlier.iter().chain(&self.alike).next();
+        first.unwrap_or(&self.last).time
+    }
+
     fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
         let cast = plan.setting.cast();
         let tries = &stuck.tries;

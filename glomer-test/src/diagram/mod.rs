@@ -73,7 +73,7 @@ impl<'a> Diagram<'a> {
         let traffic = if is_whole {
             Traffic::new(run, &tested.plan, |_| true)
         } else {
-            Traffic::around(run, &tested.plan, cited, &named)
+            Traffic::around(run, &tested.plan, cited, |event| named.contains(&event.id))
         };
         let faults = run.journal.faults().iter();
         let faults = faults.filter(|fault| !fault.changes.is_empty()).collect();
@@ -156,7 +156,7 @@ impl<'a> Diagram<'a> {
         let Some(why) = tested.reasons().next() else {
             return Vec::new();
         };
-        let traffic = Traffic::around(&tested.run, &tested.plan, why.operations(), &[]);
+        let traffic = Traffic::around(&tested.run, &tested.plan, why.operations(), |_| false);
         let slices = Slice::all(&traffic, why.operations()).into_iter();
         let indices = slices.flat_map(|slice| [slice.decisive, slice.others].concat());
         indices

@@ -42,6 +42,7 @@ impl Diagram<'_> {
                 && self
                     .tested
                     .remarks
+                    .experiments
                     .routine_errors
                     .contains(&ErrorKind::new(event));
             let is_shown = self.is_whole

@@ -1,30 +1,39 @@
 //! Finds the requests that a key-value service handled twice, because the network copied them.
 
 use std::collections::{HashMap, HashSet};
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::Excerpt;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::journal::{EventKind, Journal};
 
+use super::FEW_OPERATIONS;
+use super::index::Index;
 use super::store_calls::{StoreCall, store_calls};
 
 const SERVICES: &[&str] = &["lin-kv", "seq-kv", "lww-kv"];
 
-/// A node, and the time in which it handled an operation.
-pub(super) type Handling<'a> = (&'a str, RangeInclusive<i64>);
-
 /// A `write` or `cas` whose second delivery changed the store, or the reply that the node got.
-pub(super) struct CopiedRequest {
-    first: StoreCall,
-    second: StoreCall,
+pub(crate) struct CopiedRequest {
+    pub(super) first: StoreCall,
+    pub(super) second: StoreCall,
 }
 
 impl CopiedRequest {
-    /// Returns the last such request that first arrived while its node handled one of these operations.
-    /// A copy that arrived after all of them does not count.
-    pub(super) fn find(journal: &Journal, operations: &[Handling<'_>]) -> Option<Self> {
+    /// Returns the last such request that first arrived while its node handled an operation of a reason, or any
+    /// operation of a small run. A copy that arrived after all of them does not count.
+    pub(super) fn find(reason: &Reason, index: &Index<'_>) -> Option<Self> {
+        let journal = &index.run.journal;
+        let cast = index.plan.setting.cast();
+        let pairs = index.run.history.pairs();
+        let is_small = pairs.len() <= FEW_OPERATIONS;
+        let operations: Vec<_> = (pairs.into_iter())
+            .filter(|(op, _)| is_small || reason.operations().contains(&op.index))
+            .filter_map(|(begun, ended)| {
+                Some((cast.node_of(begun, ended)?, begun.time..=ended?.time))
+            })
+            .collect();
         let until = operations.iter().map(|(_, time)| *time.end()).max()?;
         let copied = delivered_twice(journal, until);
         if copied.is_empty() {
@@ -34,7 +43,7 @@ impl CopiedRequest {
         let mut values: HashMap<(Arc<str>, Edn), Edn> = HashMap::new();
         let mut found = None;
         for call in store_calls(journal, SERVICES, until) {
-            let has_changed = match (call.request.field("key"), stored(&call)) {
+            let has_changed = match (call.request.field("key"), call.stored()) {
                 (Some(key), Some(value)) => {
                     let slot = (call.replied.src.clone(), key.clone());
                     values.insert(slot, value.clone()).as_ref() != Some(value)
@@ -64,41 +73,12 @@ impl CopiedRequest {
         let success = &self.first.replied;
         let error = &self.second.replied;
         let is_reply = |id: u64| id == success.id || id == error.id;
-        stored(&self.first).is_some()
+        self.first.stored().is_some()
             && self.second.reply.kind == "error"
             && journal
                 .since(success.time)
                 .find(|event| event.kind == EventKind::Recv && is_reply(event.id))
                 .is_some_and(|event| event.id == error.id)
-    }
-
-    /// Returns the number of the request.
-    pub(super) fn message(&self) -> u64 {
-        self.first.request_id
-    }
-
-    /// Describes both deliveries. The node may cope with copies, so the text names no certain cause.
-    pub(super) fn describe(&self) -> String {
-        let node = &self.first.replied.dest;
-        let service = &self.first.replied.src;
-        let key = self.first.request.field("key").cloned().unwrap_or_default();
-        let effect = match (stored(&self.first), stored(&self.second)) {
-            (_, None) => {
-                format!("applied the first, but {node} first got the error for the second")
-            }
-            (None, Some(_)) => "refused the first, and applied the second".to_owned(),
-            (Some(_), Some(_)) => {
-                "applied both, with another change of the key in between".to_owned()
-            }
-        };
-        format!(
-            "The network delivered a {} of key {} from {node} to {service} twice, at {:.3} s and at \
-             {:.3} s. {service} {effect}. This may be the cause.",
-            self.first.request.kind,
-            Excerpt(&key),
-            self.first.replied.time as f64 / 1e9,
-            self.second.replied.time as f64 / 1e9,
-        )
     }
 }
 
@@ -112,13 +92,4 @@ fn delivered_twice(journal: &Journal, until: i64) -> HashSet<u64> {
         .map(|event| event.id)
         .filter(|id| !delivered.insert(*id))
         .collect()
-}
-
-/// Returns the value that a call stored, if it succeeded.
-fn stored(call: &StoreCall) -> Option<&Edn> {
-    match &*call.reply.kind {
-        "write_ok" => call.request.field("value"),
-        "cas_ok" => call.request.field("to"),
-        _ => None,
-    }
 }

@@ -1,4 +1,4 @@
-//! Names the crash that undid what a failure is about.
+//! Finds the crash that undid what a failure is about.
 
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
@@ -8,32 +8,21 @@ use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::period::{Change, Condition};
 use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 
-use super::{cited_times, is_small, seconds};
+use super::facts::Fact;
+use super::{cited_times, is_small};
 
 /// In a run with at most this many crashes, each one at a call on a file is a suspect. The smallest run of a bug in a snapshot
 /// has many operations, but few crashes.
 const FEW_CRASHES: usize = 4;
 
-/// Adds the crash that concerns a reason, if one does. A trail shows by itself what a plain restart lost.
-pub(super) fn with_crash(reason: Reason, run: &Run, has_trail: bool) -> Reason {
-    let Some(event @ CrashEvent { node, crash, .. }) = concerning(&reason, run) else {
-        return if has_trail {
-            reason
-        } else {
-            with_restart(reason, run)
-        };
-    };
-    let mut reason = reason.conclude(&sentences(event, run));
-    reason.name_nodes([node.as_str()]);
-    if run.violation.is_some() && crash.was_seen {
-        reason.conclude(Crash::ADVICE)
-    } else {
-        reason
-    }
+/// Returns the crash that concerns a reason, if one does.
+pub(super) fn fact<'a>(reason: &Reason, run: &'a Run) -> Option<Fact<'a>> {
+    let crash = concerning(reason, run).map(Fact::Crash);
+    crash.or_else(|| restart(reason, run).map(Fact::Restart))
 }
 
-/// Describes a crash. A crash in a restart comes with the one before it, because either may have done the harm.
-fn sentences(event: &CrashEvent, run: &Run) -> String {
+/// Returns a crash, or the pair of it and another one if the second came in the restart after the first.
+pub(super) fn of_outage<'a>(event: &'a CrashEvent, run: &'a Run) -> Vec<&'a CrashEvent> {
     let crashes = run.journal.crashes().iter();
     let of_node: Vec<&CrashEvent> = crashes.filter(|other| other.node == event.node).collect();
     // A kill between turns has no event, so the event before that of a restart may belong to another outage.
@@ -46,19 +35,7 @@ fn sentences(event: &CrashEvent, run: &Run) -> String {
     let pair = of_node
         .windows(2)
         .find(|pair| pair.contains(&event) && pair[1].crash.in_restart && is_one_outage(pair));
-    match pair {
-        Some(pair) => format!("{} {}", sentence(pair[0]), sentence(pair[1])),
-        None => sentence(event),
-    }
-}
-
-fn sentence(event: &CrashEvent) -> String {
-    format!(
-        "At {}, {} {}.",
-        seconds(event.time),
-        event.node,
-        event.crash
-    )
+    pair.map_or(vec![event], <[_]>::to_vec)
 }
 
 /// Returns the problem that ended the run, if it is that a node ended by itself.
@@ -68,40 +45,28 @@ pub(crate) fn ended_by_itself(run: &Run) -> Option<&Problem> {
         .filter(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }))
 }
 
-/// Describes the crash that a node may have stumbled over, if the node has ended by itself.
-pub(crate) fn before_end(run: &Run) -> Option<String> {
-    let problem = ended_by_itself(run)?;
-    concerning(&Reason::new(problem.headline()), run).map(|event| sentences(event, run))
+/// Returns the crash that a node may have stumbled over, if the node has ended by itself.
+pub(crate) fn before_end(run: &Run) -> Option<&CrashEvent> {
+    concerning(&Reason::new(ended_by_itself(run)?.headline()), run)
 }
 
-/// Adds a crash that lost no write, if a node of a small run had one during the failure. The node may have
-/// written too little.
-fn with_restart(reason: Reason, run: &Run) -> Reason {
+/// Returns the last crash that a node of a small run had during the failure.
+fn restart<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
     // The description of a missing value's path already names the kills.
     if !is_small(run) || reason.missing().is_some() {
-        return reason;
+        return None;
     }
-    let times = cited_times(&reason, run);
+    let times = cited_times(reason, run);
     let is_concerned = |node: &String| match &run.violation {
         Some(violation) => violation.node == *node,
         None => reason.nodes().contains(node) && !reason.operations().is_empty(),
     };
-    match run
-        .journal
+    run.journal
         .crashes()
         .iter()
         // The crash of all nodes has its own sentence.
         .filter(|event| run.violation.is_some() || run.epilogue.power_loss != Some(event.time))
         .rfind(|event| times.contains(&event.time) && is_concerned(&event.node))
-    {
-        Some(CrashEvent {
-            time, node, crash, ..
-        }) => reason.conclude(&format!(
-            "At {}, {node} {crash}. It kept only what was on its disk.",
-            seconds(*time)
-        )),
-        None => reason,
-    }
 }
 
 /// Returns the crash that most likely undid what a reason is about.

@@ -7,15 +7,39 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::{FailedRequests, Late, SentRequest, Stuck};
 use glomer_runtime::Error;
 
+use super::facts::{Fact, tell};
+use super::index::{Experiments, Index};
 use super::states::with_states;
-use super::stuck::{self, stuck};
-use super::{incident, outages, seconds, stderr};
-use crate::checks::FailedCheck;
+use super::{incident, outages, seconds, stderr, stuck};
 use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
+use crate::checks::{FailedCheck, Symptom};
 
 impl Finding {
     /// Returns the sentences, and their subjects.
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
+        self.explained(&Index::new(
+            run,
+            plan,
+            &Experiments::default(),
+            self.first_symptom(),
+        ))
+    }
+
+    /// Returns the symptom of the node that stopped first. The others may only wait for it.
+    pub(crate) fn first_symptom(&self) -> Option<&Symptom> {
+        let (Finding::Stuck { symptoms, .. } | Finding::NoFailover { symptoms, .. }) = self else {
+            return None;
+        };
+        symptoms.iter().min_by_key(|symptom| symptom.start())
+    }
+
+    pub(crate) fn explained(&self, index: &Index<'_>) -> Reason {
+        let Index {
+            run,
+            plan,
+            experiments,
+            ..
+        } = *index;
         let nodes = plan.setting.nodes.len();
         match self {
             Finding::EarlyEnd {
@@ -31,28 +55,29 @@ impl Finding {
                 symptoms,
                 requires_progress,
             } => {
-                if *requires_progress {
-                    with_states(
-                        stuck(symptoms, run, plan, Reason::new),
-                        &stuck::states(symptoms, run),
-                        nodes,
-                    )
-                } else {
-                    stuck(symptoms, run, plan, Reason::new)
-                }
+                let first = self.first_symptom().expect("a node is stuck");
+                let mut facts = stuck::facts(first, symptoms, index);
+                facts.extend(requires_progress.then(|| stuck::states(first, index)));
+                let reason = Reason::new(stuck::headline(first, symptoms));
+                tell(
+                    reason.of_kind(Symptom::name_of_all(symptoms)),
+                    facts,
+                    run,
+                    experiments,
+                )
             }
             Finding::NoFailover { failover, symptoms } => {
-                let reason = stuck(symptoms, run, plan, |stuck| {
-                    outages::no_failover(failover, &stuck)
-                });
-                let first = stuck::earliest(symptoms);
-                let reason = outages::with_waits(reason, failover, &first.last, run, plan);
-                let reason = outages::with_recovery(reason, failover, &first.node, run);
-                with_states(
-                    reason.of_kind(NO_FAILOVER),
-                    &stuck::states(symptoms, run),
-                    nodes,
-                )
+                let first = self.first_symptom().expect("a node is stuck");
+                let mut facts = vec![Fact::CutOff(failover)];
+                facts.extend(stuck::facts(first, symptoms, index));
+                facts.extend(outages::facts(failover, first, index));
+                facts.push(stuck::states(first, index));
+                let stuck = stuck::headline(first, symptoms);
+                let reason = Reason::new(format!(
+                    "the cluster cannot do without {}: {stuck}",
+                    failover.node
+                ));
+                tell(reason.of_kind(NO_FAILOVER), facts, run, experiments)
             }
             Finding::NotReplicated(node) => not_replicated(node),
             Finding::Unanswered { count, first } => unanswered(*count, first, run),

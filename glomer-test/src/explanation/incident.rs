@@ -14,10 +14,11 @@ use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
-use super::crashes::with_crash;
+use super::facts::tell;
+use super::index::Experiments;
 use super::journal_body::JournalBody;
-use super::seconds;
 use super::states::with_states;
+use super::{crashes, seconds};
 
 /// The code of Maelstrom's error `crash`.
 const CRASH: i64 = 13;
@@ -69,7 +70,12 @@ pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
             .about([Subject::Sent(id)]);
         reason.mark([id]);
     }
-    with_circumstances(with_crash(reason, run, false), run, incident)
+    let crash = Vec::from_iter(crashes::fact(&reason, run));
+    with_circumstances(
+        tell(reason, crash, run, &Experiments::default()),
+        run,
+        incident,
+    )
 }
 
 /// Returns the reason for the message of an assertion. The first paragraph becomes the headline, followed by

@@ -1,19 +1,22 @@
 //! Explains in words why a run or a history is not valid.
 //!
-//! Checkers return [`Reason`]s, which refer to operations. For a run, the journal adds what
-//! happened to the messages that carried a missing value.
+//! Checkers return [`Reason`]s, which refer to operations. For a run, collectors such as `stuck` and `crashes` read
+//! typed facts from its `index`. `facts` selects among them, and `sentences` adds the words to a reason.
 
 mod copied_requests;
 pub(crate) mod crashes;
 pub(crate) mod error_codes;
+pub(crate) mod facts;
 pub mod fields;
 mod findings;
 pub mod incident;
+pub mod index;
 pub mod journal_body;
 mod messages;
 mod neighbours;
-pub(crate) mod outages;
+mod outages;
 mod replies;
+pub(crate) mod sentences;
 pub(crate) mod slice;
 mod stale_reads;
 pub(crate) mod states;
@@ -32,7 +35,7 @@ use std::fmt::{self, Write};
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{Cast, ReasonExt, Subject, shortened};
+use glomer_checkers_core::internal::{ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Faults, MessageChange};
@@ -41,10 +44,13 @@ use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::{AnyWorkload, SettingExt};
 use glomer_engine::workloads::Setting;
 
-use self::copied_requests::{CopiedRequest, Handling};
+use self::copied_requests::CopiedRequest;
+use self::facts::Fact;
 use self::fields::ValueFields;
+use self::index::{Experiments, Index};
 use self::messages::Messages;
 use self::stale_reads::StaleRead;
+use self::suspects::Suspect;
 use self::traffic::Traffic;
 use self::trail::{Row, Trail};
 use crate::checks::finding::{Finding, Kind};
@@ -125,15 +131,22 @@ impl Explanation {
             .iter()
             .any(|(name, verdict)| *name == "availability" && verdict.validity() != Validity::True);
         let why = Explanation::of_history(verdicts);
-        why.with_messages(run, workload, setting, is_unavailable)
+        let plan = Plan {
+            setting: setting.clone(),
+            ..Plan::of(workload.clone(), 1)
+        };
+        why.with_messages(
+            &Index::new(run, &plan, &Experiments::default(), None),
+            is_unavailable,
+        )
     }
 
     /// Explains the findings of the checkers in a run, and adds what happened to messages.
-    pub(super) fn from_findings(findings: &[&Finding], run: &Run, plan: &Plan) -> Explanation {
+    pub(super) fn from_findings(findings: &[&Finding], index: &Index<'_>) -> Explanation {
         let reasons = findings
             .iter()
             .take(MAX_REASONS)
-            .map(|finding| finding.reason(run, plan));
+            .map(|finding| finding.explained(index));
         let why = Explanation {
             reasons: reasons.collect(),
             left_out: findings.len().saturating_sub(MAX_REASONS),
@@ -142,24 +155,17 @@ impl Explanation {
         let is_unavailable = findings
             .iter()
             .any(|finding| finding.kind() == Kind::TooFewSucceeded);
-        let workload = &plan.workload;
-        let setting = &plan.setting;
-        why.with_messages(run, workload, setting, is_unavailable)
+        why.with_messages(index, is_unavailable)
     }
 
     /// `is_unavailable` says whether too few operations succeeded.
-    fn with_messages(
-        self,
-        run: &Run,
-        workload: &AnyWorkload,
-        setting: &Setting,
-        is_unavailable: bool,
-    ) -> Explanation {
+    fn with_messages(self, index: &Index<'_>, is_unavailable: bool) -> Explanation {
         let mut why = self;
         if why.reasons.is_empty() {
             return why;
         }
-        let cast = setting.cast();
+        let run = index.run;
+        let cast = index.plan.setting.cast();
         let missing = replies::missing(run, is_unavailable);
         let malformed = replies::malformed(&run.history, &cast, is_unavailable);
         // After an early end, operations lack replies anyway.
@@ -167,7 +173,7 @@ impl Explanation {
             why.reasons
                 .splice(0..0, missing.into_iter().chain(malformed));
         }
-        follow_values(&mut why.reasons, run, workload);
+        follow_values(&mut why.reasons, run, &index.plan.workload);
         let cited = why.reasons.iter().flat_map(Reason::operations);
         let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
         let pairs = run.pairs();
@@ -186,8 +192,11 @@ impl Explanation {
                 .collect();
             reason.mark(of_operations);
         }
-        why.add_stale_read(run, setting);
-        why.add_copied_request(run, &cast);
+        let stale = StaleRead::find(&why.reasons[0], index).map(Fact::StaleRead);
+        let copied = CopiedRequest::find(&why.reasons[0], index)
+            .map(Box::new)
+            .map(Fact::CopiedRequest);
+        why.add_facts(0, stale.into_iter().chain(copied).collect(), index);
         why
     }
 
@@ -212,62 +221,50 @@ impl Explanation {
         self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
     }
 
-    /// Names an old value that `seq-kv` returned during the operation that the first reason is about.
-    fn add_stale_read(&mut self, run: &Run, setting: &Setting) -> Option<()> {
-        let first = self.reasons.first_mut()?;
-        let index = *first.operations().first()?;
-        let mut pairs = run.pairs().into_iter();
-        let (begun, end) = pairs.find(|(op, _)| op.index == index)?;
-        let end = end?;
-        let cast = setting.cast();
-        let node = cast.node_of(begun, Some(end))?;
-        let stale = StaleRead::find(&run.journal, node, begun.time..=end.time)?;
-        first.mark([stale.message]);
-        self.explain(&stale.describe(node), Some(Subject::Sent(stale.message)));
-        Some(())
-    }
-
-    /// Names a request that a service handled twice, if it belongs to an operation of the first reason.
-    fn add_copied_request(&mut self, run: &Run, cast: &Cast) -> Option<()> {
-        let first = self.reasons.first_mut()?;
-        let pairs = run.history.pairs();
-        let is_small = pairs.len() <= FEW_OPERATIONS;
-        let suspects: Vec<Handling<'_>> = (pairs.into_iter())
-            .filter(|(op, _)| is_small || first.operations().contains(&op.index))
-            .filter_map(|(begun, ended)| {
-                Some((cast.node_of(begun, ended)?, begun.time..=ended?.time))
-            })
-            .collect();
-        let copied = CopiedRequest::find(&run.journal, &suspects)?;
-        first.mark([copied.message()]);
-        self.explain(&copied.describe(), Some(Subject::Sent(copied.message())));
-        Some(())
-    }
-
-    /// Names the crash that concerns the decisive reason. The reason of a broken invariant has its own.
-    pub(crate) fn name_crash(&mut self, run: &Run, has_trail: bool) {
-        if run.violation.is_none() && !run.explains_itself() {
-            self.amend(|reason| crashes::with_crash(reason, run, has_trail));
+    /// Adds the circumstances of a failure: its crash, the errors that no client saw, and its confirmed causes.
+    pub(crate) fn add_circumstances(&mut self, index: &Index<'_>, is_invalid: bool) {
+        let run = index.run;
+        // The reason of a broken invariant has its own crash.
+        if let Some(decisive) = self.reasons.get(self.decisive)
+            && (is_invalid || crashes::ended_by_itself(run).is_some())
+            && run.violation.is_none()
+            && !run.explains_itself()
+        {
+            let crash = crashes::fact(decisive, run);
+            self.add_facts(self.decisive, Vec::from_iter(crash), index);
+        }
+        if let Some(first) = self.reasons.first() {
+            self.add_facts(0, unhandled::facts(first, run), index);
+        }
+        if is_invalid && !index.experiments.causes.is_empty() {
+            let suspects = self.suspects(index).into_iter().map(Fact::Suspect);
+            self.add_facts(self.decisive, suspects.collect(), index);
         }
     }
 
-    /// Adds sentences to the decisive reason. A brief explanation does not truncate them.
-    pub(crate) fn amend(&mut self, add: impl FnOnce(Reason) -> Reason) {
-        let Some(reason) = self.reasons.get_mut(self.decisive) else {
+    /// Adds the selected facts to the reason at this position, and notes those that the diagram and the page need.
+    pub(crate) fn add_facts(&mut self, position: usize, facts: Vec<Fact<'_>>, index: &Index<'_>) {
+        for fact in facts::select(facts, index.experiments) {
+            match &fact {
+                Fact::FinalCrash(_) | Fact::KillOfAll => self.names_kill_of_all = true,
+                Fact::Error(event, _) => self.quoted.push((*event).clone()),
+                Fact::Suspect(Suspect::Overtaken { old, .. }) => {
+                    self.race = Some(Subject::Sent(old.sent.id));
+                }
+                _ => {}
+            }
+            self.amend(position, |reason| fact.add_to(reason, index.run));
+        }
+    }
+
+    /// Adds sentences to the reason at this position. A brief explanation does not truncate them.
+    pub(crate) fn amend(&mut self, position: usize, add: impl FnOnce(Reason) -> Reason) {
+        let Some(reason) = self.reasons.get_mut(position) else {
             return;
         };
-        let before = reason.lines().len();
         *reason = add(reason.clone());
-        let after = reason.lines().len();
-        if after > before && after + 1 >= LINES {
-            self.leading = self.leading.max(self.decisive + 1);
-        }
-    }
-
-    /// Adds a sentence to the first reason.
-    pub(crate) fn explain(&mut self, sentence: &str, subject: Option<Subject>) {
-        if let Some(first) = self.reasons.first_mut() {
-            *first = first.clone().conclude(sentence).about(subject);
+        if reason.lines().len() + 1 >= LINES {
+            self.leading = self.leading.max(position + 1);
         }
     }
 
@@ -393,7 +390,6 @@ fn also(reason: &Reason) -> String {
 
 /// Adds to reasons what happened to the messages that carried their missing values.
 fn follow_values(reasons: &mut [Reason], run: &Run, workload: &AnyWorkload) {
-    let fields = ValueFields::new(workload.value_fields(), &run.journal);
     let wanted = RefCell::new(Vec::new());
     for reason in &*reasons {
         let _ = reason.clone().with_messages(|what| {
@@ -401,6 +397,10 @@ fn follow_values(reasons: &mut [Reason], run: &Run, workload: &AnyWorkload) {
             (None, Vec::new())
         });
     }
+    if wanted.borrow().is_empty() {
+        return;
+    }
+    let fields = ValueFields::new(workload.value_fields(), &run.journal);
     // One search for all values reads a long journal once.
     let messages = Messages::new(
         &run.journal,
@@ -488,7 +488,7 @@ mod tests {
     fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
         let mut why = Explanation::default();
         why.lead(Reason::new("a sum is wrong").accepted_by_maelstrom());
-        why.explain("A read was stale.", None);
+        why.amend(0, |reason| reason.conclude("A read was stale."));
         let text = "Why: a sum is wrong.\n  A read was stale.";
         assert_eq!(
             why.brief(),

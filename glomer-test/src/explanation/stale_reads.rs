@@ -1,12 +1,12 @@
 //! Finds the old values that `seq-kv` returned to a node.
 
 use std::collections::HashMap;
-use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::Excerpt;
-use glomer_engine::internal::engine::journal::Journal;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::SettingExt;
 
+use super::index::Index;
 use super::store_calls::store_calls;
 
 const SERVICE: &str = "seq-kv";
@@ -14,14 +14,15 @@ const SERVICE: &str = "seq-kv";
 const MISSING: i64 = 20;
 
 /// A reply of `seq-kv` with a value that the key no longer had.
-pub(super) struct StaleRead {
+pub(crate) struct StaleRead {
     /// The number of the reply.
     pub(super) message: u64,
-    time: i64,
-    key: Edn,
+    pub(super) node: String,
+    pub(super) time: i64,
+    pub(super) key: Edn,
     /// `None` if the reply said that the key does not exist.
-    returned: Option<Edn>,
-    latest: Edn,
+    pub(super) returned: Option<Edn>,
+    pub(super) latest: Edn,
 }
 
 /// The values that a key has had.
@@ -53,11 +54,18 @@ impl Versions {
 }
 
 impl StaleRead {
-    /// Returns the first stale read of a node in this time, unless the node then got a newer value.
-    pub(super) fn find(journal: &Journal, node: &str, time: RangeInclusive<i64>) -> Option<Self> {
+    /// Returns the first stale read during the first operation of a reason, unless its node then got a newer value.
+    pub(super) fn find(reason: &Reason, index: &Index<'_>) -> Option<Self> {
+        let first = *reason.operations().first()?;
+        let mut pairs = index.run.pairs().into_iter();
+        let (begun, ended) = pairs.find(|(op, _)| op.index == first)?;
+        let time = begun.time..=ended?.time;
+        let cast = index.plan.setting.cast();
+        let node = cast.node_of(begun, ended)?;
+
         let mut keys: HashMap<Edn, Versions> = HashMap::new();
         let mut stale: Vec<StaleRead> = Vec::new();
-        for call in store_calls(journal, &[SERVICE], *time.end()) {
+        for call in store_calls(&index.run.journal, &[SERVICE], *time.end()) {
             let request = call.request;
             let reply = call.reply;
             let event = call.replied;
@@ -82,6 +90,7 @@ impl StaleRead {
                     {
                         stale.push(StaleRead {
                             message: event.id,
+                            node: node.to_owned(),
                             time: event.time,
                             key: key.clone(),
                             returned: returned.cloned(),
@@ -93,21 +102,5 @@ impl StaleRead {
             }
         }
         stale.into_iter().next()
-    }
-
-    /// Describes the read, and how a node avoids it.
-    pub(super) fn describe(&self, node: &str) -> String {
-        let returned = match &self.returned {
-            Some(value) => Excerpt(value).to_string(),
-            None => "no value".to_owned(),
-        };
-        format!(
-            "{SERVICE} returned an old value to {node} at {:.3} s: {returned} for key {}, which had \
-             {} by then. {SERVICE} allows stale reads; a node that first writes a new value to any \
-             key reads the latest state.",
-            self.time as f64 / 1e9,
-            Excerpt(&self.key),
-            Excerpt(&self.latest)
-        )
     }
 }

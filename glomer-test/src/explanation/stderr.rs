@@ -3,11 +3,14 @@
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::{LogLine, Panic};
+
+use super::facts::Fact;
+use super::index::Index;
+use crate::checks::Symptom;
 
 /// Maximum number of further source locations, and of last lines.
 const SHOWN: usize = 3;
@@ -63,41 +66,26 @@ pub(super) fn panics_reason(first: &Panic, run: &Run) -> Reason {
     reason.because(end, [])
 }
 
-/// Adds the last lines of a node that has been stuck since this time. A line is routine if the node wrote others
-/// like it and went on to serve a request, or has written them ever since its start.
-pub(super) fn with_last_lines(
-    reason: Reason,
-    node: &str,
-    since: i64,
-    run: &Run,
-    plan: &Plan,
-) -> Reason {
-    let stderr = &run.journal.stderr;
+/// Returns the last lines of a stuck node. A line is routine if the node wrote others like it and went on to
+/// serve a request, or has written them ever since its start.
+pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Option<Fact<'a>> {
+    let node = stuck.node.as_str();
+    let stderr = &index.run.journal.stderr;
     // A panic has a reason of its own.
-    let has_panicked = stderr.panics.iter().any(|panic| panic.node == node);
-    if has_panicked {
-        return reason;
+    if stderr.panics.iter().any(|panic| panic.node == node) {
+        return None;
     }
-    let Some(lines) = stderr.last_lines.get(node) else {
-        return reason;
-    };
-    let cast = plan.setting.cast();
-    let served = run.pairs().into_iter().rfind(|(begun, ended)| {
-        ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= since)
+    let lines = stderr.last_lines.get(node)?;
+    let cast = index.plan.setting.cast();
+    let served = index.run.pairs().into_iter().rfind(|(begun, ended)| {
+        ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= stuck.since())
             && cast.node_of(begun, *ended) == Some(node)
     });
     let is_routine = |line: &LogLine| match served {
         Some((begun, _)) => line.since < begun.time,
         None => line.since <= 0 && line.recurs,
     };
-    let unusual = lines.iter().filter(|line| !is_routine(line));
-    let quoted: Vec<String> = unusual.map(|line| format!("`{}`", line.text)).collect();
-    if quoted.is_empty() {
-        return reason;
-    }
-    let last = quoted[quoted.len().saturating_sub(SHOWN)..].join(", ");
-    reason.because(
-        format!("Apart from routine lines, the standard error of {node} ends with {last}."),
-        [],
-    )
+    let mut unusual = Vec::from_iter(lines.iter().filter(|line| !is_routine(line)));
+    unusual.drain(..unusual.len().saturating_sub(SHOWN));
+    (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual))
 }

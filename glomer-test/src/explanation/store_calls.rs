@@ -18,6 +18,17 @@ pub(super) struct StoreCall {
     pub(super) replied: NetEvent,
 }
 
+impl StoreCall {
+    /// Returns the value that the call stored, if it succeeded.
+    pub(super) fn stored(&self) -> Option<&Edn> {
+        match &*self.reply.kind {
+            "write_ok" => self.request.field("value"),
+            "cas_ok" => self.request.field("to"),
+            _ => None,
+        }
+    }
+}
+
 /// Returns the calls that these services answered until a time, in the order of their replies.
 pub(super) fn store_calls<'a>(
     journal: &'a Journal,

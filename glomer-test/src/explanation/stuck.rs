@@ -1,130 +1,59 @@
-//! Explains a stuck node: the request or the write with which the trouble began, and how far it got.
+//! The facts of a stuck node: the request or the write with which the trouble began, and how far it got.
 
 use std::time::Duration;
 
-use glomer_checkers_core::history::{Op, OpType};
-use glomer_checkers_core::internal::{ReasonExt, Subject, error_in_words, listed};
-use glomer_checkers_core::verdict::{Carried, Reason};
-use glomer_engine::faults::plan::Plan;
+use glomer_checkers_core::history::Op;
+use glomer_checkers_core::internal::listed;
+use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::SettingExt;
-use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::journal::involves_client;
 use glomer_runtime::driver::is_client;
 
-use super::suspects::name;
+use super::facts::Fact;
+use super::index::Index;
+use super::stderr;
 use super::traffic::{Message, Traffic};
-use super::{MAX_EVENTS, follow_values, outages, seconds, stderr};
 use crate::checks::{Scope, Symptom};
 
-/// Maximum number of stuck nodes that a headline names, and of writes that a sentence cites.
+/// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
 
-/// Returns the node that stopped first. The others may only wait for it.
-pub(super) fn earliest(symptoms: &[Symptom]) -> &Symptom {
-    let earliest = symptoms.iter().min_by_key(|symptom| symptom.start());
-    earliest.expect("a node is stuck")
+/// An operation, with the type and the time of the request that ended it.
+pub(crate) struct Request<'a> {
+    pub(super) operation: &'a Op,
+    pub(super) kind: &'a str,
+    pub(super) time: i64,
 }
 
-/// Returns the last states of the nodes, beginning with that of the [`earliest`].
-pub(super) fn states(symptoms: &[Symptom], run: &Run) -> Vec<(String, String)> {
-    let first = &earliest(symptoms).node;
-    let mut states = run.last_states.clone();
-    states.sort_by_key(|(node, _)| node != first);
-    states
+impl<'a> Request<'a> {
+    /// Takes the function of the operation if the messages lack its request.
+    fn new(operation: &'a Op, symptom: &Symptom, traffic: &'a Traffic<'_>) -> Request<'a> {
+        let request = telling_request(operation, Some(symptom), traffic);
+        let request = request.map(|index| &traffic.messages[index]);
+        Request {
+            operation,
+            kind: request.map_or(&operation.f, |request| &request.kind),
+            time: request.map_or(operation.time, |request| request.sent.time),
+        }
+    }
 }
 
-/// `begin` turns "n1 is stuck" into the start of the reason.
-pub(super) fn stuck(
-    symptoms: &[Symptom],
-    run: &Run,
-    plan: &Plan,
-    begin: impl FnOnce(String) -> Reason,
-) -> Reason {
-    let symptom @ Symptom {
-        node, last, tries, ..
-    } = earliest(symptoms);
-    let (alike, others): (Vec<&Symptom>, Vec<&Symptom>) = symptoms
-        .iter()
-        .partition(|other| other.scope == symptom.scope);
-    let names: Vec<&str> = alike.iter().map(|symptom| &*symptom.node).collect();
+/// Says which nodes are stuck like the first one, and on what.
+pub(super) fn headline(first: &Symptom, symptoms: &[Symptom]) -> String {
+    let alike = symptoms.iter().filter(|other| other.scope == first.scope);
+    let names = Vec::from_iter(alike.map(|symptom| &*symptom.node));
     let who = match names.len() {
-        1 => format!("{node} is"),
+        1 => format!("{} is", first.node),
         ..=NAMED => format!("{} are", listed(&names)),
         count => format!("{count} nodes are"),
     };
-    let reason = begin(match symptom.scope {
+    match first.scope {
         Scope::Write => format!("{who} still missing a write"),
-        _ => format!("{who} stuck{}", on(&symptom.scope)),
-    });
-    let since = symptom
-        .earlier
-        .iter()
-        .chain(&symptom.alike)
-        .next()
-        .unwrap_or(last)
-        .time;
-    let requests = Traffic::new(run, plan, |event| {
-        // Reads that lack a write have no failed request.
-        symptom.lacks.is_none()
-            && event.time >= since
-            && involves_client(&event.src, &event.dest)
-            && [&*event.src, &*event.dest].contains(&&**node)
-    });
-    let reason = match &symptom.lacks {
-        Some(lacks) => with_write(reason, symptom, lacks, run, plan),
-        None => {
-            let first = first_failure(symptom, &requests);
-            let text = format!(
-                "The first such failure at {node} was the {}.",
-                cited(first, symptom, &requests)
-            );
-            let mut pairs = run.pairs().into_iter();
-            let pair = pairs.find(|(begun, _)| begun.index == first.index);
-            let ended = pair.and_then(|(_, ended)| ended);
-            let reason = reason.because(text, [first.index]);
-            // The last event of a loop says nothing.
-            match run.epilogue.loops.iter().find(|found| found.node == *node) {
-                Some(found) => reason.because(found.explanation(), []),
-                None => {
-                    let until = ended.unwrap_or(last).time;
-                    with_last_event(reason, first, Some(symptom), until, run, plan)
-                }
-            }
-        }
-    };
-    let end = match (&symptom.lacks, &symptom.error) {
-        (Some(lacks), _) => format!("still lacks {lacks}"),
-        (None, Some(error)) => format!("ended with {}", error_in_words(error)),
-        (None, None) => "got no reply in time".to_owned(),
-    };
-    let client = if symptom.home == *node {
-        format!("{node}'s client")
-    } else {
-        "a client".to_owned()
-    };
-    let tried = format!(
-        "{}, {client} tried {tries} times in {:.0} s. The {} {end}.",
-        outages::conditions(&run.epilogue),
-        (symptom.given_up.unwrap_or(last.time) - symptom.first_try) as f64 / 1e9,
-        cited(last, symptom, &requests)
-    );
-    let mut reason = reason
-        .of_kind(Symptom::name_of_all(symptoms))
-        .because(tried, [last.index]);
-    reason = stderr::with_last_lines(reason, node, since, run, plan);
-    if !others.is_empty() {
-        let others: Vec<String> = others
-            .iter()
-            .map(|other| other.node.clone() + &on(&other.scope))
-            .collect();
-        reason = reason.because(format!("Also stuck: {}.", others.join(", ")), []);
+        _ => format!("{who} stuck{}", on(&first.scope)),
     }
-    reason.name_nodes([node.as_str()]);
-    reason
 }
 
 /// Returns the end of a headline.
-fn on(scope: &Scope) -> String {
+pub(super) fn on(scope: &Scope) -> String {
     match scope {
         Scope::Node => String::new(),
         Scope::Function(f) => format!(" on `{f}`"),
@@ -133,15 +62,64 @@ fn on(scope: &Scope) -> String {
     }
 }
 
+/// Returns the facts of the node with the `first` symptom.
+pub(super) fn facts<'a>(
+    first: &'a Symptom,
+    symptoms: &'a [Symptom],
+    index: &'a Index<'_>,
+) -> Vec<Fact<'a>> {
+    let traffic = index.traffic();
+    let mut facts = match &first.lacks {
+        Some(lacks) => lacked_write(first, lacks, index),
+        None => failed_request(first, index),
+    };
+    facts.push(Fact::Tries(
+        first,
+        Request::new(&first.last, first, traffic),
+    ));
+    facts.extend(stderr::last_lines(first, index));
+    let others = Vec::from_iter(symptoms.iter().filter(|other| other.scope != first.scope));
+    facts.extend((!others.is_empty()).then_some(Fact::AlsoStuck(others)));
+    facts
+}
+
+/// Returns the last states of the nodes, beginning with that of the stuck one.
+pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Fact<'a> {
+    let mut states = index.run.last_states.clone();
+    states.sort_by_key(|(node, _)| *node != first.node);
+    Fact::States(states, index.plan.setting.nodes.len())
+}
+
+fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+    let traffic = index.traffic();
+    let first = first_failure(symptom, traffic);
+    let request = Request::new(first, symptom, traffic);
+    let mut facts = vec![Fact::FirstFailure(&symptom.node, request)];
+
+    let mut pairs = index.run.pairs().into_iter();
+    let pair = pairs.find(|(begun, _)| begun.index == first.index);
+    let until = pair
+        .and_then(|(_, ended)| ended)
+        .unwrap_or(&symptom.last)
+        .time;
+    // The last event of a loop says nothing.
+    let mut loops = index.run.epilogue.loops.iter();
+    facts.extend(match loops.find(|found| found.node == symptom.node) {
+        Some(found) => Some(Fact::Loop(found)),
+        None => last_event(first, Some(symptom), until, traffic),
+    });
+    facts
+}
+
 /// Returns the first operation that reached the node, and ended as the probes did.
-fn first_failure<'a>(symptom: &'a Symptom, requests: &Traffic<'_>) -> &'a Op {
-    let messages = &requests.messages;
+fn first_failure<'a>(symptom: &'a Symptom, traffic: &Traffic<'_>) -> &'a Op {
+    let messages = &traffic.messages;
     let hanging = symptom.earlier.iter().filter(|op| {
-        let request = telling_request(op, Some(symptom), requests);
+        let request = telling_request(op, Some(symptom), traffic);
         messages.iter().all(|reply| reply.request != request)
     });
     let has_arrived = |op: &&Op| {
-        telling_request(op, Some(symptom), requests)
+        telling_request(op, Some(symptom), traffic)
             .is_some_and(|index| !messages[index].is_dropped())
     };
     let first = hanging.chain(&symptom.alike).find(has_arrived);
@@ -168,113 +146,60 @@ fn telling_request(op: &Op, symptom: Option<&Symptom>, traffic: &Traffic<'_>) ->
     first.or(Some(last))
 }
 
-/// Names an operation by its request, or by its function if the messages lack that.
-fn cited(op: &Op, symptom: &Symptom, requests: &Traffic<'_>) -> String {
-    let request =
-        telling_request(op, Some(symptom), requests).map(|index| &requests.messages[index]);
-    let (kind, time) = request.map_or((&op.f, op.time), |request| {
-        (&request.kind, request.sent.time)
-    });
-    format!("`{kind}` of {} (operation {})", seconds(time), op.index)
-}
-
-/// Adds who acknowledged the write that a node lacks, and how far the write got.
-fn with_write(reason: Reason, symptom: &Symptom, lacks: &str, run: &Run, plan: &Plan) -> Reason {
-    let mut writes = run.pairs();
+/// Returns who acknowledged the write that a node lacks, and how far the write got.
+fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+    let mut writes = index.run.pairs();
     writes.retain(|(begun, _)| symptom.writes.contains(&begun.index));
-    let (write, ended) = match writes[..] {
-        [] => return reason,
-        [(write, Some(ended))] => (write, ended),
-        _ => {
-            return reason.because(
-                "The reads do not show which write is missing; these were the last ones.",
-                symptom.writes.iter().copied().take(NAMED),
-            );
-        }
+    let (begun, ended) = match writes[..] {
+        [] => return Vec::new(),
+        [(begun, Some(ended))] => (begun, ended),
+        _ => return vec![Fact::LastWrites(&symptom.writes)],
     };
-    let cast = plan.setting.cast();
-    let writer = cast.node_of(write, Some(ended));
-    let (verb, time) = match ended.kind {
-        OpType::Ok => ("acknowledged", ended.time),
-        _ => ("was sent", write.time),
-    };
-    let text = format!(
-        "{} {verb} {lacks} at {}.",
-        writer.unwrap_or("A node"),
-        seconds(time)
-    );
-    let mut reason = reason.because(text, [write.index]);
-    reason.name_nodes(writer);
-    if !symptom.has_unique_value {
-        return with_last_event(reason, write, None, symptom.last.time, run, plan);
-    }
-    reason = reason.carried(Carried {
-        value: write.value.clone(),
-        node: symptom.node.clone(),
-        until: Duration::from_nanos(symptom.last.time.unsigned_abs()),
+    let cast = index.plan.setting.cast();
+    let mut facts = vec![Fact::LackedWrite {
+        lacks,
+        write: (begun, ended),
+        writer: cast.node_of(begun, Some(ended)).map(str::to_owned),
+    }];
+
+    let until = symptom.last.time;
+    facts.extend(if symptom.has_unique_value {
+        let value = Carried {
+            value: begun.value.clone(),
+            node: symptom.node.clone(),
+            until: Duration::from_nanos(until.unsigned_abs()),
+        };
+        Some(Fact::Path(value, &index.plan.workload))
+    } else {
+        last_event(begun, None, until, index.traffic())
     });
-    follow_values(std::slice::from_mut(&mut reason), run, &plan.workload);
-    reason
+    facts
 }
 
-/// Adds the last thing that happened on behalf of an operation until this time, and the last RPC without a reply.
-fn with_last_event(
-    reason: Reason,
+/// Returns the last thing that happened on behalf of an operation until this time, and the last RPC without a reply.
+fn last_event<'a>(
     op: &Op,
     symptom: Option<&Symptom>,
-    mut until: i64,
-    run: &Run,
-    plan: &Plan,
-) -> Reason {
-    if let Some(event) = run.journal.since(op.time).nth(MAX_EVENTS) {
-        until = until.min(event.time);
-    }
-    let traffic = Traffic::new(run, plan, |event| (op.time..=until).contains(&event.time));
-    let messages = &traffic.messages;
-    let mut own = traffic.with_consequences(telling_request(op, symptom, &traffic).as_slice());
-    own.retain(|index| !is_client(&messages[*index].sent.dest));
-    let Some(last) = own
-        .iter()
-        .copied()
-        .max_by_key(|index| messages[*index].last_time())
-    else {
-        return reason;
-    };
+    until: i64,
+    traffic: &'a Traffic<'_>,
+) -> Option<Fact<'a>> {
+    let count = traffic
+        .messages
+        .partition_point(|message| message.sent.time <= until);
+    let messages = &traffic.messages[..count];
+    let mut own = traffic.with_consequences(&[telling_request(op, symptom, traffic)?]);
+    own.retain(|index| *index < count && !is_client(&messages[*index].sent.dest));
+
     let unanswered = own.iter().copied().rfind(|index| {
         let is_reply = |reply: &Message<'_>| reply.request == Some(*index) && !reply.is_dropped();
         let message = &messages[*index];
         let is_call = message.request.is_none() && message.body.field("msg_id").is_some();
         is_call && !message.involves_client() && !messages[*index..].iter().any(is_reply)
     });
-    let message = &messages[last];
-    let dest = &messages[last].sent.dest;
-    let fate = match message.ends[..] {
-        [] => "left",
-        _ if message.is_dropped() => "was dropped",
-        _ if message.is_ignored => "arrived, with no RPC waiting for it,",
-        _ => "arrived",
-    };
-    let time = seconds(message.last_time());
-    let mut text = if message.involves_client() {
-        format!(
-            "The request {fate} at {time}, and caused no message from {dest} to a peer or a service."
-        )
-    } else {
-        format!(
-            "The last event that it caused until {}: the {} {fate} at {time}.",
-            seconds(until.max(message.last_time())),
-            name(message)
-        )
-    };
-    // A reply may still follow after the operation has ended.
-    let lack = format!("had no reply by {}", seconds(until));
-    match unanswered {
-        Some(index) if index != last => text += &format!(" The {} {lack}.", name(&messages[index])),
-        Some(_) if !message.is_dropped() => text += &format!(" It {lack}."),
-        _ => {}
-    }
-    let named = [last].into_iter().chain(unanswered);
-    reason
-        .because(text, [])
-        .about(named.map(|index| Subject::Sent(messages[index].sent.id)))
+    let own = own.iter().map(|index| &messages[*index]);
+    Some(Fact::LastEvent {
+        message: own.max_by_key(|message| message.last_time())?,
+        unanswered: unanswered.map(|index| &messages[index]),
+        until,
+    })
 }

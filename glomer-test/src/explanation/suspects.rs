@@ -2,20 +2,17 @@
 //! An explanation names only those that an experiment of `search::causes` has confirmed.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Sentence, Subject};
+use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::is_service;
 use serde::{Deserialize, Serialize};
 
+use super::index::Index;
 use super::traffic::{Message, Traffic};
-use super::{Explanation, MAX_EVENTS, cited_times, is_small, seconds};
-
-const LOST_MEMORY: &str = "If the killed nodes keep their memory, the run is valid. So they fail to store something \
-    on their disks, or to restore it.";
+use super::{Explanation, MAX_EVENTS, cited_times, is_small};
 
 /// Maximum number of suspects of each kind.
 const MAX_OF_KIND: usize = 4;
@@ -30,86 +27,80 @@ pub enum Cause {
     LostMemory,
 }
 
-/// An event that may have caused a failure.
+/// An event that may have caused a failure. Times are in ns.
 #[derive(Debug)]
-pub(crate) struct Suspect {
-    pub(crate) kind: SuspectKind,
-    pub(crate) cause: Cause,
-    sentence: Sentence,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SuspectKind {
+pub(crate) enum Suspect<'a> {
     LostMemory,
-    Timeout,
-    Copy,
-    Overtaking,
+    Timeout {
+        request: &'a Message<'a>,
+        reply: Option<&'a Message<'a>>,
+        time: i64,
+    },
+    /// A node handled a message at both times.
+    Copy {
+        message: &'a Message<'a>,
+        times: [i64; 2],
+    },
+    /// A message arrived at this time, after a newer one.
+    Overtaken {
+        old: &'a Message<'a>,
+        new: &'a Message<'a>,
+        time: i64,
+    },
 }
 
-impl Suspect {
-    fn of_message(kind: SuspectKind, message: &Message<'_>, sentence: Sentence) -> Suspect {
-        Suspect {
-            kind,
-            cause: Cause::Message(message.sent.id),
-            sentence,
-        }
+impl Suspect<'_> {
+    pub(crate) fn cause(&self) -> Cause {
+        self.messages()
+            .first()
+            .map_or(Cause::LostMemory, |id| Cause::Message(*id))
+    }
+
+    pub(crate) fn is_like(&self, other: &Suspect<'_>) -> bool {
+        discriminant(self) == discriminant(other)
+    }
+
+    /// Returns the numbers of its messages. An experiment changes the first one.
+    pub(super) fn messages(&self) -> Vec<u64> {
+        let messages = match *self {
+            Suspect::LostMemory => [None, None],
+            Suspect::Timeout { request, reply, .. } => [Some(request), reply],
+            Suspect::Copy { message, .. } => [Some(message), None],
+            Suspect::Overtaken { old, new, .. } => [Some(old), Some(new)],
+        };
+        messages
+            .iter()
+            .flatten()
+            .map(|message| message.sent.id)
+            .collect()
     }
 }
 
 impl Explanation {
     /// Returns the suspects for the decisive reason of a small run. Within a kind, the most likely one comes
     /// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
-    pub(crate) fn suspects(&self, run: &Run, plan: &Plan) -> Vec<Suspect> {
+    pub(crate) fn suspects<'a>(&self, index: &'a Index<'_>) -> Vec<Suspect<'a>> {
+        let run = index.run;
         let is_wanted =
             is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
-        if !is_wanted {
-            return Vec::new();
-        }
-        let Some(reason) = self.reasons.get(self.decisive) else {
+        let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
             return Vec::new();
         };
-        let messages = Suspects::new(reason, run, plan);
-        let lost_memory = self.names_kill_of_all.then(|| Suspect {
-            kind: SuspectKind::LostMemory,
-            cause: Cause::LostMemory,
-            sentence: (LOST_MEMORY.to_owned(), Vec::new()),
-        });
-        (lost_memory.into_iter())
-            .chain(messages.timeouts().take(MAX_OF_KIND))
-            .chain(messages.copies().take(MAX_OF_KIND))
-            .chain(messages.overtaken().take(MAX_OF_KIND))
-            .collect()
-    }
-
-    /// Adds the confirmed suspects to the decisive reason, at most one of each kind.
-    pub(crate) fn name_causes(&mut self, causes: &[Cause], run: &Run, plan: &Plan) {
-        if causes.is_empty() {
-            return;
-        }
-        let mut suspects = self.suspects(run, plan);
-        suspects.retain(|suspect| causes.contains(&suspect.cause));
-        suspects.dedup_by_key(|suspect| suspect.kind);
-        for Suspect {
-            kind,
-            sentence: (text, subjects),
-            ..
-        } in suspects
-        {
-            if kind == SuspectKind::Overtaking {
-                self.race = subjects.first().copied();
-            }
-            self.amend(|reason| {
-                let mut reason = reason.conclude(&text).about(subjects.clone());
-                reason.mark(subjects.iter().filter_map(|subject| subject.message()));
-                reason
-            });
-        }
+        let messages = Suspects::new(reason, index);
+        (self
+            .names_kill_of_all
+            .then_some(Suspect::LostMemory)
+            .into_iter())
+        .chain(messages.timeouts().take(MAX_OF_KIND))
+        .chain(messages.copies().take(MAX_OF_KIND))
+        .chain(messages.overtaken().take(MAX_OF_KIND))
+        .collect()
     }
 }
 
 /// The messages that touch a failure.
 struct Suspects<'a> {
-    traffic: Traffic<'a>,
+    traffic: &'a Traffic<'a>,
     indices: BTreeSet<usize>,
     /// The indices of the messages that follow from the operations of the reason.
     cited: BTreeSet<usize>,
@@ -122,8 +113,9 @@ struct Suspects<'a> {
 }
 
 impl<'a> Suspects<'a> {
-    fn new(reason: &Reason, run: &'a Run, plan: &Plan) -> Suspects<'a> {
-        let traffic = Traffic::new(run, plan, |_| true);
+    fn new(reason: &Reason, index: &'a Index<'_>) -> Suspects<'a> {
+        let run = index.run;
+        let traffic = index.traffic();
         let end = *cited_times(reason, run).end();
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
@@ -178,18 +170,18 @@ impl<'a> Suspects<'a> {
         }
     }
 
-    fn all(&self) -> impl Iterator<Item = (usize, &Message<'a>)> {
+    fn all(&self) -> impl Iterator<Item = (usize, &'a Message<'a>)> {
         self.indices
             .iter()
             .map(|index| (*index, &self.traffic.messages[*index]))
     }
 
-    fn reply(&self, request: usize) -> Option<&Message<'a>> {
+    fn reply(&self, request: usize) -> Option<&'a Message<'a>> {
         Some(&self.traffic.messages[*self.replies.get(&request)?])
     }
 
     /// Returns the timeouts, first those of requests that took effect nevertheless, and of cited operations.
-    fn timeouts(&self) -> impl Iterator<Item = Suspect> {
+    fn timeouts(&self) -> impl Iterator<Item = Suspect<'a>> {
         let timed_out = self
             .all()
             .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
@@ -200,59 +192,29 @@ impl<'a> Suspects<'a> {
             (is_harmless, !self.cited.contains(index))
         });
         let timed_out = timed_out.into_iter();
-        timed_out.filter_map(|(index, request)| self.timeout(request, self.reply(index)))
-    }
-
-    fn timeout(&self, request: &Message<'_>, reply: Option<&Message<'a>>) -> Option<Suspect> {
-        let dest = &request.sent.dest;
-        let fate = match (request.arrivals().next().map(seconds), reply) {
-            (None, _) => format!("It {}", undelivered(request)),
-            (Some(time), None) => format!("{dest} got it at {time}, and sent no reply"),
-            (Some(time), Some(reply)) => {
-                let late = reply
-                    .arrivals()
-                    .next()
-                    .map(|time| format!("arrived only at {}", seconds(time)));
-                let fate = late.as_deref().unwrap_or(undelivered(reply));
-                format!(
-                    "But {dest} handled it at {time}, and its {} #{} {fate}",
-                    reply.kind, reply.sent.id
-                )
-            }
-        };
-        let text = format!(
-            "The {} timed out at {}. {fate}.",
-            name(request),
-            seconds(request.timeout?)
-        );
-        let subjects = [sending(request)].into_iter().chain(reply.map(sending));
-        let sentence = (text, subjects.collect());
-        Some(Suspect::of_message(SuspectKind::Timeout, request, sentence))
+        timed_out.filter_map(|(index, request)| {
+            Some(Suspect::Timeout {
+                request,
+                reply: self.reply(index),
+                time: request.timeout?,
+            })
+        })
     }
 
     /// Returns the messages that a node handled twice. A second reply reaches no handler.
-    fn copies(&self) -> impl Iterator<Item = Suspect> {
+    fn copies(&self) -> impl Iterator<Item = Suspect<'a>> {
         let to_handlers = self
             .all()
             .filter(|(_, message)| message.request.is_none() && !is_service(&message.sent.dest));
         to_handlers.filter_map(|(_, message)| {
-            let mut times = message
-                .arrivals()
-                .filter(|time| *time <= self.end)
-                .map(seconds);
-            let first = times.next()?;
-            let second = times.next()?;
-            let text = format!(
-                "The network delivered the {} twice, at {first} and at {second}.",
-                name(message)
-            );
-            let sentence = (text, vec![sending(message)]);
-            Some(Suspect::of_message(SuspectKind::Copy, message, sentence))
+            let mut times = message.arrivals().filter(|time| *time <= self.end);
+            let times = [times.next()?, times.next()?];
+            Some(Suspect::Copy { message, times })
         })
     }
 
     /// Returns the messages that arrived after a later one with the same link, type and key, and another content.
-    fn overtaken(&self) -> impl Iterator<Item = Suspect> {
+    fn overtaken(&self) -> impl Iterator<Item = Suspect<'a>> {
         // A store refuses an outdated `cas`, and a `read` changes nothing.
         let updates = self.all().filter(|(_, message)| {
             message.sent.time < self.finale
@@ -270,34 +232,13 @@ impl<'a> Suspects<'a> {
                         && new.arrivals().any(|time| time < arrived)
                         && content(new).ne(content(old))
                 })?;
-            let text = format!(
-                "The {} arrived at {}, after the newer {} #{} had overtaken it.",
-                name(old),
-                seconds(arrived),
-                new.kind,
-                new.sent.id
-            );
-            let sentence = (text, [old, new].map(sending).to_vec());
-            Some(Suspect::of_message(SuspectKind::Overtaking, old, sentence))
+            Some(Suspect::Overtaken {
+                old,
+                new,
+                time: arrived,
+            })
         })
     }
-}
-
-/// Names a message: `cas #5 from n0 to seq-kv`.
-pub(super) fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
-    format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
-}
-
-fn undelivered(message: &Message<'_>) -> &'static str {
-    if message.ends.is_empty() {
-        "was still in flight at the end"
-    } else {
-        "never arrived"
-    }
-}
-
-fn sending(message: &Message<'_>) -> Subject {
-    Subject::Sent(message.sent.id)
 }
 
 fn key<'m>(message: &'m Message<'_>) -> Option<&'m Edn> {

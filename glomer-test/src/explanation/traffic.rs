@@ -156,9 +156,14 @@ impl<'a> Traffic<'a> {
         traffic
     }
 
-    /// Reads the messages of a run. Of a long one, reads only those with the numbers `named`, and those during these
-    /// operations.
-    pub(crate) fn around(run: &'a Run, plan: &Plan, operations: &[usize], named: &[u64]) -> Self {
+    /// Reads the messages of a run. Of a long one, reads only those during these operations, and those that
+    /// `also` selects.
+    pub(crate) fn around(
+        run: &'a Run,
+        plan: &Plan,
+        operations: &[usize],
+        also: impl Fn(&NetEvent) -> bool,
+    ) -> Self {
         let pairs = run.pairs().into_iter();
         let mut spans: Vec<_> = pairs
             .filter(|(begun, _)| operations.contains(&begun.index))
@@ -166,7 +171,7 @@ impl<'a> Traffic<'a> {
             .collect();
         Traffic::new(run, plan, |event| {
             run.journal.count() <= MAX_EVENTS
-                || named.contains(&event.id)
+                || also(event)
                 || spans
                     .iter_mut()
                     .filter(|(span, _)| span.contains(&event.time))

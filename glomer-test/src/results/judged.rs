@@ -1,8 +1,8 @@
 //! The findings of a run with their judgement, and the reasons and warnings that follow from both.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -17,8 +17,9 @@ use crate::checks::answers::{Answers, Missing, Probes};
 use crate::checks::expectations::Expectations;
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::unhandled::ErrorKind;
-use crate::explanation::{Explanation, crashes, error_codes, outages};
+use crate::explanation::facts::Fact;
+use crate::explanation::index::{Experiments, Index};
+use crate::explanation::{Explanation, error_codes};
 use crate::judge::{Inconclusive, Judgement, judge};
 
 /// A judgement, with the input of the judge.
@@ -28,9 +29,7 @@ pub(crate) struct Judged {
     pub(crate) answers: Answers,
     pub(crate) rules: Rules,
     pub(crate) judgement: Judgement,
-    /// What experiments showed, which only the explanation uses.
-    routine_errors: BTreeSet<ErrorKind>,
-    has_trail: bool,
+    experiments: Experiments,
 }
 
 impl Judged {
@@ -52,8 +51,7 @@ impl Judged {
             findings,
             answers,
             rules,
-            routine_errors: remarks.routine_errors.clone(),
-            has_trail: !remarks.trails.is_empty(),
+            experiments: remarks.experiments.clone(),
         }
     }
 
@@ -112,23 +110,23 @@ impl Judged {
                 || matches!(finding.kind(), Kind::NoProgress | Kind::FailedCheck)
         };
         let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
-        let mut why = Explanation::from_findings(others, run, plan);
+        let stuck = reasons.iter().find_map(|finding| finding.first_symptom());
+        let index = Index::new(run, plan, &self.experiments, stuck);
+        let mut why = Explanation::from_findings(others, &index);
         if let (Some(time), Some(Finding::Rejected { reason, .. })) =
             (run.epilogue.power_loss, others.first())
             && checks::follows_power_loss(run, plan, reason)
         {
-            why.explain(&outages::final_crash(&run.epilogue, time), None);
-            why.names_kill_of_all = true;
+            why.add_facts(0, vec![Fact::FinalCrash(time)], &index);
         } else if others
             .first()
             .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
             && run.schedule.nodes.len() > 1
         {
-            why.explain("Faults killed all nodes at once.", None);
-            why.names_kill_of_all = true;
+            why.add_facts(0, vec![Fact::KillOfAll], &index);
         }
         if let Some(sentence) = self.why_inconclusive(plan.setting.latency) {
-            why.explain(&sentence, None);
+            why.amend(0, |reason| reason.conclude(&sentence));
         }
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
         if self.rules.is_shrunk
@@ -137,17 +135,13 @@ impl Judged {
             why.forget_maelstrom();
         }
         for finding in leading.iter().rev() {
-            why.lead(finding.reason(run, plan));
+            why.lead(finding.explained(&index));
         }
         let tolerated = self.judgement.reasons.iter().take(leading.len());
         why.decisive = tolerated
             .take_while(|index| !self.judgement.failures.contains(index))
             .count();
-        let has_ended = crashes::ended_by_itself(run).is_some();
-        if self.judgement.validity == Validity::False || has_ended {
-            why.name_crash(run, self.has_trail);
-        }
-        why.quote_errors(run, &self.routine_errors);
+        why.add_circumstances(&index, self.judgement.validity == Validity::False);
         why
     }
 

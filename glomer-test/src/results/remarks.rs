@@ -1,7 +1,5 @@
 //! The facts about a run that its record lacks, and that no check can find.
 
-use std::collections::BTreeSet;
-
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::{Validity, Verdict};
 
@@ -11,9 +9,7 @@ use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
-use crate::explanation::suspects::Cause;
-use crate::explanation::trail::Trail;
-use crate::explanation::unhandled::ErrorKind;
+use crate::explanation::index::Experiments;
 
 /// Figures of the original run that do not follow from its files. Logs may lack node errors.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
@@ -39,14 +35,10 @@ pub struct Remarks {
     pub warnings: Vec<String>,
     /// The reasons in the terms of a custom log.
     pub why: Option<Explanation>,
-    /// The events without which the run passed.
-    pub causes: Vec<Cause>,
     /// The change to a message with which the run was valid.
     pub remedy: Option<SavingChange>,
-    /// The kinds of its errors that a passing run had, too.
-    pub routine_errors: BTreeSet<ErrorKind>,
-    /// The trails of the cited writes.
-    pub trails: Vec<Trail>,
+    /// What repetitions of the run showed.
+    pub experiments: Experiments,
 }
 
 impl Remarks {
@@ -84,7 +76,7 @@ impl Remarks {
             change.explain(&mut results.why, is_of_command);
         }
         if results.validity == Validity::False {
-            results.why.trails.clone_from(&self.trails);
+            results.why.trails.clone_from(&self.experiments.trails);
         }
         for key in MEASURED {
             if let Some(figures) = self.results.get(key) {

@@ -56,7 +56,7 @@ impl SavingChange {
         if is_of_command {
             sentence += &format!(" Try it: --what-if {}", quoted(&self.change.to_string()));
         }
-        why.amend(|mut reason| {
+        why.amend(why.decisive, |mut reason| {
             reason.name_nodes([&*self.change.from, &*self.change.to]);
             reason
                 .conclude(&sentence)

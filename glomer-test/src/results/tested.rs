@@ -22,9 +22,8 @@ use crate::case::rules::{ErrorRule, Rules};
 use crate::checks::answers::{Lack, Missing};
 use crate::checks::finding::{Finding, Identity, Kind};
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::crashes;
 use crate::explanation::incident::without_backtraces;
-use crate::explanation::stderr;
+use crate::explanation::{crashes, sentences, stderr};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -81,10 +80,7 @@ impl Tested {
     fn derived(case: Case, plan: Plan, run: Run, remarks: Remarks, checked: Verdicts) -> Tested {
         let expected = Expectations::of(&plan, case.availability);
         let judged = Judged::new(&run, &plan, &expected, &checked, case.rules, &remarks);
-        let mut results = Results::new(&run, &plan, &expected, checked, &judged);
-        if results.validity == Validity::False {
-            results.why.name_causes(&remarks.causes, &run, &plan);
-        }
+        let results = Results::new(&run, &plan, &expected, checked, &judged);
         let mut objections: Vec<String> = Vec::new();
         if case.program.is_empty() {
             objections.extend(run.problem.iter().map(Problem::to_string));
@@ -402,7 +398,7 @@ impl Tested {
             why = why.replacen('\n', &format!(". This run has {nodes}.\n"), 1);
         }
         Some(match crashes::before_end(&self.run) {
-            Some(crash) => format!("{why}\n\n{crash}"),
+            Some(crash) => format!("{why}\n\n{}", sentences::crashes(crash, &self.run)),
             None => why,
         })
     }

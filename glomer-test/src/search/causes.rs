@@ -7,24 +7,26 @@ use glomer_engine::internal::{Experiment, MessageOnLink};
 
 use super::what_if::keeps_results;
 use super::{Nodes, Purpose, run_unless_check_crashes};
-use crate::explanation::suspects::Cause;
+use crate::explanation::index::Index;
+use crate::explanation::suspects::{Cause, Suspect};
 use crate::results::Ending;
 use crate::results::tested::Tested;
 
 /// Returns the causes of a failure, at most one of each kind.
 pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause>> {
-    let suspects = tested.results.why.suspects(&tested.run, &tested.plan);
+    let index = Index::new(&tested.run, &tested.plan, &tested.remarks.experiments, None);
+    let suspects = tested.results.why.suspects(&index);
     let mut causes = Vec::new();
-    for of_kind in suspects.chunk_by(|one, other| one.kind == other.kind) {
+    for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
         let mut experiment = Experiment::default();
         for suspect in of_kind {
-            match suspect.cause {
+            match suspect.cause() {
                 Cause::Message(id) => experiment.prompt.extend(on_link(&tested.run, id)),
                 Cause::LostMemory => experiment.keeps_memory = true,
             }
             if !nodes.is_interrupted() && passes(tested, experiment.clone(), nodes)? {
-                causes.push(suspect.cause);
+                causes.push(suspect.cause());
                 break;
             }
         }

@@ -8,6 +8,7 @@ use super::Nodes;
 use super::causes::causes;
 use super::routine_errors::routine_errors;
 use super::trail::trails;
+use crate::explanation::index::Experiments;
 use crate::results::tested::Tested;
 
 /// Returns the run with the causes of its failure, its routine errors, and the trails of its writes.
@@ -20,13 +21,13 @@ pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
 
     // A full disk must not hide the failure.
     let mut error = None;
-    let causes = or_default(causes(&tested, nodes), &mut error);
-    let routine_errors = or_default(routine_errors(&tested, nodes), &mut error);
-    let trails = or_default(trails(&tested, nodes), &mut error);
+    let experiments = Experiments {
+        causes: or_default(causes(&tested, nodes), &mut error),
+        routine_errors: or_default(routine_errors(&tested, nodes), &mut error),
+        trails: or_default(trails(&tested, nodes), &mut error),
+    };
     tested.amended(|_, remarks| {
-        remarks.causes = causes;
-        remarks.routine_errors = routine_errors;
-        remarks.trails = trails;
+        remarks.experiments = experiments;
         remarks.warnings.extend(error.map(|error| {
             format!("the run could not be repeated, so its explanation may lack a cause: {error}")
         }));

@@ -143,9 +143,12 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
             remarks.warnings.extend(warning);
         }
     }
-    remarks.causes.clone_from(&summary.causes);
-    remarks.routine_errors.clone_from(&summary.routine_errors);
-    remarks.trails.clone_from(&summary.trails);
+    remarks.experiments.causes.clone_from(&summary.causes);
+    remarks
+        .experiments
+        .routine_errors
+        .clone_from(&summary.routine_errors);
+    remarks.experiments.trails.clone_from(&summary.trails);
     remarks.remedy = summary
         .remedy
         .as_ref()

@@ -1,0 +1,373 @@
+//! Puts facts into words.
+
+use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::{Excerpt, ReasonExt, Subject, error_in_words};
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::epilogue::Epilogue;
+use glomer_engine::internal::engine::journal::CrashEvent;
+use glomer_runtime::sim::Crash;
+
+use super::copied_requests::CopiedRequest;
+use super::facts::Fact;
+use super::stale_reads::StaleRead;
+use super::states::with_states;
+use super::stuck::{Request, on};
+use super::suspects::Suspect;
+use super::traffic::Message;
+use super::{follow_values, seconds};
+use crate::checks::Symptom;
+
+/// Maximum number of writes that a sentence cites.
+const MAX_WRITES: usize = 5;
+
+impl Fact<'_> {
+    /// Adds the sentences of the fact to a reason.
+    pub(super) fn add_to(self, mut reason: Reason, run: &Run) -> Reason {
+        match self {
+            Fact::StaleRead(read) => marking(reason, &stale_read(&read), [read.message]),
+            Fact::CopiedRequest(copy) => {
+                marking(reason, &copied_request(&copy), [copy.first.request_id])
+            }
+            Fact::FinalCrash(time) => reason.conclude(&format!(
+                "At {}, all nodes {} right after an acknowledged write.",
+                seconds(time),
+                crashed(&run.epilogue)
+            )),
+            Fact::KillOfAll => reason.conclude("Faults killed all nodes at once."),
+            Fact::Crash(event) => {
+                reason.name_nodes([event.node.as_str()]);
+                let reason = reason.conclude(&crashes(event, run));
+                if run.violation.is_some() && event.crash.was_seen {
+                    reason.conclude(Crash::ADVICE)
+                } else {
+                    reason
+                }
+            }
+            Fact::Restart(event) => reason.conclude(&format!(
+                "{} It kept only what was on its disk.",
+                crash(event)
+            )),
+            Fact::Error(event, delivery) => {
+                let when = event.time.map(|time| format!("At {}, ", seconds(time)));
+                let text = format!(
+                    "{}{} had {}",
+                    when.unwrap_or_default(),
+                    event.node,
+                    event.error
+                );
+                reason.name_nodes([&*event.node]);
+                let text = format!("{}.", text.trim_end_matches('.'));
+                reason.conclude(&text).about(delivery)
+            }
+            Fact::Suspect(suspect) => with_suspect(reason, &suspect),
+
+            Fact::FirstFailure(node, request) => {
+                reason.name_nodes([node]);
+                let text = format!(
+                    "The first such failure at {node} was the {}.",
+                    cited(&request)
+                );
+                reason.because(text, [request.operation.index])
+            }
+            Fact::Loop(found) => reason.conclude(&found.explanation()),
+            Fact::LastEvent {
+                message,
+                unanswered,
+                until,
+            } => {
+                let named = [message].into_iter().chain(unanswered);
+                let reason = reason.conclude(&last_event(message, unanswered, until));
+                reason.about(named.map(sending))
+            }
+            Fact::LackedWrite {
+                lacks,
+                write: (begun, ended),
+                writer,
+            } => {
+                let (verb, time) = match ended.kind {
+                    OpType::Ok => ("acknowledged", ended.time),
+                    _ => ("was sent", begun.time),
+                };
+                reason.name_nodes(writer.as_deref());
+                let writer = writer.as_deref().unwrap_or("A node");
+                let text = format!("{writer} {verb} {lacks} at {}.", seconds(time));
+                reason.because(text, [begun.index])
+            }
+            Fact::LastWrites(writes) => reason.because(
+                "The reads do not show which write is missing; these were the last ones.",
+                writes.iter().copied().take(MAX_WRITES),
+            ),
+            Fact::Path(value, workload) => {
+                reason = reason.carried(value);
+                follow_values(std::slice::from_mut(&mut reason), run, workload);
+                reason
+            }
+            Fact::Tries(symptom, last) => {
+                reason.name_nodes([symptom.node.as_str()]);
+                reason.because(tries(symptom, &last, &run.epilogue), [symptom.last.index])
+            }
+            Fact::UnusualLines(node, lines) => {
+                let quoted = Vec::from_iter(lines.iter().map(|line| format!("`{}`", line.text)));
+                reason.conclude(&format!(
+                    "Apart from routine lines, the standard error of {node} ends with {}.",
+                    quoted.join(", ")
+                ))
+            }
+            Fact::AlsoStuck(others) => {
+                let others = others
+                    .iter()
+                    .map(|other| other.node.clone() + &on(&other.scope));
+                reason.conclude(&format!(
+                    "Also stuck: {}.",
+                    Vec::from_iter(others).join(", ")
+                ))
+            }
+            Fact::States(states, nodes) => with_states(reason, &states, nodes),
+
+            Fact::CutOff(failover) => {
+                let cut = if failover.is_one_way {
+                    "could send to its peers, but received nothing from them"
+                } else {
+                    "was cut off from its peers in both directions"
+                };
+                let node = failover.node.as_str();
+                reason.name_nodes([node]);
+                reason.conclude(&format!("From {}, {node} {cut}.", seconds(failover.start)))
+            }
+            Fact::TurnedTo(message @ Message { sent, kind, .. }) => {
+                let text = format!(
+                    "{} still turned to {}: its `{kind}` of {} was dropped.",
+                    sent.src,
+                    sent.dest,
+                    seconds(sent.time)
+                );
+                reason.conclude(&text).about([sending(message)])
+            }
+            Fact::LookedAlive(message @ Message { sent, kind, .. }) => {
+                let text = format!(
+                    "{} still looked alive: {} got its `{kind}` of {}.",
+                    sent.src,
+                    sent.dest,
+                    seconds(sent.time)
+                );
+                reason.conclude(&text).about([sending(message)])
+            }
+            Fact::NoMajority => reason.conclude(
+                "One of two nodes is no majority. If the protocol needs one, test three nodes.",
+            ),
+            Fact::Recovered(node, healed) => {
+                let healed = seconds(healed);
+                let mut text = format!("Once the network healed at {healed}, {node} served again.");
+                if !run.last_states.is_empty() {
+                    text += " The states below are from after that.";
+                }
+                reason.conclude(&text)
+            }
+        }
+    }
+}
+
+/// Adds a sentence about these messages, and marks them for the page.
+fn marking(reason: Reason, text: &str, ids: impl IntoIterator<Item = u64> + Clone) -> Reason {
+    let mut reason = reason.conclude(text);
+    reason.mark(ids.clone());
+    reason.about(ids.into_iter().map(Subject::Sent))
+}
+
+fn sending(message: &Message<'_>) -> Subject {
+    Subject::Sent(message.sent.id)
+}
+
+/// Names a message: `cas #5 from n0 to seq-kv`.
+fn name(Message { kind, sent, .. }: &Message<'_>) -> String {
+    format!("{kind} #{} from {} to {}", sent.id, sent.src, sent.dest)
+}
+
+fn cited(request: &Request<'_>) -> String {
+    let time = seconds(request.time);
+    format!(
+        "`{}` of {} (operation {})",
+        request.kind, time, request.operation.index
+    )
+}
+
+fn stale_read(read: &StaleRead) -> String {
+    let returned = read
+        .returned
+        .as_ref()
+        .map(|value| Excerpt(value).to_string());
+    format!(
+        "seq-kv returned an old value to {} at {}: {} for key {}, which had {} by then. seq-kv allows \
+         stale reads; a node that first writes a new value to any key reads the latest state.",
+        read.node,
+        seconds(read.time),
+        returned.as_deref().unwrap_or("no value"),
+        Excerpt(&read.key),
+        Excerpt(&read.latest)
+    )
+}
+
+/// The node may cope with copies, so the text names no certain cause.
+fn copied_request(CopiedRequest { first, second }: &CopiedRequest) -> String {
+    let node = &first.replied.dest;
+    let service = &first.replied.src;
+    let key = first.request.field("key").cloned().unwrap_or_default();
+    let effect = match (first.stored(), second.stored()) {
+        (_, None) => format!("applied the first, but {node} first got the error for the second"),
+        (None, Some(_)) => "refused the first, and applied the second".to_owned(),
+        (Some(_), Some(_)) => "applied both, with another change of the key in between".to_owned(),
+    };
+    format!(
+        "The network delivered a {} of key {} from {node} to {service} twice, at {} and at {}. \
+         {service} {effect}. This may be the cause.",
+        first.request.kind,
+        Excerpt(&key),
+        seconds(first.replied.time),
+        seconds(second.replied.time),
+    )
+}
+
+/// Describes a crash. A crash in a restart comes with the one before it, because either may have done the harm.
+pub(crate) fn crashes(event: &CrashEvent, run: &Run) -> String {
+    let events = super::crashes::of_outage(event, run);
+    Vec::from_iter(events.into_iter().map(crash)).join(" ")
+}
+
+fn crash(event: &CrashEvent) -> String {
+    format!(
+        "At {}, {} {}.",
+        seconds(event.time),
+        event.node,
+        event.crash
+    )
+}
+
+fn crashed(epilogue: &Epilogue) -> &'static str {
+    if epilogue.drops_unsynced {
+        "lost power"
+    } else {
+        "were killed"
+    }
+}
+
+fn with_suspect(reason: Reason, suspect: &Suspect<'_>) -> Reason {
+    let text = match *suspect {
+        Suspect::LostMemory => {
+            "If the killed nodes keep their memory, the run is valid. So they fail to store \
+            something on their disks, or to restore it."
+                .to_owned()
+        }
+        Suspect::Timeout {
+            request,
+            reply,
+            time,
+        } => format!(
+            "The {} timed out at {}. {}.",
+            name(request),
+            seconds(time),
+            fate_of_call(request, reply)
+        ),
+        Suspect::Copy { message, times } => format!(
+            "The network delivered the {} twice, at {} and at {}.",
+            name(message),
+            seconds(times[0]),
+            seconds(times[1])
+        ),
+        Suspect::Overtaken { old, new, time } => format!(
+            "The {} arrived at {}, after the newer {} #{} had overtaken it.",
+            name(old),
+            seconds(time),
+            new.kind,
+            new.sent.id
+        ),
+    };
+    marking(reason, &text, suspect.messages())
+}
+
+fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {
+    let arrival = |message: &Message<'_>| match message.arrivals().next() {
+        Some(time) => Ok(seconds(time)),
+        None if message.ends.is_empty() => Err("was still in flight at the end"),
+        None => Err("never arrived"),
+    };
+    let dest = &request.sent.dest;
+    match (arrival(request), reply) {
+        (Err(fate), _) => format!("It {fate}"),
+        (Ok(time), None) => format!("{dest} got it at {time}, and sent no reply"),
+        (Ok(time), Some(reply)) => {
+            let fate =
+                arrival(reply).map_or_else(str::to_owned, |time| format!("arrived only at {time}"));
+            format!(
+                "But {dest} handled it at {time}, and its {} #{} {fate}",
+                reply.kind, reply.sent.id
+            )
+        }
+    }
+}
+
+fn last_event(message: &Message<'_>, unanswered: Option<&Message<'_>>, until: i64) -> String {
+    let fate = match message.ends[..] {
+        [] => "left",
+        _ if message.is_dropped() => "was dropped",
+        _ if message.is_ignored => "arrived, with no RPC waiting for it,",
+        _ => "arrived",
+    };
+    let time = seconds(message.last_time());
+    let text = if message.involves_client() {
+        let dest = &message.sent.dest;
+        format!(
+            "The request {fate} at {time}, and caused no message from {dest} to a peer or a service."
+        )
+    } else {
+        format!(
+            "The last event that it caused until {}: the {} {fate} at {time}.",
+            seconds(until.max(message.last_time())),
+            name(message)
+        )
+    };
+    // A reply may still follow after the operation has ended.
+    let lack = format!("had no reply by {}", seconds(until));
+    match unanswered {
+        Some(call) if call.sent.id != message.sent.id => {
+            format!("{text} The {} {lack}.", name(call))
+        }
+        Some(_) if !message.is_dropped() => format!("{text} It {lack}."),
+        _ => text,
+    }
+}
+
+fn tries(symptom: &Symptom, last: &Request<'_>, epilogue: &Epilogue) -> String {
+    let conditions = match (epilogue.power_loss, &epilogue.failover) {
+        (Some(time), _) => format!(
+            "After all nodes {} at {} and restarted",
+            crashed(epilogue),
+            seconds(time)
+        ),
+        (None, Some(failover)) => match failover.healed.filter(|_| !failover.is_to_blame) {
+            Some(time) => format!(
+                "After {} was cut off and the network healed at {}",
+                failover.node,
+                seconds(time)
+            ),
+            None => format!("Without {}", failover.node),
+        },
+        (None, None) => "On a healed network".to_owned(),
+    };
+    let client = if symptom.home == symptom.node {
+        format!("{}'s client", symptom.node)
+    } else {
+        "a client".to_owned()
+    };
+    let end = match (&symptom.lacks, &symptom.error) {
+        (Some(lacks), _) => format!("still lacks {lacks}"),
+        (None, Some(error)) => format!("ended with {}", error_in_words(error)),
+        (None, None) => "got no reply in time".to_owned(),
+    };
+    format!(
+        "{conditions}, {client} tried {} times in {:.0} s. The {} {end}.",
+        symptom.tries,
+        (symptom.given_up.unwrap_or(symptom.last.time) - symptom.first_try) as f64 / 1e9,
+        cited(last)
+    )
+}
