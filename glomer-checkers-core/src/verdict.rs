@@ -9,7 +9,7 @@ use std::fmt;
 use std::panic::Location;
 use std::time::Duration;
 
-use self::internal::{ReasonExt, Subject};
+use self::internal::{Prominence, ReasonExt, Subject};
 use crate::edn::Edn;
 use crate::history::History;
 use crate::verdict::phrase::{Part, Phrase};
@@ -130,7 +130,7 @@ impl PartialEq for Phrases {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Line {
     /// Sentences, and what they are about.
-    Said(String, Vec<Subject>),
+    Said(String, Vec<Subject>, Prominence),
     /// A value whose messages explain the error. Only the journal of a run shows them.
     Carried(Carried),
 }
@@ -190,7 +190,8 @@ impl Reason {
             sentences.insert_str(end, &format!(" ({})", unnamed.join(", ")));
         }
         let subjects = cited.iter().copied().map(Subject::Operation).collect();
-        self.lines.push(Line::Said(sentences, subjects));
+        self.lines
+            .push(Line::Said(sentences, subjects, Prominence::Main));
         self.operations.extend(cited);
         self
     }

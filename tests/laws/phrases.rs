@@ -21,8 +21,9 @@ phrases! {
     ALL_CLEAR = "Everything looks good!";
     CAVEAT = "Valid, but ";
     CHALLENGE_DONE = "Challenge {} is done." from ["Challenge {} is {}.", "{ \"done\" }"];
-    IS_STUCK = " is stuck" from ["\"{} is\"", "{} stuck{}"];
-    ARE_STUCK = " are stuck" from ["\"{} are\"", "{} stuck{}"];
+    IS_STUCK = " is stuck" from ["[\"is\", \"are\"]", "{} stuck{}"];
+    ARE_STUCK = " are stuck" from ["[\"is\", \"are\"]", "{} stuck{}"];
+    KEEPS_REFUSING = " answering `{}`" from ["{} answering `{}`{} with error {}"];
     NOT_SERVED = "The first such failure at {} was the {} of {} s (operation {})"
         from ["The first such failure at {} was the {}.", "`{}` of {} (operation {})"];
     CANNOT_DO_WITHOUT = "the cluster cannot do without ";

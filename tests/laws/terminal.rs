@@ -17,9 +17,11 @@ pub(crate) fn closing_line(text: &str) -> Option<&str> {
         .rfind(|line| line.starts_with(phrases::ALL_CLEAR) || line.starts_with(phrases::CAVEAT))
 }
 
-/// Returns whether an output says that a node is stuck.
+/// Returns whether an output says that a node is stuck, or keeps answering with an error.
 pub(crate) fn calls_stuck(text: &str) -> bool {
-    text.contains(phrases::IS_STUCK) || text.contains(phrases::ARE_STUCK)
+    text.contains(phrases::IS_STUCK)
+        || text.contains(phrases::ARE_STUCK)
+        || fill::<1>(phrases::KEEPS_REFUSING, text).is_some()
 }
 
 /// Returns whether an output has a vector or a map of EDN with a keyword or `nil`.

@@ -141,6 +141,8 @@ fn the_last_line_of_a_stuck_node_is_quoted_from_a_structured_log() {
     for line in [
         r#"json.dumps({"level": "info", "msg": text})"#,
         r#"f'level=info msg="{text}"'"#,
+        r#"f'time="12:00:00" level=info msg="{text}"'"#,
+        r#"f'[worker] "{text}"'"#,
     ] {
         let first = format!("def log(text): print({line}, file=sys.stderr, flush=True)");
         let each = r#"if count <= 4: log("the pool is exhausted" if count == 4 else f"request {count}")
@@ -153,4 +155,26 @@ fn the_last_line_of_a_stuck_node_is_quoted_from_a_structured_log() {
             "{text}"
         );
     }
+}
+
+#[test]
+fn a_process_that_exits_has_its_last_line_and_its_last_message_in_why() {
+    let each = r#"if count == 2:
+        print("got " + "x" * 5000, "token too long", sep="\n", file=sys.stderr)
+        sys.exit(1)"#;
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(&echo_node("", each)));
+    let (_, text) = glomer(&sandbox, ECHO);
+
+    let (log, why) = text.split_once("\nWhy: ").expect(&text);
+    let long = log.lines().find(|line| line.contains("got x")).expect(log);
+    assert!(long.chars().count() <= 2 * 80, "{long}");
+    let (why, _) = why.split_once("\nReport: ").expect(why);
+    let digits = |c: char| c.is_ascii_digit();
+    let why = Vec::from_iter(why.split(digits).filter(|part| !part.is_empty())).join("N");
+    insta::assert_snapshot!(why, @r"
+    nN ended by itself: exit code N
+      The last log line of nN is `token too long`.
+      The last message that nN got was the `echo` #N from cN, of N bytes, at N.N s.
+    ");
 }

@@ -106,7 +106,7 @@ fn an_exception_leads_the_explanation_even_of_a_stored_run() {
 }
 
 #[test]
-fn a_stuck_node_shows_its_last_lines_unless_they_are_routine() {
+fn a_stuck_node_shows_its_unusual_lines_and_its_last_one() {
     let sandbox = Sandbox::new();
     let habit = "if number == 9: log('the worker gave up')\n    if number >= 9: continue";
     let command = format!("{TEST} --require-progress");
@@ -119,7 +119,7 @@ fn a_stuck_node_shows_its_last_lines_unless_they_are_routine() {
     }
     let text = run_counter(&sandbox, "if number >= 9: continue", &command, 1);
     assert!(
-        text.contains("n0 is stuck") && !text.contains("standard error"),
+        text.contains("The last log line of n0 is `") && !text.contains("routine"),
         "{text}"
     );
 }

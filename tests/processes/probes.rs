@@ -68,12 +68,11 @@ fn assert_stuck(cases: &[(&str, &str, &str)]) {
         );
         let program = [WRAPPER, "n2", flaw, SOLUTION, &workload.replace('-', "_")];
         check(&command, &program, 0, &format!("Valid, but {caveat}"));
-        check(
-            &(command + " --require-progress"),
-            &program,
-            1,
-            &format!("Why: {caveat}"),
-        );
+        let why = match flaw.rsplit(':').next() {
+            Some("never" | "11") => format!("Why: {caveat}"),
+            _ => "Why: n2 keeps answering `".to_owned(),
+        };
+        check(&(command + " --require-progress"), &program, 1, &why);
     }
 }
 

@@ -69,7 +69,10 @@ fn a_node_without_clients_is_not_stuck() {
         sandbox.glomer(&words.chain(["--bin", ROLES]).collect::<Vec<_>>())
     };
     let (code, text) = test("");
-    assert!(code == Some(1) && text.contains("n0 is stuck"), "{text}");
+    assert!(
+        code == Some(1) && text.contains("n0 keeps answering"),
+        "{text}"
+    );
     let (code, text) = test("--client-nodes n1,n9");
     assert!(
         code != Some(0) && text.contains("the client node `n9` does not exist"),

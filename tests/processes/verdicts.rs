@@ -244,7 +244,7 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
     let options =
         "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --until-failure --seed 0";
     for (more, part) in [
-        ("", "n0 is stuck on `read`"),
+        ("", "n0 keeps answering `read` with error 14"),
         (
             " --probes false",
             "The search fails because no `read` succeeded in any of the 3",

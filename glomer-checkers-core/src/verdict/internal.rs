@@ -35,6 +35,15 @@ impl Subject {
 /// A line of a [`Reason`], with its subjects. The main subject comes first.
 pub type Sentence = (String, Vec<Subject>);
 
+/// Whether the end of a failure in the terminal shows a line. `glomer explain` and the report show all.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prominence {
+    /// The line may lead to the faulty handler.
+    Main,
+    /// The line only completes the picture.
+    Detail,
+}
+
 /// The methods of [`Reason`] that are not part of the API.
 pub trait ReasonExt {
     /// Adds a line after the evidence. A line about Maelstrom stays the last, so it can still be removed.
@@ -48,6 +57,13 @@ pub trait ReasonExt {
     /// Adds subjects to the last line.
     #[must_use]
     fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
+
+    /// Sets the prominence of the last line.
+    #[must_use]
+    fn ranked(self, prominence: Prominence) -> Reason;
+
+    /// Keeps the lines that meet a condition.
+    fn retain_lines(&mut self, keep: impl Fn(Prominence, &[Subject]) -> bool);
 
     /// Returns the [`lines`](Reason::lines), each with its subjects. The main subject comes first.
     fn lines_with_subjects(&self) -> Vec<(String, &[Subject])>;
@@ -92,6 +108,22 @@ pub trait ReasonExt {
     fn name_nodes<'n>(&mut self, nodes: impl IntoIterator<Item = &'n str>);
 }
 
+impl Reason {
+    /// Drops the values that no journal has explained, and joins the sentence on further cases to its line.
+    fn end_evidence(&mut self) {
+        self.lines.retain(|line| matches!(line, Line::Said(..)));
+        let Some(others) = self.others.take() else {
+            return;
+        };
+        let (text, subjects) = match self.lines.pop() {
+            Some(Line::Said(last, subjects, _)) => (format!("{last} {others}"), subjects),
+            _ => (others, Vec::new()),
+        };
+        self.lines
+            .push(Line::Said(text, subjects, Prominence::Main));
+    }
+}
+
 impl ReasonExt for Reason {
     fn of_late_value(mut self) -> Reason {
         let carried = self
@@ -105,26 +137,39 @@ impl ReasonExt for Reason {
     }
 
     fn conclude(mut self, sentence: &str) -> Reason {
-        let is_accepted = std::mem::take(&mut self.is_accepted_by_maelstrom);
-        let lines = self.lines_with_subjects().into_iter();
-        let lines = lines.map(|(text, subjects)| Line::Said(text, subjects.to_vec()));
-        self.lines = lines.collect();
-        self.others = None;
-        self.is_accepted_by_maelstrom = is_accepted;
-        self.lines.push(Line::Said(sentence.to_owned(), Vec::new()));
+        self.end_evidence();
+        self.lines.push(Line::Said(
+            sentence.to_owned(),
+            Vec::new(),
+            Prominence::Main,
+        ));
         self
     }
 
     fn about(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
-        if let Some(Line::Said(_, existing)) = self.lines.last_mut() {
+        if let Some(Line::Said(_, existing, _)) = self.lines.last_mut() {
             existing.extend(subjects);
         }
         self
     }
 
+    fn ranked(mut self, prominence: Prominence) -> Reason {
+        if let Some(Line::Said(.., existing)) = self.lines.last_mut() {
+            *existing = prominence;
+        }
+        self
+    }
+
+    fn retain_lines(&mut self, keep: impl Fn(Prominence, &[Subject]) -> bool) {
+        self.end_evidence();
+        self.lines.retain(
+            |line| matches!(line, Line::Said(_, subjects, prominence) if keep(*prominence, subjects)),
+        );
+    }
+
     fn lines_with_subjects(&self) -> Vec<(String, &[Subject])> {
         let said = self.lines.iter().filter_map(|line| match line {
-            Line::Said(text, subjects) => Some((text.clone(), subjects.as_slice())),
+            Line::Said(text, subjects, _) => Some((text.clone(), subjects.as_slice())),
             Line::Carried(_) => None,
         });
         let mut lines: Vec<(String, &[Subject])> = said.collect();
@@ -196,7 +241,8 @@ impl ReasonExt for Reason {
                     let (text, messages) = describe(&what);
                     let index = text.as_ref().map(|_| self.lines.len());
                     self.missing.get_or_insert((what, index));
-                    let line = text.map(|(text, subjects)| Line::Said(text, subjects));
+                    let line =
+                        text.map(|(text, subjects)| Line::Said(text, subjects, Prominence::Main));
                     self.lines.extend(line);
                     self.messages.extend(messages);
                 }

@@ -50,6 +50,20 @@ pub struct NetEvent {
     pub body: Arc<str>,
 }
 
+impl NetEvent {
+    /// Returns the length of the whole body in bytes, even if it is truncated.
+    #[doc(hidden)]
+    pub fn size(&self) -> usize {
+        let noted = self
+            .body
+            .strip_suffix(" bytes)")
+            .and_then(|start| start.rsplit_once('('));
+        noted
+            .and_then(|(_, size)| size.parse().ok())
+            .unwrap_or(self.body.len())
+    }
+}
+
 /// A timer that a node ran: a periodic function, a delayed message to itself, the timeout of a request,
 /// or the end of a sleep.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::shortened;
 
 use super::wire::LineError;
 use crate::workloads::text::excerpt;
@@ -148,6 +149,10 @@ pub enum ProblemKind {
         headline: String,
     },
 }
+
+/// Maximum number of characters of a quoted log line: two rows of a terminal.
+#[doc(hidden)]
+pub const MAX_LOG_LINE: usize = 140;
 
 const NODE_CRASHED: &str = "node-crashed";
 
@@ -499,6 +504,26 @@ impl Problem {
         }
     }
 
+    /// Quotes the last lines of the node's log, each with a line break. Empty if the node has no log.
+    #[doc(hidden)]
+    pub fn quoted_log(&self) -> String {
+        let ran = !matches!(self.kind, ProblemKind::NotStarted { .. });
+        let (true, Some(node), Some(log)) = (ran, &self.node, &self.log) else {
+            return String::new();
+        };
+        if self.stderr.is_empty() {
+            return format!("{node} wrote nothing to standard error ({log}).\n");
+        }
+        let lines = self
+            .stderr
+            .iter()
+            .map(|line| format!("    {}\n", shortened(line, MAX_LOG_LINE)));
+        format!(
+            "Last lines of {node} on standard error ({log}):\n\n{}",
+            String::from_iter(lines)
+        )
+    }
+
     fn advice(&self) -> Option<String> {
         if self.is_before_start() {
             return Some(format!(
@@ -610,19 +635,7 @@ impl fmt::Display for Problem {
         if let Some(advice) = self.advice() {
             writeln!(f, "{advice}")?;
         }
-        let ran = !matches!(self.kind, ProblemKind::NotStarted { .. });
-        if let (true, Some(node), Some(log)) = (ran, &self.node, &self.log) {
-            match self.stderr.as_slice() {
-                [] => writeln!(f, "{node} wrote nothing to standard error ({log}).")?,
-                lines => {
-                    writeln!(f, "Last lines of {node} on standard error ({log}):\n")?;
-                    for line in lines {
-                        writeln!(f, "    {line}")?;
-                    }
-                }
-            }
-        }
-        Ok(())
+        f.write_str(&self.quoted_log())
     }
 }
 

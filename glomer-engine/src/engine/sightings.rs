@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings};
+use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings, SourceFunction};
 
 use super::Engine;
 use crate::workloads::experiment::Follow;
@@ -27,8 +27,21 @@ pub struct Sightings {
     pub all: Vec<Sighting>,
     /// The times in which holdings changed while their node skipped turns.
     pub gaps: Vec<RangeInclusive<i64>>,
+    /// The last restart of each node that showed its state before and after it.
+    pub restarts: BTreeMap<usize, Restart>,
     bytes: usize,
     nodes: BTreeMap<usize, Watched>,
+}
+
+/// The states of a node around a crash.
+#[derive(Debug)]
+pub struct Restart {
+    /// The time at which the node was ready again, in ns.
+    pub time: i64,
+    /// The function that made it so, if it has one.
+    pub function: Option<SourceFunction>,
+    /// The last state before the crash, and the first one after it.
+    pub states: [String; 2],
 }
 
 /// An event at a node.
@@ -62,6 +75,9 @@ struct Watched {
     looked: Option<i64>,
     /// The bytes that the node has searched, less those that its turns have earned.
     spent: usize,
+    /// The last state that the node showed, unless it has skipped a turn since.
+    state: Option<String>,
+    has_restarted: bool,
 }
 
 impl Sightings {
@@ -100,11 +116,13 @@ impl<'a> Lookout<'a> {
         if !self.follow.during.contains(&self.time) || self.sightings.is_incomplete() {
             return &[];
         }
+        let looks_closely = self.looks_closely();
         let watched = self.sightings.nodes.entry(node).or_default();
         watched.spent = watched.spent.saturating_sub(BYTES_PER_TURN);
-        if watched.spent < FIRST_BYTES || self.looks_closely() {
+        if watched.spent < FIRST_BYTES || looks_closely {
             &self.follow.wanted
         } else {
+            watched.state = None;
             &[]
         }
     }
@@ -126,11 +144,27 @@ impl<'a> Lookout<'a> {
             }
             _ => {}
         }
-        for step in turn.steps {
+        for mut step in turn.steps {
+            if let Some(state) = step.state.take() {
+                self.add_whole_state(node, state, &step);
+            }
             let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
             if step.holdings.is_some() || looks_closely || has_room {
                 self.add(node, Seen::Step(step));
             }
+        }
+    }
+
+    fn add_whole_state(&mut self, node: usize, state: String, step: &FollowedStep) {
+        let watched = self.sightings.nodes.entry(node).or_default();
+        let before = watched.state.replace(state.clone());
+        if let (true, Some(before)) = (std::mem::take(&mut watched.has_restarted), before) {
+            let restart = Restart {
+                time: self.time,
+                function: step.function.clone(),
+                states: [before, state],
+            };
+            self.sightings.restarts.insert(node, restart);
         }
     }
 
@@ -163,6 +197,8 @@ impl<'a> Lookout<'a> {
             watched.holdings = Some(holdings.to_vec());
         } else if matches!(seen, Seen::Restart) {
             watched.holdings = None;
+            watched.has_restarted = true;
+            self.sightings.restarts.remove(&node);
         }
         self.sightings.all.push(Sighting { time, node, seen });
     }

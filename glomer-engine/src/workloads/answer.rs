@@ -75,6 +75,12 @@ impl Answer {
         }
     }
 
+    /// Returns the code of the error with which an operation ended, if it has one that the protocol defines.
+    pub fn code(completed: &Op) -> Option<u32> {
+        let name = error_name(completed.extra(ERROR_NAME).or(completed.error.as_ref())?)?;
+        super::request_error::code_of(name)
+    }
+
     /// Returns whether a node gave a result that a checker can examine.
     pub fn is_result(self) -> bool {
         matches!(self, Answer::Success | Answer::NoData)

@@ -179,6 +179,11 @@ fn error_name(code: i64) -> (&'static str, bool) {
     }
 }
 
+/// Returns the code of the error with this name, if the protocol defines it.
+pub(super) fn code_of(name: &str) -> Option<u32> {
+    (0..=Error::TXN_CONFLICT).find(|code| name != UNKNOWN && error_name((*code).into()).0 == name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -15,6 +15,9 @@ use crate::message::is_client;
 /// The length after which a state is truncated.
 const MAX_STATE_BYTES: usize = 1 << 20;
 
+/// Asks a node for the text of its states, in place of a marker.
+pub const WHOLE_STATE: u64 = u64::MAX;
+
 /// What a node saw of the markers during a turn. Each list of holdings has the order of the markers.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -39,6 +42,8 @@ pub struct FollowedStep {
     pub clients: Vec<String>,
     /// The holdings after the step, if they have changed.
     pub holdings: Option<Vec<Holdings>>,
+    /// The state after the step, if the driver asked for the [`WHOLE_STATE`], and that has changed.
+    pub state: Option<String>,
 }
 
 /// A handler, a periodic function or a spawned task.
@@ -67,6 +72,8 @@ pub(super) struct Following {
     message: Option<u64>,
     holdings: Option<Vec<Holdings>>,
     turn: FollowedTurn,
+    /// The last state that a step has shown, if the driver wants states.
+    shown: Option<String>,
 }
 
 impl<S: 'static> Node<S> {
@@ -77,9 +84,10 @@ impl<S: 'static> Node<S> {
         } else if self.following.is_none() {
             let mut following = Following {
                 markers: markers.iter().map(u64::to_string).collect(),
+                shown: markers.contains(&WHOLE_STATE).then(String::new),
                 ..Following::default()
             };
-            following.turn.before = self.changed_holdings(&mut following);
+            following.turn.before = self.look(&mut following).0;
             self.following = Some(Box::new(RefCell::new(following)));
         }
     }
@@ -107,7 +115,12 @@ impl<S: 'static> Node<S> {
 
     #[cold]
     fn add_step(&self, following: &mut Following, origin: Option<Origin>) {
-        let holdings = self.changed_holdings(following);
+        let (holdings, state) = self.look(following);
+        let state =
+            state.filter(|state| following.shown.as_ref().is_some_and(|shown| shown != state));
+        if state.is_some() {
+            following.shown.clone_from(&state);
+        }
         let output = self.core.output.borrow();
         let replies = output.step_messages().filter(|sent| is_client(sent.dest));
         following.turn.steps.push(FollowedStep {
@@ -115,17 +128,21 @@ impl<S: 'static> Node<S> {
             message: following.message,
             clients: replies.map(|sent| sent.dest.to_owned()).collect(),
             holdings,
+            state,
         });
     }
 
-    fn changed_holdings(&self, following: &mut Following) -> Option<Vec<Holdings>> {
+    /// Returns the holdings if they have changed, and the text of the state.
+    fn look(&self, following: &mut Following) -> (Option<Vec<Holdings>>, Option<String>) {
         // A node that is still reading its disk has not lost what it lacks.
-        if !self.core.life.is_ready.get() {
-            return None;
-        }
         let state = self
-            .registry
-            .show(&**self.states.first()?, MAX_STATE_BYTES)?;
+            .states
+            .first()
+            .filter(|_| self.core.life.is_ready.get());
+        let Some(state) = state.and_then(|state| self.registry.show(&**state, MAX_STATE_BYTES))
+        else {
+            return (None, None);
+        };
         following.turn.bytes += state.text.len() + self.disk(Contents::size).unwrap_or(0);
 
         let holdings = following.markers.iter().map(|marker| Holdings {
@@ -133,11 +150,9 @@ impl<S: 'static> Node<S> {
             ..Holdings::in_state(&state.text, state.is_truncated, marker)
         });
         let holdings = Some(holdings.collect());
-        if holdings == following.holdings {
-            return None;
-        }
+        let has_changed = holdings != following.holdings;
         following.holdings.clone_from(&holdings);
-        holdings
+        (holdings.filter(|_| has_changed), Some(state.text))
     }
 }
 

@@ -6,6 +6,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
 use glomer_engine::internal::{Answer, SettingExt};
+use glomer_runtime::Error;
 
 use super::finding::Finding;
 
@@ -88,6 +89,8 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
+    /// The code of that error, unless it says that the node waits for others.
+    pub(crate) refusal: Option<u32>,
     /// When the run gave up the last try, if its client never did.
     pub(crate) given_up: Option<i64>,
     /// The write that each try lacked, as in [`Stuck`].
@@ -196,6 +199,10 @@ impl Symptom {
             first_try: first_try.invoked.time,
             last: last_try.invoked.clone(),
             error: reply.and_then(|op| op.error.clone()),
+            refusal: reply.and_then(Answer::code).filter(|code| {
+                stuck.lacks.is_none()
+                    && ![Error::TIMEOUT, Error::TEMPORARILY_UNAVAILABLE].contains(code)
+            }),
             given_up,
             lacks: stuck.lacks.clone(),
             writes: stuck.writes.clone(),

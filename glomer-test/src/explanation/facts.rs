@@ -1,21 +1,23 @@
 //! The facts that a reason can have beside the evidence of its checker, and the choice among them.
 
+use std::borrow::Cow;
 use std::mem::discriminant;
 
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::Subject;
+use glomer_checkers_core::internal::{Prominence, Subject};
 use glomer_checkers_core::verdict::{Carried, Reason};
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::epilogue::Failover;
-use glomer_engine::internal::engine::journal::CrashEvent;
+use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
 use glomer_engine::internal::engine::loops::Loop;
 use glomer_engine::internal::engine::stderr::LogLine;
 
 use super::copied_requests::CopiedRequest;
 use super::index::Experiments;
 use super::stale_reads::StaleRead;
+use super::stall::RestartChanges;
 use super::stuck::Request;
 use super::suspects::Suspect;
 use super::traffic::Message;
@@ -40,6 +42,19 @@ pub(crate) enum Fact<'a> {
     Error(&'a ErrorEvent, Option<Subject>),
     Suspect(Suspect<'a>),
 
+    /// The last line of a node's log.
+    LastLine(&'a str, &'a str),
+    /// The last delivery to a process that ended.
+    LastMessage(Cow<'a, NetEvent>),
+
+    /// A stuck node gave its client the error that its own call had got.
+    PassedOn {
+        call: &'a Message<'a>,
+        error: &'a Message<'a>,
+    },
+    /// Messages of one type that a stuck node kept sending, and that caused none. Those of a receiver are in a row.
+    SentInVain(Vec<&'a Message<'a>>),
+    RestartChanges(&'a RestartChanges),
     /// The first request that a stuck node failed like the probes.
     FirstFailure(&'a str, Request<'a>),
     Loop(&'a Loop),
@@ -85,11 +100,16 @@ pub(super) fn tell(
     experiments: &Experiments,
 ) -> Reason {
     let selected = select(facts, experiments).into_iter();
-    selected.fold(reason, |reason, fact| fact.add_to(reason, run))
+    selected.fold(reason, |reason, (fact, prominence)| {
+        fact.add_to(reason, prominence, run, experiments)
+    })
 }
 
 /// Keeps the facts that say something new. Among facts of one kind, the most likely cause must come first.
-pub(super) fn select<'a>(facts: Vec<Fact<'a>>, experiments: &Experiments) -> Vec<Fact<'a>> {
+pub(super) fn select<'a>(
+    facts: Vec<Fact<'a>>,
+    experiments: &Experiments,
+) -> Vec<(Fact<'a>, Prominence)> {
     let mut selected: Vec<Fact<'_>> = Vec::new();
     for fact in facts {
         let is_alike = |other: &&Fact<'_>| discriminant(*other) == discriminant(&fact);
@@ -110,7 +130,49 @@ pub(super) fn select<'a>(facts: Vec<Fact<'a>>, experiments: &Experiments) -> Vec
             selected.push(fact);
         }
     }
-    selected
+
+    // A cause makes the general facts of a stuck node details.
+    let has_cause = selected
+        .iter()
+        .any(|fact| matches!(fact, Fact::PassedOn { .. } | Fact::SentInVain(_)));
+    let passes_on = selected
+        .iter()
+        .any(|fact| matches!(fact, Fact::PassedOn { .. }));
+    let restarted = experiments
+        .stall
+        .restart
+        .as_ref()
+        .map(|restart| &restart.node);
+    let ranked = selected.into_iter().map(|fact| {
+        let is_detail = match &fact {
+            Fact::FirstFailure(..) | Fact::Tries(..) | Fact::States(..) => has_cause,
+            Fact::SentInVain(_) => passes_on,
+            Fact::LastEvent {
+                message,
+                unanswered,
+                ..
+            } => {
+                has_cause
+                    && unanswered.is_none()
+                    && (message.involves_client() || message.kind == "error")
+            }
+            Fact::Crash(event) | Fact::Restart(event) => {
+                restarted == Some(&event.node)
+                    && event.crash.lost.is_empty()
+                    && event.crash.unsynced.is_empty()
+            }
+            _ => false,
+        };
+        (
+            fact,
+            if is_detail {
+                Prominence::Detail
+            } else {
+                Prominence::Main
+            },
+        )
+    });
+    ranked.collect()
 }
 
 impl Fact<'_> {
@@ -121,6 +183,9 @@ impl Fact<'_> {
                 ErrorKind::new(one) == ErrorKind::new(other)
             }
             (Fact::TurnedTo(one), Fact::TurnedTo(other)) => one.kind == other.kind,
+            (Fact::LastLine(_, last), Fact::UnusualLines(_, lines)) => {
+                lines.iter().any(|line| line.text == *last)
+            }
             _ => false,
         }
     }

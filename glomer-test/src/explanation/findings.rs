@@ -1,6 +1,6 @@
 //! Puts findings into words, after the judge has decided.
 
-use glomer_checkers_core::internal::{counted, error_in_words, listed};
+use glomer_checkers_core::internal::{Prominence, counted, error_in_words, listed};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
@@ -15,14 +15,18 @@ use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
 use crate::checks::{FailedCheck, Symptom};
 
 impl Finding {
-    /// Returns the sentences, and their subjects.
+    /// Returns the sentences for a caveat or a warning, and their subjects.
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
-        self.explained(&Index::new(
-            run,
-            plan,
-            &Experiments::default(),
-            self.first_symptom(),
-        ))
+        let experiments = Experiments::default();
+        self.told(
+            &Index::new(run, plan, &experiments, self.first_symptom()),
+            false,
+        )
+    }
+
+    /// Returns the sentences for *Why*.
+    pub(crate) fn explained(&self, index: &Index<'_>) -> Reason {
+        self.told(index, true)
     }
 
     /// Returns the symptom of the node that stopped first. The others may only wait for it.
@@ -33,7 +37,8 @@ impl Finding {
         symptoms.iter().min_by_key(|symptom| symptom.start())
     }
 
-    pub(crate) fn explained(&self, index: &Index<'_>) -> Reason {
+    /// A caveat keeps the word *stuck*, by which stored warnings and the manual know it.
+    fn told(&self, index: &Index<'_>, leads_with_error: bool) -> Reason {
         let Index {
             run,
             plan,
@@ -46,7 +51,7 @@ impl Finding {
                 problem,
                 panic: Some(panic),
                 ..
-            } => stderr::fatal_reason(panic, problem),
+            } => stderr::fatal_reason(panic, problem, run),
             Finding::EarlyEnd { problem, .. } => incident::problem_reason(run, problem),
             Finding::NodeErrors { .. } => incident::errors_reason(run),
             Finding::Panicked(first) => stderr::panics_reason(first, run),
@@ -58,7 +63,9 @@ impl Finding {
                 let first = self.first_symptom().expect("a node is stuck");
                 let mut facts = stuck::facts(first, symptoms, index);
                 facts.extend(requires_progress.then(|| stuck::states(first, index)));
-                let reason = Reason::new(stuck::headline(first, symptoms));
+                let refusal = stuck::refusal(first, symptoms).filter(|_| leads_with_error);
+                let reason =
+                    Reason::new(refusal.unwrap_or_else(|| stuck::headline(first, symptoms)));
                 tell(
                     reason.of_kind(Symptom::name_of_all(symptoms)),
                     facts,
@@ -91,6 +98,7 @@ impl Finding {
                     incident::assertion_reason(&check.message, &origin),
                     &check.states,
                     nodes,
+                    Prominence::Main,
                 )
             }
             Finding::FailedCheck(check) | Finding::MissedTarget(check) => failed_check(check),

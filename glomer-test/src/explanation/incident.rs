@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Subject, counted, shortened};
+use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_engine::internal::drivers::run::{Incident, Run};
@@ -18,6 +18,7 @@ use super::facts::tell;
 use super::index::Experiments;
 use super::journal_body::JournalBody;
 use super::states::with_states;
+use super::stderr::with_last_words;
 use super::{crashes, seconds};
 
 /// The code of Maelstrom's error `crash`.
@@ -33,7 +34,7 @@ const BODY: usize = 90;
 pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
     let reason = assertion_reason(&problem.headline(), "");
     let Some(incident) = &run.violation else {
-        return reason;
+        return with_last_words(reason, problem, run);
     };
     if incident.explains_itself {
         let reason = match &problem.kind {
@@ -221,7 +222,12 @@ fn with_circumstances(mut reason: Reason, run: &Run, incident: &Incident) -> Rea
             .filter(|name| !is_client(name))
             .chain([&*incident.node]),
     );
-    with_states(reason, &incident.states, run.schedule.nodes.len())
+    with_states(
+        reason,
+        &incident.states,
+        run.schedule.nodes.len(),
+        Prominence::Main,
+    )
 }
 
 /// Removes the backtraces from node errors, since each has hundreds of lines.

@@ -7,6 +7,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::involves_client;
 
+use super::stall::Stall;
 use super::suspects::Cause;
 use super::traffic::Traffic;
 use super::trail::Trail;
@@ -23,6 +24,8 @@ pub struct Experiments {
     pub routine_errors: BTreeSet<ErrorKind>,
     /// The trails of the cited writes.
     pub trails: Vec<Trail>,
+    /// The functions behind a stuck node, and its last restart.
+    pub stall: Stall,
 }
 
 /// A run that is being explained.
@@ -51,16 +54,21 @@ impl<'a> Index<'a> {
         }
     }
 
+    /// Returns the time from which [`traffic`](Index::traffic) has all messages.
+    pub(super) fn complete_since(&self) -> i64 {
+        let journal = &self.run.journal;
+        let first = journal
+            .all()
+            .nth(journal.count().saturating_sub(MAX_EVENTS));
+        first.map_or(i64::MAX, |event| event.time)
+    }
+
     /// Returns the messages. They are read on the first call, because shrinking judges many runs that need none.
     ///
     /// Of a long run, these are the last ones, those of the stuck node's clients, and those during its first failures.
     pub(super) fn traffic(&self) -> &Traffic<'_> {
         self.traffic.get_or_init(|| {
-            let journal = &self.run.journal;
-            let last = journal
-                .all()
-                .nth(journal.count().saturating_sub(MAX_EVENTS));
-            let last = last.map_or(i64::MAX, |event| event.time);
+            let last = self.complete_since();
             let failures = self
                 .stuck
                 .iter()

@@ -19,6 +19,7 @@ mod replies;
 pub(crate) mod sentences;
 pub(crate) mod slice;
 mod stale_reads;
+pub mod stall;
 pub(crate) mod states;
 pub(crate) mod stderr;
 mod store_calls;
@@ -35,7 +36,7 @@ use std::fmt::{self, Write};
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Subject, shortened};
+use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Faults, MessageChange};
@@ -244,7 +245,7 @@ impl Explanation {
 
     /// Adds the selected facts to the reason at this position, and notes those that the diagram and the page need.
     pub(crate) fn add_facts(&mut self, position: usize, facts: Vec<Fact<'_>>, index: &Index<'_>) {
-        for fact in facts::select(facts, index.experiments) {
+        for (fact, prominence) in facts::select(facts, index.experiments) {
             match &fact {
                 Fact::FinalCrash(_) | Fact::KillOfAll => self.names_kill_of_all = true,
                 Fact::Error(event, _) => self.quoted.push((*event).clone()),
@@ -253,7 +254,9 @@ impl Explanation {
                 }
                 _ => {}
             }
-            self.amend(position, |reason| fact.add_to(reason, index.run));
+            self.amend(position, |reason| {
+                fact.add_to(reason, prominence, index.run, index.experiments)
+            });
         }
     }
 
@@ -316,16 +319,19 @@ impl Explanation {
             .collect()
     }
 
-    /// Returns the text for the end of a failure: the reasons up to the decisive one, and the headlines of further
-    /// kinds. With `only_first`, the others merely follow from the first reason.
+    /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the
+    /// headlines of further kinds. With `only_first`, the others merely follow from the first reason.
     pub(crate) fn for_screen(&self, only_first: bool) -> String {
         let count = if only_first { 1 } else { self.decisive + 1 };
         let (shown, hidden) = self.reasons.split_at(count.min(self.reasons.len()));
-        let main = Explanation {
+        let mut main = Explanation {
             reasons: shown.to_vec(),
             leading: self.leading.min(shown.len()),
             ..Explanation::default()
         };
+        for reason in &mut main.reasons {
+            reason.retain_lines(|prominence, _| prominence == Prominence::Main);
+        }
         let mut lines = vec![main.brief()];
         if !only_first {
             lines.extend(new_kinds(shown, hidden).into_iter().map(also));

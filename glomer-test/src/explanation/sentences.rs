@@ -1,30 +1,46 @@
 //! Puts facts into words.
 
 use glomer_checkers_core::history::OpType;
-use glomer_checkers_core::internal::{Excerpt, ReasonExt, Subject, error_in_words};
+use glomer_checkers_core::internal::{
+    Excerpt, Prominence, ReasonExt, Subject, counted, error_in_words, listed, shortened,
+};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::journal::CrashEvent;
+use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
+use glomer_engine::internal::text::excerpt;
+use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::Crash;
 
 use super::copied_requests::CopiedRequest;
 use super::facts::Fact;
+use super::index::Experiments;
 use super::stale_reads::StaleRead;
+use super::stall::RestartChanges;
 use super::states::with_states;
 use super::stuck::{Request, on};
 use super::suspects::Suspect;
-use super::traffic::Message;
+use super::traffic::{Message, kind_of};
 use super::{follow_values, seconds};
 use crate::checks::Symptom;
 
 /// Maximum number of writes that a sentence cites.
 const MAX_WRITES: usize = 5;
+/// Maximum number of characters of an old and a new value that a sentence quotes.
+const MAX_CHANGE: usize = 30;
 
 impl Fact<'_> {
     /// Adds the sentences of the fact to a reason.
-    pub(super) fn add_to(self, mut reason: Reason, run: &Run) -> Reason {
-        match self {
+    pub(super) fn add_to(
+        self,
+        mut reason: Reason,
+        prominence: Prominence,
+        run: &Run,
+        experiments: &Experiments,
+    ) -> Reason {
+        let handler = |message: &Message<'_>| experiments.stall.handlers.get(&message.sent.id);
+        let reason = match self {
             Fact::StaleRead(read) => marking(reason, &stale_read(&read), [read.message]),
             Fact::CopiedRequest(copy) => {
                 marking(reason, &copied_request(&copy), [copy.first.request_id])
@@ -62,6 +78,36 @@ impl Fact<'_> {
             }
             Fact::Suspect(suspect) => with_suspect(reason, &suspect),
 
+            Fact::LastLine(node, line) => {
+                reason.conclude(&format!("The last log line of {node} is {}.", quoted(line)))
+            }
+            Fact::LastMessage(event) => {
+                let text = format!(
+                    "The last message that {} got was the `{}` #{} from {}, of {}, at {}.",
+                    event.dest,
+                    kind_of(&event),
+                    event.id,
+                    event.src,
+                    counted(event.size(), "byte"),
+                    seconds(event.time)
+                );
+                reason.name_nodes([&*event.dest]);
+                reason
+                    .conclude(&text)
+                    .about([Subject::Ended(event.id, event.time)])
+            }
+
+            Fact::PassedOn { call, error } => {
+                let text = passed_on(call, error) + &within(handler(error)) + ".";
+                reason.conclude(&text).about([error, call].map(sending))
+            }
+            Fact::SentInVain(messages) => {
+                let last = messages[messages.len() - 1];
+                reason.name_nodes(messages.iter().map(|message| &*message.sent.dest));
+                let text = sent_in_vain(&messages) + &within(handler(last)) + ".";
+                reason.conclude(&text).about([sending(last)])
+            }
+            Fact::RestartChanges(restart) => reason.conclude(&restart_changes(restart)),
             Fact::FirstFailure(node, request) => {
                 reason.name_nodes([node]);
                 let text = format!(
@@ -77,7 +123,10 @@ impl Fact<'_> {
                 until,
             } => {
                 let named = [message].into_iter().chain(unanswered);
-                let reason = reason.conclude(&last_event(message, unanswered, until));
+                let mut text = last_event(message, unanswered, until);
+                let function = handler(unanswered.unwrap_or(message)).map(located);
+                text.extend(function.map(|function| format!(" See {function}.")));
+                let reason = reason.conclude(&text);
                 reason.about(named.map(sending))
             }
             Fact::LackedWrite {
@@ -108,7 +157,7 @@ impl Fact<'_> {
                 reason.because(tries(symptom, &last, &run.epilogue), [symptom.last.index])
             }
             Fact::UnusualLines(node, lines) => {
-                let quoted = Vec::from_iter(lines.iter().map(|line| format!("`{}`", line.text)));
+                let quoted = Vec::from_iter(lines.iter().map(|line| quoted(&line.text)));
                 reason.conclude(&format!(
                     "Apart from routine lines, the standard error of {node} ends with {}.",
                     quoted.join(", ")
@@ -123,7 +172,7 @@ impl Fact<'_> {
                     Vec::from_iter(others).join(", ")
                 ))
             }
-            Fact::States(states, nodes) => with_states(reason, &states, nodes),
+            Fact::States(states, nodes) => return with_states(reason, &states, nodes, prominence),
 
             Fact::CutOff(failover) => {
                 let cut = if failover.is_one_way {
@@ -164,7 +213,8 @@ impl Fact<'_> {
                 }
                 reason.conclude(&text)
             }
-        }
+        };
+        reason.ranked(prominence)
     }
 }
 
@@ -189,6 +239,83 @@ fn cited(request: &Request<'_>) -> String {
     format!(
         "`{}` of {} (operation {})",
         request.kind, time, request.operation.index
+    )
+}
+
+fn quoted(line: &str) -> String {
+    format!(
+        "`{}`",
+        shortened(&excerpt(line.trim().as_bytes()), MAX_LOG_LINE)
+    )
+}
+
+/// Names a function: `` `join` at src/main.rs:17 ``.
+fn located(SourceFunction { name, location }: &SourceFunction) -> String {
+    let name = name
+        .as_ref()
+        .map_or("a task".to_owned(), |name| format!("`{name}`"));
+    format!("{name} at {location}").replace(char::is_control, " ")
+}
+
+fn within(function: Option<&SourceFunction>) -> String {
+    function.map_or(String::new(), |function| {
+        format!(" in {}", located(function))
+    })
+}
+
+fn passed_on(call: &Message<'_>, error: &Message<'_>) -> String {
+    let field = |message: &Message<'_>, name| {
+        message
+            .body
+            .field(name)
+            .map(|value| Excerpt(value).to_string())
+    };
+    let key = field(call, "key").map(|key| format!(" of key {key}"));
+    let text = field(error, "text").map(|text| format!(", {text}"));
+    format!(
+        "{} answered its `{}`{} with error {}{}. {} passed that on",
+        call.sent.dest,
+        call.kind,
+        key.unwrap_or_default(),
+        field(error, "code").unwrap_or_default(),
+        text.unwrap_or_default(),
+        call.sent.src
+    )
+}
+
+fn sent_in_vain(messages: &[&Message<'_>]) -> String {
+    let mut receivers = Vec::from_iter(messages.iter().map(|message| &*message.sent.dest));
+    receivers.dedup();
+    format!(
+        "{} kept sending `{}` to {}: the last {} caused no message",
+        messages[0].sent.src,
+        messages[0].kind,
+        shortened(&listed(&receivers), MAX_CHANGE),
+        messages.len()
+    )
+}
+
+fn restart_changes(restart: &RestartChanges) -> String {
+    let fields = restart.fields.iter().map(|(path, [before, after])| {
+        let name = if path.is_empty() {
+            "its state".to_owned()
+        } else {
+            format!("`{path}`")
+        };
+        if before.len() + after.len() > MAX_CHANGE {
+            name
+        } else {
+            format!("{name} ({before} → {after})")
+        }
+    });
+    let others = (restart.left_out > 0).then(|| counted(restart.left_out, "other field"));
+    let fields = Vec::from_iter(fields.chain(others));
+    format!(
+        "{} last restarted at {}{}, which changed {}.",
+        restart.node,
+        seconds(restart.time),
+        within(restart.function.as_ref()),
+        listed(&Vec::from_iter(fields.iter().map(String::as_str)))
     )
 }
 

@@ -3,8 +3,10 @@
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 //! Only states of one type are compared, because the roles of a cluster differ anyway.
 
-use glomer_checkers_core::internal::{ReasonExt, counted, shortened};
+use glomer_checkers_core::internal::{Prominence, ReasonExt, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
+
+use super::wrap::columns;
 
 /// Maximum number of characters of a state that is shown whole.
 const WHOLE: usize = 160;
@@ -12,6 +14,8 @@ const WHOLE: usize = 160;
 const OBVIOUS: usize = 40;
 /// Maximum number of characters of a differing value.
 const VALUE: usize = 80;
+/// Maximum number of characters of a line that fits a row of a terminal.
+const ROW: usize = 76;
 /// Maximum number of differences shown.
 const MAX_DIFFERENCES: usize = 10;
 /// Maximum nesting depth to which states are compared.
@@ -19,9 +23,15 @@ const DEPTH: usize = 8;
 /// Drivers record at most this many states, and truncate each after this number of bytes, or later.
 const RECORDED: (usize, usize) = (5, 16 << 10);
 
-/// Adds states to a reason, and says what they lack of a cluster with this number of nodes.
-pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: usize) -> Reason {
-    let reason = with_differences(reason, states);
+/// Adds states to a reason, and says what they lack of a cluster with this number of nodes. Lines that are longer
+/// than a row get the prominence `long`.
+pub(crate) fn with_states(
+    reason: Reason,
+    states: &[(String, String)],
+    nodes: usize,
+    long: Prominence,
+) -> Reason {
+    let reason = with_differences(reason, states, long);
     let count = states.len();
     if count >= RECORDED.0 && count < nodes {
         reason.because(
@@ -33,7 +43,7 @@ pub(crate) fn with_states(reason: Reason, states: &[(String, String)], nodes: us
     }
 }
 
-fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
+fn with_differences(mut reason: Reason, states: &[(String, String)], long: Prominence) -> Reason {
     reason.name_nodes(states.iter().map(|(node, _)| &**node));
     let mut roles: Vec<Vec<(String, String)>> = Vec::new();
     for state in states {
@@ -44,7 +54,14 @@ fn with_differences(mut reason: Reason, states: &[(String, String)]) -> Reason {
         }
     }
     let lines = roles.iter().flat_map(|role| compared("State", role));
-    lines.fold(reason, |reason, line| reason.because(line, []))
+    lines.fold(reason, |reason, line| {
+        let prominence = if columns(&line) > ROW {
+            long
+        } else {
+            Prominence::Main
+        };
+        reason.because(line, []).ranked(prominence)
+    })
 }
 
 /// Returns the name with which `Debug` begins a struct or a variant. Numbers, collections and JSON have none.
@@ -108,6 +125,11 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
         lines.push(format!("  and in {more}"));
     }
     lines
+}
+
+/// Returns each path at which two states differ, with both values.
+pub(super) fn changes([before, after]: &[String; 2]) -> Vec<(String, Vec<String>)> {
+    differences("", &[before, after], DEPTH)
 }
 
 /// Returns each path at which the strings differ, with the value that each string has there.
@@ -263,7 +285,13 @@ mod tests {
         let named: Vec<_> = named
             .map(|(n, state)| (format!("n{n}"), (*state).to_owned()))
             .collect();
-        with_states(Reason::new("the states differ"), &named, 8).lines()
+        with_states(
+            Reason::new("the states differ"),
+            &named,
+            8,
+            Prominence::Main,
+        )
+        .lines()
     }
 
     #[test]

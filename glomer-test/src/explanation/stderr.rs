@@ -1,15 +1,17 @@
-//! Quotes the standard error of nodes: uncaught panics and exceptions, and the last lines of a stuck node.
+//! Quotes the standard error of nodes: uncaught panics and exceptions, and the last lines of a node that
+//! ended or fell silent.
 
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::{LogLine, Panic};
 
-use super::facts::Fact;
-use super::index::Index;
+use super::facts::{Fact, tell};
+use super::index::{Experiments, Index};
 use crate::checks::Symptom;
 
 /// Maximum number of further source locations, and of last lines.
@@ -34,7 +36,7 @@ fn described(panic: &Panic) -> String {
 }
 
 /// Returns the reason for a node that ended after a panic.
-pub(super) fn fatal_reason(panic: &Panic, problem: &Problem) -> Reason {
+pub(super) fn fatal_reason(panic: &Panic, problem: &Problem, run: &Run) -> Reason {
     let end = format!(
         "Then {}. See node-logs/{}.log.",
         problem.headline(),
@@ -42,7 +44,36 @@ pub(super) fn fatal_reason(panic: &Panic, problem: &Problem) -> Reason {
     );
     let mut reason = Reason::new(described(panic)).because(end, []);
     reason.name_nodes([panic.node.as_str()]);
-    reason
+    tell(
+        reason,
+        Vec::from_iter(last_message(&panic.node, run)),
+        run,
+        &Experiments::default(),
+    )
+}
+
+/// Adds the last log line and the last message of a process that ended or fell silent.
+pub(crate) fn with_last_words(reason: Reason, problem: &Problem, run: &Run) -> Reason {
+    let has_spoken = problem.is_violation() || problem.is_refused_start();
+    let Some(node) = problem.node.as_ref().filter(|_| !has_spoken) else {
+        return reason;
+    };
+    let line = problem.stderr.iter().rfind(|line| !line.trim().is_empty());
+    let line = line.map(|line| Fact::LastLine(node, line));
+    let facts = line.into_iter().chain(last_message(node, run));
+    tell(reason, facts.collect(), run, &Experiments::default())
+}
+
+fn last_message<'a>(node: &str, run: &'a Run) -> Option<Fact<'a>> {
+    let journal = &run.journal;
+    // A full journal lacks the last events.
+    if journal.count() as u64 != journal.total() {
+        return None;
+    }
+    let delivered = journal
+        .all()
+        .filter(|event| event.kind == EventKind::Recv && *event.dest == *node);
+    delivered.last().map(Fact::LastMessage)
 }
 
 /// Returns the reason for the panics of a run, which begins with `first`.
@@ -68,14 +99,14 @@ pub(super) fn panics_reason(first: &Panic, run: &Run) -> Reason {
 
 /// Returns the last lines of a stuck node. A line is routine if the node wrote others like it and went on to
 /// serve a request, or has written them ever since its start.
-pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Option<Fact<'a>> {
+pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
     let node = stuck.node.as_str();
     let stderr = &index.run.journal.stderr;
     // A panic has a reason of its own.
-    if stderr.panics.iter().any(|panic| panic.node == node) {
-        return None;
-    }
-    let lines = stderr.last_lines.get(node)?;
+    let has_panicked = stderr.panics.iter().any(|panic| panic.node == node);
+    let Some(lines) = stderr.last_lines.get(node).filter(|_| !has_panicked) else {
+        return Vec::new();
+    };
     let cast = index.plan.setting.cast();
     let served = index.run.pairs().into_iter().rfind(|(begun, ended)| {
         ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= stuck.since())
@@ -87,5 +118,7 @@ pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Option
     };
     let mut unusual = Vec::from_iter(lines.iter().filter(|line| !is_routine(line)));
     unusual.drain(..unusual.len().saturating_sub(SHOWN));
-    (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual))
+    let unusual = (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual));
+    let last = lines.last().map(|line| Fact::LastLine(node, &line.text));
+    unusual.into_iter().chain(last).collect()
 }

@@ -1,5 +1,6 @@
 //! The facts of a stuck node: the request or the write with which the trouble began, and how far it got.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_checkers_core::history::Op;
@@ -16,6 +17,8 @@ use crate::checks::{Scope, Symptom};
 
 /// Maximum number of stuck nodes that a headline names.
 const NAMED: usize = 5;
+/// Minimum number of messages in a row that a node has *kept* sending.
+const REPEATS: usize = 3;
 
 /// An operation, with the type and the time of the request that ended it.
 pub(crate) struct Request<'a> {
@@ -40,15 +43,35 @@ impl<'a> Request<'a> {
 /// Says which nodes are stuck like the first one, and on what.
 pub(super) fn headline(first: &Symptom, symptoms: &[Symptom]) -> String {
     let alike = symptoms.iter().filter(|other| other.scope == first.scope);
-    let names = Vec::from_iter(alike.map(|symptom| &*symptom.node));
-    let who = match names.len() {
-        1 => format!("{} is", first.node),
-        ..=NAMED => format!("{} are", listed(&names)),
-        count => format!("{count} nodes are"),
-    };
+    let who = who(alike, ["is", "are"]);
     match first.scope {
         Scope::Write => format!("{who} still missing a write"),
         _ => format!("{who} stuck{}", on(&first.scope)),
+    }
+}
+
+/// Says which error the nodes reply with, if they do not wait. Their author would not call them stuck.
+pub(super) fn refusal(first: &Symptom, symptoms: &[Symptom]) -> Option<String> {
+    let code = first.refusal?;
+    let f = &first.last.f;
+    let alike = symptoms.iter().filter(|other| {
+        (other.refusal, &other.last.f, &other.scope) == (first.refusal, f, &first.scope)
+    });
+    let key = match first.scope {
+        Scope::Key(_) => on(&first.scope),
+        _ => String::new(),
+    };
+    let who = who(alike, ["keeps", "keep"]);
+    Some(format!("{who} answering `{f}`{key} with error {code}"))
+}
+
+/// Names nodes, with the singular or the plural of a verb.
+fn who<'a>(symptoms: impl Iterator<Item = &'a Symptom>, verb: [&str; 2]) -> String {
+    let names = Vec::from_iter(symptoms.map(|symptom| &*symptom.node));
+    match names.len() {
+        1 => format!("{} {}", names[0], verb[0]),
+        ..=NAMED => format!("{} {}", listed(&names), verb[1]),
+        count => format!("{count} nodes {}", verb[1]),
     }
 }
 
@@ -69,10 +92,23 @@ pub(super) fn facts<'a>(
     index: &'a Index<'_>,
 ) -> Vec<Fact<'a>> {
     let traffic = index.traffic();
-    let mut facts = match &first.lacks {
-        Some(lacks) => lacked_write(first, lacks, index),
-        None => failed_request(first, index),
-    };
+    let mut facts = Vec::new();
+    match &first.lacks {
+        Some(lacks) => facts.extend(lacked_write(first, lacks, index)),
+        None => {
+            facts.extend(passed_on(first, traffic));
+            facts.extend(sent_in_vain(first, symptoms, index));
+            facts.extend(failed_request(first, index));
+        }
+    }
+    facts.extend(
+        index
+            .experiments
+            .stall
+            .restart
+            .as_ref()
+            .map(Fact::RestartChanges),
+    );
     facts.push(Fact::Tries(
         first,
         Request::new(&first.last, first, traffic),
@@ -88,6 +124,72 @@ pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Fact<'a> {
     let mut states = index.run.last_states.clone();
     states.sort_by_key(|(node, _)| *node != first.node);
     Fact::States(states, index.plan.setting.nodes.len())
+}
+
+/// Returns the error of a service or a peer that the node passed on to its client in the last try.
+fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Fact<'a>> {
+    let messages = &traffic.messages;
+    let request = telling_request(&symptom.last, Some(symptom), traffic)?;
+    let reply = messages
+        .iter()
+        .position(|reply| reply.request == Some(request))?;
+    let code = messages[reply].body.field("code")?;
+    let mut causes = messages[reply].causes.iter().map(|cause| &messages[*cause]);
+    let error =
+        causes.rfind(|cause| cause.kind == "error" && cause.body.field("code") == Some(code))?;
+    Some(Fact::PassedOn {
+        call: &messages[error.request?],
+        error,
+    })
+}
+
+/// Returns the messages that the node kept sending during its probes, and that made no receiver send anything.
+/// A type is routine, like a heartbeat, if nodes that still serve send it in vain, too.
+fn sent_in_vain<'a>(stuck: &Symptom, symptoms: &[Symptom], index: &'a Index<'_>) -> Vec<Fact<'a>> {
+    let messages = &index.traffic().messages;
+    let mut has_effect = vec![false; messages.len()];
+    for message in messages {
+        for cause in &message.causes {
+            // What follows the timeout of a request is no effect at its receiver.
+            has_effect[*cause] |= message.sent.src == messages[*cause].sent.dest;
+        }
+    }
+
+    // For each type and link, the last messages in a row without an effect.
+    let mut streaks: BTreeMap<_, Vec<&Message<'_>>> = BTreeMap::new();
+    let healed = index
+        .run
+        .epilogue
+        .failed_failover()
+        .and_then(|failover| failover.healed);
+    let times = stuck.first_try.max(index.complete_since())..healed.unwrap_or(i64::MAX);
+    for (message, has_effect) in messages.iter().zip(has_effect) {
+        let sent = &*message.sent;
+        let is_own =
+            message.request.is_none() && !message.involves_client() && sent.src != sent.dest;
+        if is_own && times.contains(&sent.time) && message.arrivals().next().is_some() {
+            let streak = streaks
+                .entry((&*message.kind, &*sent.src, &*sent.dest))
+                .or_default();
+            streak.push(message);
+            if has_effect {
+                streak.clear();
+            }
+        }
+    }
+    streaks.retain(|_, streak| streak.len() >= REPEATS);
+
+    let serves = |node: &str| symptoms.iter().all(|symptom| symptom.node != node);
+    let mut types: BTreeMap<&str, Vec<&Message<'_>>> = BTreeMap::new();
+    for ((kind, src, _), streak) in &streaks {
+        let is_routine = streaks
+            .keys()
+            .any(|(other, src, _)| other == kind && serves(src));
+        if *src == stuck.node && !is_routine {
+            types.entry(kind).or_default().extend(streak);
+        }
+    }
+    types.into_values().map(Fact::SentInVain).collect()
 }
 
 fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {

@@ -8,6 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::shortened;
 use glomer_engine::faults::ChangedFate;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::{Run, Timing};
@@ -29,6 +30,15 @@ const LATE: (i64, i64) = (6, 50_000_000);
 
 /// Maximum number of earlier messages in the chain that leads to a message.
 const CHAIN: usize = 8;
+
+/// Maximum number of characters of a message type.
+const MAX_KIND: usize = 40;
+
+/// Returns the type of a message, or the kind of a foreign one.
+pub(super) fn kind_of(event: &NetEvent) -> String {
+    let kind = foreign_kind(&event.body).unwrap_or_else(|| JournalBody::parse(&event.body).kind);
+    shortened(&kind, MAX_KIND).replace(char::is_control, " ")
+}
 
 /// The end of a message, or of a copy of it.
 #[derive(Clone, Copy, Debug)]

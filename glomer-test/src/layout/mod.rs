@@ -76,9 +76,12 @@ impl Layout<'_> {
         details
     }
 
-    /// Returns the problem of a node that ended after a panic, if that has more than *Why*: the advice for a node
-    /// that cannot start, or log lines that follow its exception.
+    /// Returns the end of the log of a node with a problem. After a panic, returns the problem only if that has more
+    /// than *Why*: the advice for a node that cannot start, or log lines that follow its exception.
     fn end_of_node(&self) -> Option<String> {
+        if let Some((_, log)) = self.shown().problem_as_why() {
+            return Some(log);
+        }
         let finding = self.shown().failures().next()?;
         let Finding::EarlyEnd {
             problem,
@@ -156,9 +159,10 @@ impl fmt::Display for Layout<'_> {
 
         let shown = self.shown();
         let explanation = &shown.results.why;
-        let mut why = shown
-            .problem_as_why()
-            .unwrap_or_else(|| explanation.for_screen(has_one_cause(shown)));
+        let mut why = shown.problem_as_why().map_or_else(
+            || explanation.for_screen(has_one_cause(shown)),
+            |(why, _)| why,
+        );
         why.extend(
             explanation
                 .trails

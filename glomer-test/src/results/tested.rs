@@ -373,6 +373,7 @@ impl Tested {
     fn why_without_trails(&self) -> String {
         let why = self
             .problem_as_why()
+            .map(|(why, log)| format!("{why}\n{log}").trim_end().to_owned())
             .unwrap_or_else(|| self.results.why.brief());
         let parts = self.remarks.notes.iter().cloned().chain([why]);
         parts
@@ -381,8 +382,9 @@ impl Tested {
             .join("\n")
     }
 
-    /// Returns *Why* for a problem that ended the run, unless an error or a panic explains that problem better.
-    pub(crate) fn problem_as_why(&self) -> Option<String> {
+    /// Returns *Why* for a problem that ended the run, and the end of its node's log, unless an error or a panic
+    /// explains that problem better.
+    pub(crate) fn problem_as_why(&self) -> Option<(String, String)> {
         let problem = self.detailed_problem()?;
         let has_panic = matches!(
             self.failures().next(),
@@ -391,16 +393,22 @@ impl Tested {
         if has_panic || self.has_reason(Kind::RefusedStart) {
             return None;
         }
-        let mut why = format!("Why: {}", problem.to_string().trim_end());
+        let without_log = Problem {
+            log: None,
+            ..problem.clone()
+        };
+        let mut why = format!("Why: {}", without_log.to_string().trim_end());
         if let ProblemKind::Stranger { field: "dest", .. } = problem.kind {
             let nodes = self.plan.setting.nodes.iter().map(String::as_str);
             let nodes = shortened(&listed(&Vec::from_iter(nodes)), 2 * WIDTH);
             why = why.replacen('\n', &format!(". This run has {nodes}.\n"), 1);
         }
-        Some(match crashes::before_end(&self.run) {
-            Some(crash) => format!("{why}\n\n{}", sentences::crashes(crash, &self.run)),
-            None => why,
-        })
+        let mut lines = stderr::with_last_words(Reason::new(""), problem, &self.run).lines();
+        lines.extend(
+            crashes::before_end(&self.run).map(|crash| sentences::crashes(crash, &self.run)),
+        );
+        why.extend(lines.iter().map(|line| format!("\n  {line}")));
+        Some((why, problem.quoted_log().trim_end().to_owned()))
     }
 
     /// Returns whether errors or panics of nodes are all that the run shows. Stuck nodes and operations that

@@ -61,7 +61,11 @@ fn to_follow(writes: &[CitedWrite<'_>]) -> Option<Follow> {
 }
 
 /// Returns the replay, unless the markers changed the run, as they do for a node that stores a `u8`.
-fn replay(tested: &Tested, follow: &Follow, nodes: &dyn Nodes) -> io::Result<Option<Run>> {
+pub(super) fn replay(
+    tested: &Tested,
+    follow: &Follow,
+    nodes: &dyn Nodes,
+) -> io::Result<Option<Run>> {
     let mut plan = tested.plan.clone();
     plan.setting.experiment.follow = Some(follow.clone());
     let marked = run_unless_check_crashes(nodes, tested.case.clone(), plan, Purpose::Experiment)?;

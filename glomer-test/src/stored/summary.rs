@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::folder;
 use crate::case::Case;
 use crate::checks::finding::Identity;
+use crate::explanation::stall::Stall;
 use crate::explanation::suspects::Cause;
 use crate::explanation::trail::Trail;
 use crate::explanation::unhandled::ErrorKind;
@@ -66,6 +67,9 @@ pub struct RunSummary {
     /// The trails of the cited writes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub trails: Vec<Trail>,
+    /// What a replay showed of a stuck node.
+    #[serde(default, skip_serializing_if = "Stall::is_empty")]
+    pub stall: Stall,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_replies: Vec<MissingReply>,
@@ -162,6 +166,7 @@ impl RunSummary {
             causes: tested.remarks.experiments.causes.clone(),
             routine_errors: tested.remarks.experiments.routine_errors.clone(),
             trails: tested.remarks.experiments.trails.clone(),
+            stall: tested.remarks.experiments.stall.clone(),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Observations::new(tested)),

@@ -19,7 +19,7 @@ fn kind(line: &str) -> Vec<u8> {
     let structured = TEXT_KEYS.iter().find_map(|key| {
         let (before, after) = line.split_once(key)?;
         // A plain line may quote a message with such a key.
-        let is_own_key = line.starts_with('{') || !before.contains(['{', '"', '\'']);
+        let is_own_key = line.starts_with('{') || !before.contains('{');
         is_own_key.then_some(after.trim_start().strip_prefix('"')?)
     });
     let (text, ends): (&str, &[u8]) = match (structured, line.strip_prefix('{')) {

@@ -6,6 +6,7 @@ mod gossip;
 mod pages;
 mod quorums;
 mod remedies;
+mod stalls;
 mod statements;
 mod stores;
 mod stuck;

@@ -5,10 +5,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
-use glomer_checkers_core::internal::shortened;
 use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::foreign_kind;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_engine::internal::engine::sightings::{Seen, Sighting};
 use glomer_runtime::driver::is_client;
@@ -17,12 +15,10 @@ use glomer_runtime::internal::{FollowedStep, Holdings, occurrences};
 use super::writes::{CitedWrite, Operation};
 use super::{Event, Reply, Row, Sight, Trail, Turn, TurnMessage, summary};
 use crate::explanation::journal_body::JournalBody;
-use crate::explanation::traffic::Traffic;
+use crate::explanation::traffic::{Traffic, kind_of};
 
 /// Maximum number of messages that a trail lists for the page.
 const MAX_MESSAGES: usize = 1_000;
-/// Maximum number of characters of a message type.
-const MAX_KIND: usize = 40;
 
 /// Returns the trails of the writes that a replay followed, in the order of its markers.
 pub(crate) fn trails(writes: &[CitedWrite<'_>], follow: &Follow, replay: &Run) -> Vec<Trail> {
@@ -477,9 +473,4 @@ impl<'a> Reader<'a> {
     fn is_in(&self, event: &NetEvent) -> bool {
         occurrences(&event.body, &self.marker).next().is_some()
     }
-}
-
-fn kind_of(event: &NetEvent) -> String {
-    let kind = foreign_kind(&event.body).unwrap_or_else(|| JournalBody::parse(&event.body).kind);
-    shortened(&kind, MAX_KIND)
 }

@@ -59,10 +59,13 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
     for code in [11, 20, 22, 30] {
         for schedule in [&short, &long] {
             let text = failure(refusing(test().schedule(schedule.clone()), code));
-            assert!(
-                text.contains("\nWhy: n0, n1 and n2 are stuck"),
-                "error {code}: {text}"
-            );
+            let verb = if code == 11 {
+                "are stuck"
+            } else {
+                "keep answering"
+            };
+            let why = format!("\nWhy: n0, n1 and n2 {verb}");
+            assert!(text.contains(&why), "error {code}: {text}");
         }
         let text = failure(refusing(test().exhaustive(1), code));
         assert!(text.starts_with("lin-kv is unknown"), "{text}");
@@ -258,9 +261,13 @@ fn keys_that_hang_get_a_warning_and_fail_the_probes() {
     let evidence = tests.evidence();
     assert!(warnings.contains("n0 is stuck on key 0"), "{warnings}");
     assert!(evidence.ends_with(" with a result)"), "{evidence}");
-    for test in [test(), few(Test::new(TxnListAppend::default()))] {
+    let txn = few(Test::new(TxnListAppend::default()));
+    for (test, why) in [
+        (test(), "\nWhy: n0 is stuck"),
+        (txn, "\nWhy: n0 keeps answering `txn` with error 30"),
+    ] {
         let text = failure(test.require_progress().run::<Leaking>());
-        assert!(text.contains("\nWhy: n0 is stuck"), "{text}");
+        assert!(text.contains(why), "{text}");
     }
     let tests = test().require_progress().run::<Store>();
     assert_eq!(tests.warnings(), Vec::<String>::new());

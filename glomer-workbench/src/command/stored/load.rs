@@ -149,6 +149,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         .routine_errors
         .clone_from(&summary.routine_errors);
     remarks.experiments.trails.clone_from(&summary.trails);
+    remarks.experiments.stall.clone_from(&summary.stall);
     remarks.remedy = summary
         .remedy
         .as_ref()

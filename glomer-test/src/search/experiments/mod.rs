@@ -1,9 +1,12 @@
 //! Runs the experiments that explain a failure. None of them changes its verdict.
 
+mod stall;
+
 use std::io;
 
 use glomer_checkers_core::verdict::Validity;
 
+use self::stall::stall;
 use super::Nodes;
 use super::causes::causes;
 use super::routine_errors::routine_errors;
@@ -11,7 +14,8 @@ use super::trail::trails;
 use crate::explanation::index::Experiments;
 use crate::results::tested::Tested;
 
-/// Returns the run with the causes of its failure, its routine errors, and the trails of its writes.
+/// Returns the run with the causes of its failure, its routine errors, the trails of its writes, and the
+/// functions behind a stuck node.
 pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
     // If runs differ, a second one says nothing about the first.
     let is_repeatable = tested.can_run_again() && tested.run.timing.unrepeatable().is_none();
@@ -25,6 +29,7 @@ pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
         causes: or_default(causes(&tested, nodes), &mut error),
         routine_errors: or_default(routine_errors(&tested, nodes), &mut error),
         trails: or_default(trails(&tested, nodes), &mut error),
+        stall: or_default(stall(&tested, nodes), &mut error).unwrap_or_default(),
     };
     tested.amended(|_, remarks| {
         remarks.experiments = experiments;

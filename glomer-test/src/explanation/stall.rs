@@ -1,0 +1,76 @@
+//! What a replay shows of a stuck node: the functions behind the messages of its reason, and what its last restart
+//! changed.
+
+use std::collections::BTreeMap;
+
+use glomer_checkers_core::internal::shortened;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::sightings::Seen;
+use glomer_runtime::internal::SourceFunction;
+use serde::{Deserialize, Serialize};
+
+use super::states::changes;
+
+/// Maximum number of changed fields, and of the characters of a field's path or value.
+const MAX_CHANGES: usize = 12;
+const MAX_CHARS: usize = 40;
+
+/// The findings of that replay, as `run.json` stores them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Stall {
+    /// The function that handled a message, by the number of the message.
+    pub(super) handlers: BTreeMap<u64, SourceFunction>,
+    pub(super) restart: Option<RestartChanges>,
+}
+
+/// The fields that a node had otherwise after a restart than before its crash.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RestartChanges {
+    pub(super) node: String,
+    pub(super) time: i64,
+    pub(super) function: Option<SourceFunction>,
+    /// The path of each field, with its old and its new value.
+    pub(super) fields: Vec<(String, [String; 2])>,
+    /// The number of further fields.
+    pub(super) left_out: usize,
+}
+
+impl Stall {
+    /// Reads a replay, for the stuck node with this index and the messages with these numbers.
+    pub(crate) fn new(replay: &Run, node: usize, messages: &[u64]) -> Stall {
+        let sightings = &replay.journal.sightings;
+        let mut handlers = BTreeMap::new();
+        for sighting in &sightings.all {
+            if let Seen::Step(step) = &sighting.seen
+                && let Some((id, function)) = step.message.zip(step.function.as_ref())
+                && messages.contains(&id)
+            {
+                handlers.entry(id).or_insert_with(|| function.clone());
+            }
+        }
+
+        let restart = sightings.restarts.get(&node).map(|restart| {
+            let changes = changes(&restart.states);
+            let short = |text: &str| shortened(text, MAX_CHARS);
+            let fields = changes.iter().take(MAX_CHANGES);
+            let fields =
+                fields.map(|(path, values)| (short(path), [0, 1].map(|side| short(&values[side]))));
+            RestartChanges {
+                node: replay.schedule.nodes[node].clone(),
+                time: restart.time,
+                function: restart.function.clone(),
+                fields: fields.collect(),
+                left_out: changes.len().saturating_sub(MAX_CHANGES),
+            }
+        });
+        Stall {
+            handlers,
+            restart: restart.filter(|restart| !restart.fields.is_empty()),
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Stall::default()
+    }
+}

@@ -1,0 +1,108 @@
+//! A stuck node gets its cause, with the source location of the handler.
+
+use std::collections::BTreeSet;
+
+use glomer_runtime::prelude::*;
+use glomer_runtime::sim::{Latency, ms};
+use glomer_workbench::{Test, workloads};
+use serde_json::{Value, json};
+
+use super::{Failure, replay};
+
+/// Serves once n0 has admitted it. n0 admits each peer only once.
+#[derive(Debug, Default)]
+struct Member {
+    is_admitted: bool,
+    admitted: BTreeSet<String>,
+    reads_store: bool,
+}
+
+#[handler("init")]
+fn init(node: &mut Member, cx: &Context) {
+    node.is_admitted = cx.node_id() == "n0";
+}
+
+#[every("500ms")]
+fn tick(node: &Member, cx: &Context) {
+    cx.peers().for_each(|peer| cx.send(peer, Heartbeat {}));
+    if !node.is_admitted {
+        cx.send("n0", Join {});
+    }
+}
+
+#[handler("heartbeat")]
+fn heartbeat(_: &Member) {}
+
+#[handler("join")]
+fn join(node: &mut Member, cx: &Context) {
+    if node.admitted.insert(cx.sender().to_owned()) {
+        cx.send(cx.sender(), Admit {});
+    }
+}
+
+#[handler("admit")]
+fn admit(node: &mut Member) {
+    node.is_admitted = true;
+}
+
+#[handler("generate", reply = "id")]
+async fn generate(node: &Shared<Member>, cx: &Context) -> Result<String, Error> {
+    if node.read(|node| node.reads_store) {
+        return cx.seq_kv().read("next").await;
+    }
+    if !node.read(|node| node.is_admitted) {
+        return Err(Error::temporarily_unavailable("not admitted"));
+    }
+    Ok(format!("{} {:?}", cx.sender(), cx.msg_id()))
+}
+
+fn test(faults: Value) -> Test {
+    let generate = json!([{"thread": 0, "at": 1.0, "f": "generate", "value": "nil"}]);
+    let test = replay(
+        Test::new(workloads::UniqueIds),
+        "unique-ids",
+        generate,
+        faults,
+    );
+    test.require_progress().latency(Latency::constant(ms(10)))
+}
+
+/// Names the handler of a message type, as a reason does.
+fn handler(kind: &str) -> String {
+    let attribute = format!("#[handler(\"{kind}\"");
+    let mut lines = include_str!("stalls.rs").lines();
+    let line = 1 + lines.position(|line| line.starts_with(&attribute)).unwrap();
+    format!("`{kind}` at tests/processes/causes/stalls.rs:{line}")
+}
+
+#[test]
+fn a_stuck_node_shows_what_it_kept_sending_and_what_its_restart_changed() {
+    let kill = json!([{"fault": "kill", "value": ":one", "begin": 2, "end": 2.1, "effects": [{"kill": "n2"}]}]);
+    let failure = Failure::new(test(kill).run::<Member>());
+    let said = [
+        "n2 is stuck.",
+        "n2 kept sending `join` to n0",
+        &handler("join"),
+        "n2 last restarted at 2.1",
+        &handler("init"),
+        "changed `is_admitted` (true → false).",
+    ];
+    failure.assert_shows(&["n2 → n0 #", " join"], &said);
+    // Nodes that serve send these in vain, too.
+    assert!(!failure.0.contains("sending `heartbeat`"), "{}", failure.0);
+}
+
+#[test]
+fn a_node_that_passes_on_an_error_is_not_called_stuck() {
+    let failure = Failure::new(test(json!([])).run_with(|_| Member {
+        reads_store: true,
+        ..Member::default()
+    }));
+    let said = [
+        "n0, n1 and n2 keep answering `generate` with error 20.",
+        r#"seq-kv answered its `read` of key "next" with error 20"#,
+        &handler("generate"),
+    ];
+    failure.assert_shows(&[], &said);
+    assert!(!failure.0.contains("kept sending"), "{}", failure.0);
+}
