@@ -96,6 +96,8 @@ pub struct Reason {
     operations: Vec<usize>,
     messages: Vec<u64>,
     nodes: Vec<String>,
+    /// The keys that the evidence rests on, if its operations may use others, too.
+    keys: Vec<Edn>,
     /// The first value that a node lacks, and the index of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
@@ -162,6 +164,7 @@ impl Reason {
             operations: Vec::new(),
             messages: Vec::new(),
             nodes: Vec::new(),
+            keys: Vec::new(),
             missing: None,
             is_accepted_by_maelstrom: false,
             is_whole: false,
@@ -265,6 +268,12 @@ impl Reason {
     #[must_use]
     pub fn citing(mut self, operations: impl IntoIterator<Item = usize>) -> Reason {
         self.operations.extend(operations);
+        self
+    }
+
+    /// Adds keys that the evidence rests on.
+    pub(crate) fn resting_on<'k>(mut self, keys: impl IntoIterator<Item = &'k Edn>) -> Reason {
+        self.keys.extend(keys.into_iter().cloned());
         self
     }
 

@@ -58,6 +58,13 @@ impl Mirror {
 #[handler("init")]
 fn init(node: &mut Mirror, cx: &Context) -> Result<(), Error> {
     node.log = cx.disk().load("log")?.unwrap_or_default();
+    if node.has("expires") {
+        let starts = cx.disk().load::<u32>("starts")?.unwrap_or_default() + 1;
+        cx.disk().put("starts", &starts);
+        if starts == 15 {
+            node.log.clear();
+        }
+    }
     Ok(())
 }
 
@@ -115,6 +122,9 @@ async fn write(node: &Shared<Mirror>, cx: &Context, key: u64, value: u64) -> Res
 #[handler("cas")]
 fn cas(node: &mut Mirror, cx: &Context, key: u64, from: u64, to: u64) -> Result<(), Error> {
     node.check_lock(key)?;
+    if node.has("logs-cas") {
+        node.cache.push(from);
+    }
     if node.values(key).pop() != Some(from) {
         return Err(Error::precondition_failed("another value"));
     }
@@ -143,6 +153,7 @@ fn txn(node: &mut Mirror, cx: &Context, txn: Vec<(String, u64, Option<u64>)>) ->
             node.put(cx, key, value);
             json!([f, key, value])
         }
+        None if node.has("reads-nothing") => json!([f, key, []]),
         None => json!([f, key, node.values(key)]),
     });
     results.collect()

@@ -101,6 +101,9 @@ pub trait ReasonExt {
     /// messages that it returns.
     fn with_messages(self, describe: impl Fn(&Carried) -> (Option<Sentence>, Vec<u64>)) -> Reason;
 
+    /// Returns whether the evidence may rest on this key of the cited operations.
+    fn concerns(&self, key: &Edn) -> bool;
+
     /// Cites further messages.
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>);
 
@@ -249,6 +252,10 @@ impl ReasonExt for Reason {
             }
         }
         self
+    }
+
+    fn concerns(&self, key: &Edn) -> bool {
+        self.keys.is_empty() || self.keys.contains(key)
     }
 
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {

@@ -140,7 +140,10 @@ impl Engine {
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
-        if let Some(follow) = &self.plan.setting.experiment.follow {
+        if let Some(follow) = &self.plan.setting.experiment.follow
+            && let operation = self.journal.operation_of(self.next_message_id())
+            && operation.is_none_or(|index| !follow.unmarked.contains(&index))
+        {
             self.plan.workload.mark(&mut body, &follow.markers);
         }
         let body = body.to_string();

@@ -312,7 +312,11 @@ impl Engine {
             .as_deref()
             .map(|schedule| Script::decode(schedule).expect(CHECKED));
         let script = Script::start(&plan, followed.as_ref());
-        for change in &script.message_changes {
+        for change in script
+            .message_changes
+            .iter()
+            .chain(&plan.setting.experiment.change)
+        {
             network.change(change.clone());
         }
         let service_seed = seeds.next_u64();

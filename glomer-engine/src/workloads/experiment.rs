@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use glomer_runtime::sim::MessageChange;
+
 use super::Markers;
 
 /// The changes to a run in virtual time. The default changes nothing.
@@ -9,6 +11,8 @@ use super::Markers;
 pub struct Experiment {
     /// The messages that arrive once and without delay, as do their replies.
     pub prompt: Vec<MessageOnLink>,
+    /// A change to a message that the run's schedule does not record.
+    pub change: Option<MessageChange>,
     /// Whether killed nodes lose only their messages, and keep their memory.
     pub keeps_memory: bool,
     /// The values that the run follows through the nodes.
@@ -20,6 +24,8 @@ pub struct Experiment {
 pub struct Follow {
     /// The markers of all values.
     pub markers: Markers,
+    /// The indices of the operations whose requests get no marker.
+    pub unmarked: Vec<usize>,
     /// The markers to look for.
     pub wanted: Vec<u64>,
     /// The time in which nodes look for them. Nodes with large states skip turns.

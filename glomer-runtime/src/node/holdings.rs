@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::message::is_client;
+
 /// Maximum number of names in the path of a field.
 const MAX_DEPTH: usize = 4;
 /// Maximum number of fields with a marker. The rest of the state counts as truncated.
@@ -15,8 +17,8 @@ const MAX_NAME_BYTES: usize = 64;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Holdings {
-    /// The number of copies in each field, by a path such as `raft.log`. The path ends at the first
-    /// collection, and is empty for a state without named fields.
+    /// The number of copies in each field, by a path such as `raft.log` or `outbox["n2"]`. The path ends at
+    /// the first collection whose keys are no names, and is empty for a state without named fields.
     pub fields: BTreeMap<String, usize>,
     /// The number of copies that the node has written to its disk.
     pub disk: usize,
@@ -80,6 +82,8 @@ enum Bracket<'a> {
     Collection,
     /// A struct or a JSON object, with the key of its current field.
     Struct(Option<&'a str>),
+    /// A map or a set, with the key of its current entry.
+    Map(Option<&'a str>),
 }
 
 impl Cursor<'_> {
@@ -97,12 +101,14 @@ impl Cursor<'_> {
                 b')' | b']' | b'}' => drop(self.open.pop()),
                 b',' => {
                     self.item_start = self.offset + 1;
-                    if let Some(Bracket::Struct(key)) = self.open.last_mut() {
+                    if let Some(Bracket::Struct(key) | Bracket::Map(key)) = self.open.last_mut() {
                         *key = None;
                     }
                 }
                 b':' => {
-                    if let Some(Bracket::Struct(key @ None)) = self.open.last_mut() {
+                    if let Some(Bracket::Struct(key @ None) | Bracket::Map(key @ None)) =
+                        self.open.last_mut()
+                    {
                         *key = Some(&self.text[self.item_start..self.offset]);
                     }
                 }
@@ -121,6 +127,7 @@ impl Cursor<'_> {
         match byte {
             b'(' => Bracket::Tuple,
             b'{' if has_name || is_json => Bracket::Struct(None),
+            b'{' => Bracket::Map(None),
             _ => Bracket::Collection,
         }
     }
@@ -130,11 +137,18 @@ impl Cursor<'_> {
             .open
             .iter()
             .filter(|bracket| !matches!(bracket, Bracket::Tuple));
-        let names = brackets.map_while(|bracket| match bracket {
-            Bracket::Struct(Some(key)) => field_name(key),
+        let steps = brackets.map_while(|bracket| match bracket {
+            Bracket::Struct(Some(key)) => Some(format!(".{}", field_name(key)?)),
+            // An entry for a peer matters. Clients come and go.
+            Bracket::Map(Some(key)) if key.ends_with('"') => Some(format!(
+                "[{:?}]",
+                field_name(key).filter(|name| !is_client(name))?
+            )),
             _ => None,
         });
-        Vec::from_iter(names.take(MAX_DEPTH)).join(".")
+        String::from_iter(steps.take(MAX_DEPTH))
+            .trim_start_matches('.')
+            .to_owned()
     }
 }
 
@@ -157,9 +171,12 @@ mod tests {
     }
 
     #[test]
-    fn a_path_leads_through_structs_to_the_first_collection() {
-        let state = r#"S { name: "a: {\", é", raft: Some(R { log: [E { op: 77 }, 77] }), map: {"n1": 77} }"#;
-        assert_eq!(fields(state), r#"{"map": 1, "raft.log": 2}"#);
+    fn a_path_leads_through_structs_and_maps_of_names() {
+        let state = r#"S { name: "a: {\", é", raft: Some(R { log: [E { op: 77 }, 77] }), map: {"n1": 77, "c1": 77, 5: 77} }"#;
+        assert_eq!(
+            fields(state),
+            r#"{"map": 2, "map[\"n1\"]": 1, "raft.log": 2}"#
+        );
         assert_eq!(fields("Set({1, 77})"), r#"{"": 1}"#);
         let json = r#"{"kv": {"0": 77, "77": 1}, "raft": {"log": [{"op": "w 77"}]}}"#;
         assert_eq!(fields(json), r#"{"kv": 2, "raft.log": 1}"#);

@@ -83,11 +83,15 @@ impl Diagram<'_> {
         }
         for trail in &self.tested.results.why.trails {
             let mut previous = (i64::MIN, 0);
-            for change in trail.rows.iter().filter(|row| row.event.is_change()) {
-                let text = change.words(&trail.value);
-                let mut row = row(change.turn.time, &change.turn.node, CHANGE, text);
+            let changes = trail.rows.iter().filter(|row| row.event.is_change());
+            let mut turns =
+                Vec::from_iter(changes.flat_map(|row| row.turns().map(move |turn| (row, turn))));
+            turns.sort_by_key(|(_, turn)| turn.time);
+            for (change, turn) in turns {
+                let text = change.words([turn].into_iter(), &trail.value);
+                let mut row = row(turn.time, &turn.node, CHANGE, text);
                 // A turn may handle several messages. The changes still keep their order.
-                let order = self.order_of_cause(change, shown).unwrap_or(row.order);
+                let order = self.order_of_cause(turn, shown).unwrap_or(row.order);
                 previous = previous.max((row.time, order));
                 row.order = previous.1;
                 rows.push(row);
@@ -97,11 +101,12 @@ impl Diagram<'_> {
     }
 
     /// Returns the order of the row that delivers the message of a change.
-    fn order_of_cause(&self, change: &trail::Row, shown: &BTreeSet<usize>) -> Option<usize> {
+    fn order_of_cause(&self, turn: &trail::Turn, shown: &BTreeSet<usize>) -> Option<usize> {
         let mut messages = shown.iter().map(|index| &self.traffic.messages[*index]);
-        let message = messages.find(|message| Some(message.sent.id) == change.message())?;
+        let id = turn.message.as_ref()?.id;
+        let message = messages.find(|message| message.sent.id == id)?;
         let mut ends = message.ends.iter();
-        let end = ends.find(|end| end.kind == EventKind::Recv && end.time == change.turn.time)?;
+        let end = ends.find(|end| end.kind == EventKind::Recv && end.time == turn.time)?;
         Some(end.order + 2)
     }
 

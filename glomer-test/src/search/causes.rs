@@ -1,7 +1,9 @@
 //! Finds out which [suspects](crate::explanation::suspects) caused a failure: it repeats the run without each.
 
 use std::io;
+use std::time::Duration;
 
+use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
 
@@ -21,17 +23,45 @@ pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
         let mut experiment = Experiment::default();
         for suspect in of_kind {
+            let without_earlier = experiment.clone();
             match suspect.cause() {
                 Cause::Message(id) => experiment.prompt.extend(on_link(&tested.run, id)),
                 Cause::LostMemory => experiment.keeps_memory = true,
             }
-            if !nodes.is_interrupted() && passes(tested, experiment.clone(), nodes)? {
+            if !nodes.is_interrupted()
+                && passes(tested, experiment.clone(), nodes)?
+                && order_matters(suspect, tested, without_earlier, nodes)?
+            {
                 causes.push(suspect.cause());
                 break;
             }
         }
     }
     Ok(causes)
+}
+
+/// A run that passes with a prompt message shows only that its delay matters. If the message was overtaken, the run
+/// must also pass when it stays late, and the newer one waits for it.
+fn order_matters(
+    suspect: &Suspect<'_>,
+    tested: &Tested,
+    mut experiment: Experiment,
+    nodes: &dyn Nodes,
+) -> io::Result<bool> {
+    let Suspect::Overtaken { new, time, .. } = suspect else {
+        return Ok(true);
+    };
+    let Some(MessageOnLink { from, to, number }) = on_link(&tested.run, new.sent.id) else {
+        return Ok(false);
+    };
+    let delay = Duration::from_nanos(time.abs_diff(new.sent.time) + 1);
+    experiment.change = Some(MessageChange::new(
+        &from,
+        &to,
+        number,
+        ChangedFate::Delay(delay),
+    ));
+    passes(tested, experiment, nodes)
 }
 
 fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {

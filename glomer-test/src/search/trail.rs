@@ -2,7 +2,7 @@
 
 use std::io;
 
-use glomer_checkers_core::history::Op;
+use glomer_checkers_core::history::{Op, OpType};
 use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::NetEvent;
@@ -26,6 +26,10 @@ pub(super) fn trails(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Trail
     };
 
     let mut replayed = replay(tested, &follow, nodes)?;
+    // A failed request may have taken effect.
+    if replayed.is_none() && !std::mem::take(&mut follow.unmarked).is_empty() {
+        replayed = replay(tested, &follow, nodes)?;
+    }
     if let Some(first) = replayed.take_if(|run| !run.journal.sightings.gaps.is_empty()) {
         let sightings = &first.journal.sightings;
         let changes = sightings
@@ -52,8 +56,19 @@ fn to_follow(writes: &[CitedWrite<'_>]) -> Option<Follow> {
     let operations = writes
         .iter()
         .flat_map(|write| write.witnesses.iter().chain([&write.writer]));
+    // A `cas` that failed with the value fails without it, too, and then leaves no copies that pose as the write.
+    let lookalikes = writes.iter().flat_map(|write| &write.lookalikes);
+    let failed = lookalikes
+        .filter(|op| op.has_ended_as(OpType::Fail))
+        .map(|op| op.begun.index);
+    let unmarked = failed.filter(|index| {
+        writes
+            .iter()
+            .all(|write| write.writer.begun.index != *index)
+    });
     Some(Follow {
         markers,
+        unmarked: unmarked.collect(),
         wanted,
         during: start..=end,
         closely: operations.map(|op| op.begun.time..=op.end()).collect(),

@@ -26,6 +26,9 @@
     for (const sentence of document.querySelectorAll(".because")) {
       sentence.classList.toggle("current", [...sentence.querySelectorAll("a")].some(({ hash }) => anchors.includes(hash)));
     }
+    // In a narrow window, the pane does not scroll by itself, and the whole page would move.
+    const why = document.querySelector("#why");
+    if (why.scrollHeight > why.clientHeight) why.querySelector(".trail .current")?.scrollIntoView({ block: "nearest" });
   });
   player.addEventListener("follow", () => diagram?.redraw());
   player.addEventListener("rest", () => {

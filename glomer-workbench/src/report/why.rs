@@ -160,14 +160,14 @@ fn reason_view(
     }
 }
 
-/// Returns a trail. A row with a message leads to its delivery.
+/// Returns a trail. A row leads to its turn, if the diagram has that.
 fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
     html! {
         div.trail {
             p { b { (linked(&trail.heading(), None)) } }
             @for row in &trail.rows {
                 @let [time, event, cause, location] = row.cells();
-                @let moment = shown.diagram.step_of_turn(&row.turn).map(|step| format!("#moment-{step}"));
+                @let moment = shown.diagram.step_of_row(row).map(|(step, _)| format!("#moment-{step}"));
                 p.because {
                     (linked(&format!("{time}: {event}"), moment.as_deref()))
                     " " span.note { (printable(&cause)) " " (printable(&location)) }

@@ -1,4 +1,4 @@
-//! Each operation, message and node that *Why* names is in the diagram, and the page opens at one of them.
+//! Each operation, message and node that *Why* names is in the diagram, and the page opens at one of them, or in the trail.
 
 use std::collections::BTreeSet;
 
@@ -131,9 +131,15 @@ fn check_page(run: &Stored, tally: &mut Tally) {
     let opening = arrows.find(|arrow| {
         page.opening.is_some() && [Some(arrow.steps.0), arrow.steps.1].contains(&page.opening)
     });
+    let mut rows = run.summary["trails"][0]["rows"]
+        .as_array()
+        .into_iter()
+        .flatten();
+    let is_in_trail =
+        opening.is_some_and(|arrow| rows.any(|row| row["turn"]["message"]["id"] == arrow.id));
     let opening = opening.map(|arrow| &run.messages[&arrow.id]);
     let holds = match (page.opening, opening) {
-        (Some(step), _) if page.failure == Some(step) => true,
+        (Some(step), _) if page.failure == Some(step) || is_in_trail => true,
         _ if subjects.operations.is_empty() => return,
         (None, _) => page.conflict.iter().any(is_cited),
         (Some(_), Some(message)) => {

@@ -17,6 +17,8 @@ enum Bug {
     CountsCopies,
     /// A node does not store its total.
     StoresNothing,
+    /// A late total resets a node, in whichever order totals arrive.
+    ResetsWhenLate,
     /// Reads are too high, whatever the network and the disk do.
     ReadsTooMuch,
 }
@@ -55,6 +57,7 @@ fn add(counter: &mut Counter, cx: &Context, delta: u64) {
 fn added(counter: &mut Counter, cx: &Context, delta: u64, total: u64) {
     let total = match counter.bug {
         Bug::TakesOldTotals => total,
+        Bug::ResetsWhenLate if cx.now() > ms(1_400) => 0,
         Bug::CountsCopies => counter.total + delta,
         _ => counter.total.max(total),
     };
@@ -101,6 +104,11 @@ fn an_overtaken_message_is_named_only_as_a_cause() {
     let late =
         json!({"fault": "message", "value": "\"delay:n0:n1:1:0.5\"", "begin": 0, "effects": []});
     assert_named_only_as_a_cause(Bug::TakesOldTotals, &late, "had overtaken it.");
+    let Failure(text) = failure(Bug::ResetsWhenLate, &late);
+    assert!(
+        text.contains("too low") && !text.contains("had overtaken"),
+        "{text}"
+    );
 }
 
 #[test]

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_tests::mirror::Mirror;
 use glomer_tests::sandbox::Sandbox;
+use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::{Test, Tests, workloads};
 use serde_json::{Value, json};
 
@@ -232,6 +233,124 @@ fn a_cas_behaves_as_without_markers() {
     let trail = trail(&failure(test, "trims"));
     assert_eq!(trail["value"], "2");
     assert_eq!(rows(&trail)[3..], TRIMMED[3..]);
+}
+
+#[test]
+fn the_value_that_a_cas_expects_does_not_pose_as_the_write() {
+    // n1 never has the write. It logs the `cas`, and refuses it.
+    let operations = [op(0, 1.0, "write", "[0 3]"), op(1, 2.5, "cas", "[0 [3 4]]")];
+    let test = scheduled(
+        Test::new(workloads::LinKv::default()),
+        "lin-kv",
+        &operations,
+        &[],
+    );
+    let refused = trail(&failure(test, "ignores,logs-cas"));
+    let changes = Vec::from_iter(
+        rows(&refused)
+            .into_iter()
+            .filter(|row| row.contains("changed")),
+    );
+    assert_eq!(changes, ["n0 changed write"]);
+}
+
+#[test]
+fn the_copies_of_another_request_have_its_label() {
+    let operations = [
+        op(0, 0.5, "write", "[0 3]"),
+        op(3, 0.6, "write", "[0 3]"),
+        op(1, 4.0, "read", "[0 nil]"),
+    ];
+    let test = scheduled(
+        Test::new(workloads::LinKv::default()),
+        "lin-kv",
+        &operations,
+        &[],
+    );
+    let trail = trail(&failure(test, "ignores"));
+    let labelled = trail["rows"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|row| !row["lookalike"].is_null());
+    let labelled =
+        Vec::from_iter(labelled.map(|row| [&row["lookalike"], &row["turn"]["message"]["kind"]]));
+    assert_eq!(json!(labelled), json!([[1, "write"]]), "{trail}");
+}
+
+#[test]
+fn a_trail_follows_the_key_of_the_anomaly() {
+    let txn = [op(
+        0,
+        1.0,
+        "txn",
+        "[[:append 9 1] [:r 9 nil] [:append 8 1]]",
+    )];
+    let test = Test::new(workloads::TxnListAppend::default());
+    let trail = trail(&failure(
+        scheduled(test, "txn-list-append", &txn, &[]),
+        "reads-nothing",
+    ));
+    assert_eq!(trail["key"], "9");
+}
+
+#[test]
+fn a_row_is_not_merged_across_another_message_of_its_node() {
+    // n2 answers a read of another key after n1 has got the write, and before it gets the write itself.
+    let operations = [
+        op(0, 1.0, "write", "[0 1]"),
+        op(2, 1.03, "read", "[1 nil]"),
+        op(1, 4.0, "read", "[0 nil]"),
+    ];
+    let late =
+        json!({"fault": "message", "value": "\"delay:n0:n2:1:0.05\"", "begin": 0, "effects": []});
+    let merged = |operations: &[Value]| {
+        let test = Test::new(workloads::LinKv::default());
+        let trail = trail(&failure(
+            scheduled(test, "lin-kv", operations, std::slice::from_ref(&late)),
+            "trims",
+        ));
+        rows(&trail).contains(&TRIMMED[1].to_owned())
+    };
+    assert!(!merged(&operations));
+    assert!(merged(&[operations[0].clone(), operations[2].clone()]));
+}
+
+#[test]
+fn a_long_trail_keeps_the_rows_after_the_last_good_read() {
+    let times = (1..=11).chain(14..=16).map(|n| 0.3 * f64::from(n));
+    let schedule = json!({
+        "workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1, "time-limit": 5,
+        "operations": [op(0, 0.1, "add", "7"), op(0, 3.9, "read", "nil")],
+        "faults": Vec::from_iter(times.map(|at| kill("n0", at))),
+    });
+    let test = Test::new(workloads::GSet::default())
+        .probes(false)
+        .recovery_time(secs(1))
+        .shrink(secs(0));
+    let test = test.schedule(Schedule::from_json(&schedule.to_string()).unwrap());
+    let trail = trail(&failure(test, "caches,expires"));
+    let rows = trail["rows"].as_array().unwrap().iter();
+    let late = rows.filter(|row| {
+        row["turn"]["time"].as_f64() > Some(4e9) && row["event"]["type"] == "restarted"
+    });
+    assert!(trail["left_out"].as_u64() > Some(0), "{trail}");
+    assert_eq!(late.count(), 3, "{trail}");
+}
+
+#[test]
+fn the_page_opens_at_the_row_that_lost_the_value() {
+    for (habits, faults, row) in [
+        ("trims", vec![], "n1 removed it"),
+        ("skips-disk", vec![kill("n1", 1.5)], "n1 restarted"),
+    ] {
+        let page = failure(write_and_read(&faults), habits).page();
+        let (before, _) = page.split_once(row).unwrap();
+        let (_, link) = before.rsplit_once("#moment-").unwrap();
+        let (step, _) = link.split_once('"').unwrap();
+        assert!(link.len() < 80, "{row} has no link");
+        assert!(page.contains(&format!("\"opening\":{step},")), "{row}");
+    }
 }
 
 #[test]

@@ -84,7 +84,7 @@ pub(super) fn reasons(
             } else {
                 cases.first()
             };
-            let reason = words.reason(kind, case?)?;
+            let reason = words.reason(kind, case?)?.resting_on(case?.get("key"));
             Some(reason.and_others(usize::try_from(count - 1).unwrap_or(0), "case"))
         }
     });

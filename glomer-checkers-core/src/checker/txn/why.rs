@@ -299,7 +299,7 @@ impl<'a> Names<'a> {
             Some(end) => phrase!("to {}", end.at),
             None => "on".into(),
         };
-        reason.says(phrase!(
+        reason.resting_on(keys.iter().copied()).says(phrase!(
             "{} is the transaction of {} from {} {} ({}{}): {}.",
             self.name(end, ends),
             (self.who)(done.process),
@@ -371,7 +371,7 @@ impl<'a> Names<'a> {
             ))
         });
         found
-            .fold(reason, Reason::says)
+            .fold(reason.resting_on([key]), Reason::says)
             .because("Neither list is a prefix of the other.", [])
     }
 }

@@ -56,6 +56,9 @@ pub struct Row {
     pub event: Event,
     /// The function that ran, if the node names its functions.
     pub function: Option<SourceFunction>,
+    /// Another operation with the same key and value, whose copy the row may show.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lookalike: Option<usize>,
 }
 
 /// A turn of a node or a service.
@@ -125,6 +128,18 @@ pub enum Reply {
     Other,
 }
 
+impl Trail {
+    /// Returns the row in which a node first lost its last copy of the value, or else those in its memory or on its disk.
+    pub fn loss(&self) -> Option<&Row> {
+        let losses = self.rows.iter().filter(|row| row.event.is_loss());
+        losses.min_by_key(|row| {
+            row.event
+                .holdings()
+                .is_some_and(|(_, after)| !after.is_empty())
+        })
+    }
+}
+
 impl Row {
     /// Returns the turns of all its nodes.
     pub fn turns(&self) -> impl Iterator<Item = &Turn> {
@@ -138,17 +153,43 @@ impl Row {
 }
 
 impl Event {
+    /// Returns the holdings of the node before and after a step or a restart.
+    fn holdings(&self) -> Option<(&Holdings, &Holdings)> {
+        let (Event::Changed { before, after, .. } | Event::Restarted { before, after }) = self
+        else {
+            return None;
+        };
+        Some((before, after))
+    }
+
     /// Returns whether the holdings of a node changed.
     pub(crate) fn is_change(&self) -> bool {
-        matches!(self, Event::Changed { before, after, .. } | Event::Restarted { before, after } if before != after)
+        self.holdings()
+            .is_some_and(|(before, after)| before != after)
     }
 
     /// Returns whether the value vanished from a node's memory, or from its disk.
     pub(crate) fn is_loss(&self) -> bool {
-        let (Event::Changed { before, after, .. } | Event::Restarted { before, after }) = self
-        else {
-            return false;
-        };
-        !before.fields.is_empty() && after.fields.is_empty() || before.disk > 0 && after.disk == 0
+        self.holdings().is_some_and(|(before, after)| {
+            !before.fields.is_empty() && after.fields.is_empty()
+                || before.disk > 0 && after.disk == 0
+        })
+    }
+
+    /// Returns whether a field no longer holds the value.
+    fn is_removal(&self) -> bool {
+        self.holdings().is_some_and(|(before, after)| {
+            before
+                .fields
+                .keys()
+                .any(|path| !after.fields.contains_key(path))
+        })
+    }
+
+    /// Returns whether the node holds more copies of the value.
+    fn is_gain(&self) -> bool {
+        let copies = |held: &Holdings| held.fields.values().sum::<usize>() + held.disk;
+        self.holdings()
+            .is_some_and(|(before, after)| copies(after) > copies(before))
     }
 }

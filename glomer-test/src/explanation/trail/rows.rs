@@ -26,7 +26,7 @@ pub(crate) fn trails(writes: &[CitedWrite<'_>], follow: &Follow, replay: &Run) -
         .iter()
         .enumerate()
         .map(|(index, write)| Reader::new(write, follow, index, replay).trail());
-    summary::summarize(trails.collect())
+    summary::summarize(trails.collect(), &replay.journal)
 }
 
 /// A row that lacks the type and the sender of its message.
@@ -50,6 +50,7 @@ struct Reader<'a> {
     write: &'a CitedWrite<'a>,
     replay: &'a Run,
     marker: String,
+    unmarked: &'a [usize],
     sightings: &'a [Sighting],
     /// For each node that showed a state, its periods in order. A node that is down keeps its last one.
     periods: HashMap<&'a str, Vec<Period>>,
@@ -59,11 +60,12 @@ struct Reader<'a> {
 
 impl<'a> Reader<'a> {
     /// Reads the changes of the marker with this index.
-    fn new(write: &'a CitedWrite<'a>, follow: &Follow, index: usize, replay: &'a Run) -> Self {
+    fn new(write: &'a CitedWrite<'a>, follow: &'a Follow, index: usize, replay: &'a Run) -> Self {
         let mut reader = Reader {
             write,
             replay,
             marker: follow.wanted[index].to_string(),
+            unmarked: &follow.unmarked,
             sightings: &replay.journal.sightings.all,
             periods: HashMap::new(),
             drafts: Vec::new(),
@@ -135,6 +137,7 @@ impl<'a> Reader<'a> {
             writer,
             witnesses,
             end,
+            ..
         } = self.write;
         self.add_messages();
         for operation in [writer].into_iter().chain(witnesses) {
@@ -357,7 +360,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Completes the drafts. A program that names no message was handling the only one of its turn.
-    fn into_rows(self) -> Vec<Row> {
+    fn into_rows(mut self) -> Vec<Row> {
         let ids: HashSet<u64> = self
             .drafts
             .iter()
@@ -365,12 +368,14 @@ impl<'a> Reader<'a> {
             .collect();
         let times: HashSet<i64> = self.drafts.iter().map(|draft| draft.time).collect();
         let mut messages: HashMap<u64, TurnMessage> = HashMap::new();
+        let mut carriers: HashSet<u64> = HashSet::new();
         let mut deliveries: HashMap<(i64, String), Vec<u64>> = HashMap::new();
         for event in self
             .events()
             .filter(|event| ids.contains(&event.id) || times.contains(&event.time))
         {
             let id = event.id;
+            carriers.extend(self.is_in(&event).then_some(id));
             messages.insert(
                 id,
                 TurnMessage {
@@ -387,7 +392,7 @@ impl<'a> Reader<'a> {
             }
         }
 
-        let rows = self.drafts.into_iter().map(
+        let rows = std::mem::take(&mut self.drafts).into_iter().map(
             |Draft {
                  time,
                  node,
@@ -406,7 +411,9 @@ impl<'a> Reader<'a> {
                     _ => message,
                 };
                 let message = id.and_then(|id| messages.get(&id)).cloned();
+                let carrier = id.filter(|id| carriers.contains(id));
                 Row {
+                    lookalike: carrier.and_then(|id| self.lookalike(id, time, &event)),
                     turn: Turn {
                         time,
                         node,
@@ -419,6 +426,23 @@ impl<'a> Reader<'a> {
             },
         );
         rows.collect()
+    }
+
+    /// Returns the other request that a message may have brought in place of the write: the request itself, or else
+    /// the last one that began between the write and this time.
+    fn lookalike(&self, message: u64, time: i64, event: &Event) -> Option<usize> {
+        if !event.is_gain() && !matches!(event, Event::Received { .. } | Event::Missed) {
+            return None;
+        }
+        let write = self.write.writer.begun;
+        if let Some(index) = self.replay.journal.operation_of(message) {
+            return (index != write.index).then_some(index);
+        }
+        let mut others = self.write.lookalikes.iter().map(|op| op.begun);
+        let last = others.rfind(|op| {
+            (write.time..=time).contains(&op.time) && !self.unmarked.contains(&op.index)
+        });
+        last.map(|op| op.index)
     }
 
     /// Returns a row at the position of its step, or without one after all sightings of its moment.

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use super::{Event, Row, Trail};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
+
+use super::{Event, Reply, Row, Trail};
 
 /// Maximum number of rows of the first trail, and of the second.
 const MAX_ROWS: [usize; 2] = [12, 8];
 /// Maximum time between the turns of one row, in ns. The row shows only the first time.
 const MAX_SPREAD: i64 = 100_000_000;
 
-pub(super) fn summarize(mut trails: Vec<Trail>) -> Vec<Trail> {
+pub(super) fn summarize(mut trails: Vec<Trail>, journal: &Journal) -> Vec<Trail> {
     trails.retain(|trail| !trail.rows.is_empty());
     if let [first, rival] = &trails[..]
         && !adds_to(rival, first)
@@ -17,7 +19,7 @@ pub(super) fn summarize(mut trails: Vec<Trail>) -> Vec<Trail> {
         trails.pop();
     }
     for (trail, max) in trails.iter_mut().zip(MAX_ROWS) {
-        merge(&mut trail.rows);
+        merge(&mut trail.rows, journal);
         trail.left_out = trail.rows.len().saturating_sub(max);
         keep_important(&mut trail.rows, max);
     }
@@ -37,7 +39,15 @@ fn adds_to(rival: &Trail, first: &Trail) -> bool {
     turns.any(|turn| turn.time >= start && !known.contains(&(turn.time, &turn.node)))
 }
 
-fn merge(rows: &mut Vec<Row>) {
+/// A row shows only its first time, so it takes no turn whose node sent or got another message since then.
+fn merge(rows: &mut Vec<Row>, journal: &Journal) {
+    let is_quiet = |next: &Row, since: i64| {
+        let mut between = journal
+            .since(since)
+            .take_while(|event| event.time < next.turn.time);
+        !between
+            .any(|event| happens_at(&event, &next.turn.node) && Some(event.id) != next.message())
+    };
     let kind = |row: &Row| {
         row.turn
             .message
@@ -45,15 +55,24 @@ fn merge(rows: &mut Vec<Row>) {
             .map(|message| message.kind.clone())
     };
     rows.dedup_by(|next, row| {
-        let is_equal = (&next.event, &next.function, kind(next))
-            == (&row.event, &row.function, kind(row))
+        let is_equal = (&next.event, &next.function, next.lookalike, kind(next))
+            == (&row.event, &row.function, row.lookalike, kind(row))
             && next.turn.time - row.turn.time <= MAX_SPREAD
-            && row.turns().all(|turn| turn.node != next.turn.node);
+            && row.turns().all(|turn| turn.node != next.turn.node)
+            && is_quiet(next, row.turn.time);
         if is_equal {
             row.others.push(next.turn.clone());
         }
         is_equal
     });
+}
+
+fn happens_at(event: &NetEvent, node: &str) -> bool {
+    match event.kind {
+        EventKind::Send => *event.src == *node,
+        EventKind::Recv => *event.dest == *node,
+        EventKind::Drop(_) => false,
+    }
 }
 
 /// The claim of a row to stay, the strongest first.
@@ -79,7 +98,13 @@ fn keep_important(rows: &mut Vec<Row>, max: usize) {
         .filter(|row| matches!(row.event, Event::Replied { .. }));
     let witnesses: BTreeSet<&str> = replies.map(|row| &*row.turn.node).collect();
     let mut seen = BTreeSet::new();
-    let mut ranked: Vec<(Rank, usize)> = Vec::new();
+    // A node is cleared until it last answered with the value, before the last reply without it.
+    let last_bad = rows
+        .iter()
+        .rposition(|row| matches!(row.event, Event::Replied { reply, .. } if reply != Reply::With));
+    let last_bad = last_bad.unwrap_or(0);
+    let mut cleared = BTreeSet::new();
+    let mut ranked: Vec<(bool, Rank, usize)> = Vec::new();
     // Of equal rows, the last one is the nearest to the wrong reply.
     for (index, row) in rows.iter().enumerate().rev() {
         let is_witness = row.turns().any(|turn| witnesses.contains(&*turn.node));
@@ -92,24 +117,35 @@ fn keep_important(rows: &mut Vec<Row>, max: usize) {
                 let fields = [before, after]
                     .map(|held| (BTreeSet::from_iter(held.fields.keys()), held.disk > 0));
                 let is_count = fields[0] == fields[1] && !before.is_empty();
-                let is_removal = !fields[0].0.is_subset(&fields[1].0);
                 if is_count || !seen.insert((&row.turn.node, fields)) {
                     Rank::Repetition
                 } else if row.event.is_loss() {
                     Rank::Loss
                 } else if is_witness {
                     Rank::WitnessChange
-                } else if is_removal {
+                } else if row.event.is_removal() {
                     Rank::Removal
                 } else {
                     Rank::Change
                 }
             }
         };
-        ranked.push((rank, index));
+        // A value that was lost from the disk may still be read from memory.
+        let is_cleared = rank > Rank::Loss && row.turns().all(|turn| cleared.contains(&turn.node));
+        ranked.push((is_cleared, rank, index));
+        if matches!(
+            row.event,
+            Event::Replied {
+                reply: Reply::With,
+                ..
+            }
+        ) && index < last_bad
+        {
+            cleared.extend(row.turns().map(|turn| &turn.node));
+        }
     }
 
     ranked.sort_unstable();
-    let kept: BTreeSet<usize> = ranked.iter().take(max).map(|(_, index)| *index).collect();
+    let kept: BTreeSet<usize> = ranked.iter().take(max).map(|(.., index)| *index).collect();
     *rows = kept.into_iter().map(|index| rows[index].clone()).collect();
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use glomer_checkers_core::internal::{counted, listed};
+use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::Holdings;
 
-use super::{Event, Reply, Row, Sight, Trail};
+use super::{Event, Reply, Row, Sight, Trail, Turn};
 use crate::explanation::seconds;
 use crate::explanation::wrap::columns;
 
@@ -95,17 +96,31 @@ impl Row {
             .map(|function| function.location.clone());
         let cells = [
             seconds(self.turn.time),
-            self.words("it"),
+            self.words(self.turns(), "it"),
             self.cause(),
             location.unwrap_or_default(),
         ];
         cells.map(|cell| cell.replace(char::is_control, " "))
     }
 
-    /// Says what its nodes did. `it` stands for the value.
-    pub(crate) fn words(&self, it: &str) -> String {
-        let nodes: Vec<String> = self.turns().map(|turn| turn.node.clone()).collect();
-        format!("{} {}", names(&nodes), self.event.words(it))
+    /// Says what these of its nodes did. `it` stands for the value.
+    pub(crate) fn words<'t>(&self, turns: impl Iterator<Item = &'t Turn>, it: &str) -> String {
+        let nodes: Vec<String> = turns.map(|turn| turn.node.clone()).collect();
+        let is_request = self
+            .turn
+            .message
+            .as_ref()
+            .is_some_and(|message| is_client(&message.src));
+        let maybe = if is_request { "" } else { "maybe " };
+        let label = self
+            .lookalike
+            .map(|index| format!(", {maybe}for operation {index}"));
+        format!(
+            "{} {}{}",
+            names(&nodes),
+            self.event.words(it),
+            label.unwrap_or_default()
+        )
     }
 
     /// Names the function and its message: `append from n1`, `write, on ack from n1`, or `tick`.
@@ -229,13 +244,19 @@ fn places_where(
             counts.entry(path).or_default()[side] = *count;
         }
     }
-    let fields = counts.into_iter().map(|(path, counts)| match path {
-        "" => ("its state".to_owned(), counts),
-        path => (format!("`{path}`"), counts),
+    let is_met = |[old, new]: [usize; 2]| old.max(new) > 0 && condition(old, new);
+    counts.retain(|_, counts| is_met(*counts));
+    let paths = Vec::from_iter(counts.into_keys());
+    // Several entries of one map share a name.
+    let map = |path: &str| path.split_once('[').map(|(map, _)| map.to_owned());
+    let fields = paths.chunk_by(|one, next| map(one).is_some() && map(one) == map(next));
+    let fields = fields.map(|paths| match paths {
+        [""] => "its state".to_owned(),
+        [path] => format!("`{path}`"),
+        _ => format!("`{}[…]`", map(paths[0]).unwrap_or_default()),
     });
-    let places = fields.chain([("disk".to_owned(), [before.disk, after.disk])]);
-    let places = places.filter(|(_, [old, new])| *old.max(new) > 0 && condition(*old, *new));
-    let places: Vec<String> = places.map(|(name, _)| name).collect();
+    let disk = is_met([before.disk, after.disk]).then(|| "disk".to_owned());
+    let places: Vec<String> = fields.chain(disk).collect();
     (!places.is_empty()).then(|| names(&places))
 }
 

@@ -23,7 +23,7 @@ impl Operation<'_> {
         self.ended.unwrap_or(self.begun).time
     }
 
-    pub(super) fn has_ended_as(&self, kind: OpType) -> bool {
+    pub(crate) fn has_ended_as(&self, kind: OpType) -> bool {
         self.ended.is_some_and(|entry| entry.kind == kind)
     }
 
@@ -31,6 +31,14 @@ impl Operation<'_> {
         self.accesses
             .iter()
             .filter(move |access| access.key == *key)
+    }
+
+    /// Returns whether its request has this value for a key: to write it, or as the value that a `cas` expects.
+    fn sends(&self, key: &Edn, value: &Edn) -> bool {
+        self.accesses_to(key).any(|access| {
+            let mut values = access.written.iter().chain(access.read.iter().flatten());
+            access.written.is_some() && values.any(|sent| sent == value)
+        })
     }
 
     /// Returns how often the operation found a value, or `None` if it did not read the key.
@@ -56,6 +64,8 @@ pub(crate) struct CitedWrite<'a> {
     pub(crate) writer: Operation<'a>,
     /// The other cited operations on the key that ended after the write had begun.
     pub(crate) witnesses: Vec<Operation<'a>>,
+    /// The other operations whose requests have the same key and value, oldest first.
+    pub(crate) lookalikes: Vec<Operation<'a>>,
     /// The time at which the trail ends.
     pub(crate) end: i64,
 }
@@ -124,12 +134,18 @@ pub(crate) fn cited_writes<'a>(
         } else {
             end
         },
+        lookalikes: (all.iter())
+            .filter(|op| {
+                op.begun.index != write.writer.begun.index && op.sends(write.key, write.value)
+            })
+            .cloned()
+            .collect(),
         witnesses: write.witnesses.into_iter().cloned().collect(),
     });
     chosen.collect()
 }
 
-/// Returns the keys and values of the cited operations, or only the value that the reason calls missing.
+/// Returns the values of the cited operations on the reason's keys, or only the value that it calls missing.
 fn mentioned<'o>(reason: &'o Reason, cited: &[&'o Operation<'_>]) -> Vec<(&'o Edn, &'o Edn)> {
     let mut values = Vec::new();
     for KeyAccess { key, written, read } in cited.iter().flat_map(|op| &op.accesses) {
@@ -144,7 +160,7 @@ fn mentioned<'o>(reason: &'o Reason, cited: &[&'o Operation<'_>]) -> Vec<(&'o Ed
         }
     }
     let mut seen = HashSet::new();
-    values.retain(|pair| seen.insert(*pair));
+    values.retain(|pair| reason.concerns(pair.0) && seen.insert(*pair));
     values
 }
 

@@ -25,6 +25,7 @@ pub(super) fn stall(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Sta
     let named = events.filter(|event| messages.contains(&event.id));
     let follow = Follow {
         markers: Markers::default(),
+        unmarked: Vec::new(),
         wanted: vec![WHOLE_STATE],
         during: 0..=i64::MAX,
         closely: named.map(|event| event.time..=event.time).collect(),

@@ -22,7 +22,7 @@ use glomer_engine::internal::engine::journal::{Journal, NetEvent};
 use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_test::internal::explanation::journal_body::JournalBody;
-use glomer_test::internal::explanation::trail::Turn;
+use glomer_test::internal::explanation::trail::{Event, Row};
 use glomer_test::internal::stored::page_input::FailedTurn;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;
@@ -72,6 +72,9 @@ pub(super) struct Diagram {
     pub(super) marks: Vec<(usize, i64)>,
     /// The steps at which the marked messages ended, by their numbers and the times of the ends.
     marked_ends: HashMap<(u64, i64), usize>,
+    /// The steps of the timers and of the crashes, by their nodes and times.
+    timers: BTreeMap<(String, i64), usize>,
+    crashes: BTreeMap<(String, i64), usize>,
     /// The first steps of the faults during which an event took place.
     pub(super) faults: Vec<Option<usize>>,
 }
@@ -264,7 +267,14 @@ pub(super) fn diagram(
     };
     head.add_node_events(&survey.of_nodes, failed);
     let last_timer = journal.timers().get(Journal::MOST_TIMERS - 1);
+    let at = |node: usize, time: i64| (head.names[node].to_owned(), time);
     Ok(Diagram {
+        timers: (head.timers.iter())
+            .map(|&(step, node, time, _)| (at(node, time), step))
+            .collect(),
+        crashes: (head.crashes.iter())
+            .map(|&(step, node, time, _)| (at(node, time), step))
+            .collect(),
         head: json(&head),
         first,
         events: total - (journal.count() - kept),
@@ -309,14 +319,20 @@ impl Diagram {
         }
     }
 
-    /// Returns the step of the message that caused a turn. A paused node handles it after its delivery.
-    pub(super) fn step_of_turn(&self, turn: &Turn) -> Option<usize> {
-        let id = turn.message.as_ref()?.id;
-        let step = self
-            .marked_ends
-            .get(&(id, turn.time))
-            .or(self.marked.get(&id));
-        step.copied()
+    /// Returns the step that caused a row of a trail, with its time: a message, a timer, or the crash before a
+    /// restart. A paused node handles a message after its delivery.
+    pub(super) fn step_of_row(&self, row: &Row) -> Option<(usize, i64)> {
+        let at = |time: i64| (row.turn.node.clone(), time);
+        let time = row.turn.time;
+        let step = match (row.message(), &row.event) {
+            (Some(id), _) => self.marked_ends.get(&(id, time)).or(self.marked.get(&id)),
+            (None, Event::Restarted { .. }) => {
+                let ((_, time), step) = self.crashes.range(at(i64::MIN)..=at(time)).next_back()?;
+                return Some((*step, *time));
+            }
+            (None, _) => self.timers.get(&at(time)),
+        };
+        Some((*step?, time))
     }
 
     /// Returns the HTML, which the scripts fill.

@@ -44,7 +44,10 @@ impl<'a> Opening<'a> {
             .why
             .race
             .and_then(|subject| diagram.step_of(subject));
+        let trail = run.results.why.trails.first();
+        let loss = trail.and_then(|trail| diagram.step_of_row(trail.loss()?));
         match reason.operations() {
+            _ if loss.is_some() => at(loss),
             _ if race.is_some() => at(race),
             _ if on_value.is_some() => at(on_value),
             [] => at(lines.iter().find_map(event_of).or(last)),
