@@ -69,7 +69,8 @@ fn assert_has(text: &str, parts: &[&str]) {
     }
 }
 
-/// Checks that the diagram has each subject that the results name. Returns the text of the failure.
+/// Checks that the diagram has each subject that the results name. Returns the text of the failure. Above a
+/// trail, the terminal draws less, so the diagram of `glomer explain` then follows.
 #[track_caller]
 fn with_subjects(tests: Tests) -> String {
     let smallest = tests
@@ -78,9 +79,13 @@ fn with_subjects(tests: Tests) -> String {
     let results = &smallest.outcome.results.map;
     let why: Edn = results.get("why").unwrap().as_seq().unwrap()[0].clone();
     let subjects = |key: &str| why.get(key).unwrap().as_seq().unwrap();
-    let text = failure(tests);
-    let (_, diagram) = text.split_once("     seconds ").expect(&text);
-    let (diagram, _) = diagram.split_once("\nWhy: ").expect(&text);
+    let has_trail = !smallest.outcome.results.why.trails.is_empty();
+    let explained = has_trail.then(|| {
+        glomer_test::internal::diagram::Diagram::of(&smallest.outcome, 100).in_lines(40, "")
+    });
+    let text = failure(tests) + "\n" + &explained.unwrap_or_default();
+    let (_, diagram) = text.rsplit_once("     seconds ").expect(&text);
+    let diagram = diagram.split("\nWhy: ").next().unwrap();
     for index in subjects("operations") {
         assert_has(diagram, &[&format!(" operation {index}: ")]);
     }

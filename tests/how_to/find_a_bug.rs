@@ -13,6 +13,11 @@ fn side(diff: &str, omitted: char) -> String {
     lines.map(|line| format!("{}\n", &line[1..])).collect()
 }
 
+/// Returns a text without its alignment and its idle lanes.
+fn words(text: &str) -> String {
+    Vec::from_iter(text.replace('│', " ").split_whitespace()).join(" ")
+}
+
 #[test]
 fn the_search_and_the_regression_test_fail_as_shown_until_the_fix() {
     let page = fs::read_to_string(format!("{CLONE}/{PAGE}")).unwrap();
@@ -43,7 +48,7 @@ fn the_search_and_the_regression_test_fail_as_shown_until_the_fix() {
             ("text", shown) => {
                 for part in shown.split('…') {
                     assert!(
-                        printed.contains(part.trim()),
+                        words(&printed).contains(&words(part)),
                         "{part}\nis not in\n{printed}"
                     );
                 }

@@ -178,3 +178,24 @@ fn a_process_that_exits_has_its_last_line_and_its_last_message_in_why() {
       The last message that nN got was the `echo` #N from cN, of N bytes, at N.N s.
     ");
 }
+
+#[test]
+fn a_crash_is_not_mixed_up_with_a_restart_of_a_client_or_with_a_target() {
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(&echo_node(
+        "",
+        "if count > 0: sys.exit(1)",
+    )));
+    let node = "--bin node.py --clock virtual --seed 1 --no-shrink";
+
+    let (_, text) = glomer(&sandbox, &format!("test -w kafka --node-count 1 {node}"));
+    assert!(
+        text.contains("operation 0 at n0: its client restarts"),
+        "{text}"
+    );
+    let (_, text) = glomer(&sandbox, &format!("challenge 6b {node}"));
+    assert!(
+        text.contains("ended by itself") && !text.contains("missed"),
+        "{text}"
+    );
+}

@@ -47,10 +47,8 @@ fn stable(text: &str) -> String {
         _ if word.starts_with('/') => format!("/…/{}", word.rsplit('/').next().unwrap()),
         _ => word.to_owned(),
     };
-    // The speed of a search and the rows of a path depend on the machine.
-    let lines = lines
-        .iter()
-        .filter(|line| !line.ends_with(" per s)") && !line.starts_with("Why, in short: "));
+    // The speed of a search depends on the machine.
+    let lines = lines.iter().filter(|line| !line.ends_with(" per s)"));
     let lines = lines.map(|line| line.trim_end_matches(" -- --include-ignored"));
     let lines = lines.map(|line| line.trim_end_matches(" (found by an earlier run of this test)"));
     let lines = lines.map(without_drawn_counts);
@@ -125,7 +123,8 @@ fn a_skeleton_names_its_todos_and_nothing_that_follows_from_them() {
 #[test]
 fn the_advice_for_another_role_is_whole() {
     let search = Test::new(UniqueIds).nodes(2).require_progress();
-    let text = test(search.time_limit(secs(2)), "two-roles");
+    let search = search.time_limit(secs(2));
+    let text = failure(search.run_programs(|node| bugs::program("two-roles", node)));
     assert!(text.contains("`.client_nodes`"), "{text}");
 
     let args = "test -q -w unique-ids --bin ./learner --node-count 3 --time-limit 2 --clock virtual -- two-roles";
@@ -135,18 +134,16 @@ fn the_advice_for_another_role_is_whole() {
 }
 
 #[test]
-fn a_long_reason_loses_no_line_and_its_headline_comes_again() {
+fn a_long_reason_loses_no_line() {
     let lines = Vec::from_iter((0..60).map(|number| format!("line {number};")));
     let message = format!("a long story\n{}", lines.join("\n"));
     let search = Test::new(UniqueIds).nodes(1).time_limit(secs(1));
-    let text = test(search.judge(move |_| panic!("{message}")), "two-roles");
+    let search = search.judge(move |_| panic!("{message}"));
+    let text = failure(search.run_programs(|node| bugs::program("two-roles", node)));
     for line in lines {
         assert_eq!(text.matches(&line).count(), 1, "{text}");
     }
-    assert!(
-        text.contains("line 59;\nWhy, in short: a long story"),
-        "{text}"
-    );
+    assert_eq!(text.matches("a long story").count(), 1, "{text}");
 }
 
 #[test]
@@ -176,9 +173,9 @@ fn loses_values() {
 }
 
 #[test]
-fn a_test_names_its_failure_in_the_terminal_before_it_shrinks_and_ends() {
+fn a_test_names_its_failure_before_it_shrinks_and_fits_the_terminal() {
     let output = Command::new("python3")
-        .args(["-c", TERMINAL, "80"])
+        .args(["-c", TERMINAL, "60"])
         .arg(std::env::current_exe().unwrap())
         .args(["layout::loses_values", "--exact", "--ignored"])
         .env_remove("RUST_TEST_NOCAPTURE")
@@ -189,4 +186,8 @@ fn a_test_names_its_failure_in_the_terminal_before_it_shrinks_and_ends() {
         running.contains("layout::loses_values: The run with seed 0 is invalid: "),
         "{text}"
     );
+    let (_, why) = text.split_once("\nWhy: ").expect(&text);
+    let (why, _) = why.split_once("Report: ").expect(&text);
+    assert!(why.contains("The write of "), "{text}");
+    assert!(why.lines().all(|line| line.chars().count() <= 60), "{text}");
 }

@@ -139,10 +139,10 @@ fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
         &format!("test {STORE} --time-limit 3"),
         "omits-null-reads",
     );
-    assert!(
-        text.contains(ALTERED) && text.contains("Maelstrom would accept this"),
-        "{text}"
-    );
+    let accepted = "Maelstrom would accept this";
+    assert!(text.contains(ALTERED) && !text.contains(accepted), "{text}");
+    let (_, text) = sandbox.glomer(&["explain"]);
+    assert!(text.contains(accepted), "{text}");
 
     fs::write(
         sandbox.0.path().join("log.edn"),

@@ -203,6 +203,8 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
     let history = sandbox.kept("smallest/history.edn");
+    assert!(!text.contains("--what-if"), "{text}");
+    let text = text + &sandbox.glomer(&["explain", "store/latest/smallest"]).1;
     let line = |after: &str| {
         text.split_once(after)
             .expect(&text)

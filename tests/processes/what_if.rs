@@ -63,15 +63,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     let search = ["--until-failure", "--runs", "50", "--jobs", "1"];
     let (failed, text) = run(&dir, "3", &[&faults[..], &search[..]].concat());
     assert_eq!(failed.status.code(), Some(1), "{text}");
-    // The diagram may break the line.
-    let words: Vec<&str> = text
-        .split(['│', ' ', '\n'])
-        .filter(|word| !word.is_empty())
-        .collect();
-    assert!(words.join(" ").contains(" drops messages from n"), "{text}");
-    let saving = text.split("Try it: --what-if ").nth(1).expect(&text);
-    let change = saving.lines().next().unwrap();
-    assert!(change.starts_with("deliver:n"), "{text}");
+    assert!(text.contains("delivered, the run is valid."), "{text}");
 
     // Replay the schedule of the smallest run without and with the change.
     let runs = dir.path().join("store/broadcast");
@@ -83,17 +75,20 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
         schedule.exists().then_some(schedule)
     });
     let schedule = kept.expect("the smallest run is stored");
+    let explained = Command::new(env!("CARGO_BIN_EXE_workbench"))
+        .arg("explain")
+        .arg(schedule.parent().unwrap())
+        .output();
+    let text = String::from_utf8(explained.unwrap().stdout).unwrap();
+    let saving = text.split("Try it: --what-if ").nth(1).expect(&text);
+    let change = saving.lines().next().unwrap();
+    assert!(change.starts_with("deliver:n"), "{text}");
     let page = |name| std::fs::read_to_string(schedule.with_file_name(name)).unwrap();
     let small = page("index.html");
     assert!(small.contains(&format!("class=\"remedy\" data-change=\"{change}\"")));
     assert!(small.contains("<a href=\"../index.html\">The whole run</a>"));
     assert!(page("../index.html").contains("<a href=\"smallest/index.html\">The smallest run"));
     let schedule = schedule.to_str().unwrap();
-    let explained = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args(["explain", &schedule.replace("/schedule.json", "")])
-        .output();
-    let text = String::from_utf8(explained.unwrap().stdout).unwrap();
-    assert!(text.contains(&format!("--what-if {change}\n")), "{text}");
     let (failed, text) = run(&dir, "3", &["--schedule", schedule, "--no-shrink"]);
     assert_eq!(failed.status.code(), Some(1), "{text}");
     let changed = ["--schedule", schedule, "--what-if", change];

@@ -20,13 +20,9 @@ fn the_explanation_is_printed_before_the_verdict() {
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let why = &printed[printed.find("Why: ").unwrap()..];
     let (why, ways) = why.split_once("Report: ").unwrap();
-    // The length of the command depends on its paths.
-    let why = why.trim_end_matches("Why, in short: value 7 is lost.\n");
     assert!(ways.ends_with("\nAnalysis invalid!\n"), "{ways}");
     assert_eq!(why, "\
 Why: value 7 is lost.
-  n0 acknowledged it at 0.002 s (operation 2).
-  A client read it from n1 at 20.000 s (operation 202).
   n0 sent it to n2 at 0.002 s, and n1 did at 0.002 s, but the partition from 0.000 s to 4.763 s dropped both messages. Nobody sent it to n2 again.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
 The write of 7 (operation 2):

@@ -79,7 +79,7 @@ impl Finding {
             // With priorities, the search would end at the panic.
             search: searches::raft_with_old_messages().choose("priorities", false),
             run: Test::run::<on_raft::Node>,
-            symptom: "no order of operations explains read",
+            symptom: "It was possible until ",
             control: |search| search.links(LinkKind::Ordered).run::<on_raft::Node>(),
         }
     }

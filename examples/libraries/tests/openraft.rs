@@ -43,9 +43,9 @@ pub(crate) fn first_seed(seeds: Range<u64>) -> Option<u64> {
     let failed = results(&output).filter(|run| run["valid?"] == false);
     let first = failed.min_by_key(|run| run["seed"].as_u64());
     let first = first.unwrap_or_else(|| panic!("{}", String::from_utf8_lossy(&output.stderr)));
-    let reason = first["why"][0]["what"].as_str().unwrap();
+    let reason = first["why"][0]["because"][0].as_str().unwrap();
     assert!(
-        reason.starts_with("no order of operations explains read"),
+        reason.contains("It was possible until "),
         "seed {} has another failure: {reason}",
         first["seed"]
     );

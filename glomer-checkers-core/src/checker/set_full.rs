@@ -23,7 +23,7 @@ use crate::edn::Edn;
 use crate::history::Excerpt;
 use crate::history::excerpt::error_in_words;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
-use crate::verdict::internal::ReasonExt;
+use crate::verdict::internal::{Prominence, ReasonExt};
 use crate::verdict::phrase::{Phrase, aside, phrase};
 use crate::verdict::{Carried, Lack, Reason, Validity, Verdict};
 use crate::words::{counted, entry, entry_as};
@@ -451,10 +451,12 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
     let read = begun_at(history, *absent);
     let mut reason = Reason::new(format!("value {shown} is lost")).of_kind("value # is lost");
     if let Some(known) = known {
-        reason = reason.says(known);
+        reason = reason.says(known).ranked(Prominence::Timeline);
     }
     if let Some(read) = returned {
-        reason = reason.says(was_read(history, read));
+        reason = reason
+            .says(was_read(history, read))
+            .ranked(Prominence::Timeline);
     }
     if let Some(read) = read {
         if let Some(node) = history.node_of(read) {
@@ -464,13 +466,15 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
                 until: absent.time,
             });
         }
-        reason = reason.says(phrase!(
-            "The {} from {} at {} ({}) lacks it.",
-            if read.is_final { "final read" } else { "read" },
-            history.who_got(read),
-            *absent,
-            aside(absent.index)
-        ));
+        reason = reason
+            .says(phrase!(
+                "The {} from {} at {} ({}) lacks it.",
+                if read.is_final { "final read" } else { "read" },
+                history.who_got(read),
+                *absent,
+                aside(absent.index)
+            ))
+            .ranked(Prominence::Timeline);
     }
     Some(reason.and_others(lost.len() - 1, "value"))
 }

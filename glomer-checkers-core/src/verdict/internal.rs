@@ -40,6 +40,8 @@ pub type Sentence = (String, Vec<Subject>);
 pub enum Prominence {
     /// The line may lead to the faulty handler.
     Main,
+    /// The line says only how its operations ended, which a trail with these operations shows, too.
+    Timeline,
     /// The line only completes the picture.
     Detail,
 }

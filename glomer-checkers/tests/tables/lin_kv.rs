@@ -329,7 +329,7 @@ fn a_read_of_null_says_that_the_key_has_no_value() {
     assert_valid(true, &format!("{read}{write}"));
     assert_eq!(
         why(&format!("{write}{read}")),
-        "no order of operations explains read nil from key 1.
+        "n0 said that key 1 does not exist, after a write to it had succeeded.
   It ended at 0.030 s on n0 (operation 2). It was possible until write 3 to key 1 ended at 0.010 s on n0 (operation 0).
   In every possible order, the state before it is 3.
   Maelstrom would accept this."

@@ -51,7 +51,11 @@ pub(super) enum What {
 impl Diagram<'_> {
     /// Draws these messages and faults. Returns no text if there is nothing to draw.
     pub(super) fn drawing(&self, shown: &BTreeSet<usize>, faults: &[&FaultPeriod]) -> String {
-        let mut rows = self.other_rows(shown);
+        let mut rows = if self.is_brief {
+            Vec::new()
+        } else {
+            self.other_rows(shown)
+        };
         for index in shown {
             let message = &self.traffic.messages[*index];
             let row = |time, order: usize, what| Row {
@@ -76,8 +80,16 @@ impl Diagram<'_> {
             return String::new();
         };
         // In a small run, a fault after the last message may be the cause, too.
-        rows.extend(
+        let of_faults = if self.is_brief {
+            self.fault_periods(
+                faults,
+                rows.iter().map(|row| row.time).min().unwrap_or(last),
+            )
+        } else {
             self.fault_rows(faults, shown)
+        };
+        rows.extend(
+            of_faults
                 .into_iter()
                 .filter(|row| row.time <= last || self.is_small()),
         );
@@ -101,7 +113,11 @@ impl Diagram<'_> {
             "seconds",
             heading.join(&format!("\n{:TIMES$}", ""))
         );
-        let repetitions = self.repetitions(shown);
+        let repetitions = if self.is_brief {
+            HashMap::new()
+        } else {
+            self.repetitions(shown)
+        };
         for row in &rows {
             let (cells, text) = self.row(&row.what, &lanes, room, shown, &repetitions);
             let mut start = match row.time {
@@ -330,7 +346,12 @@ impl Diagram<'_> {
                 } else {
                     None
                 };
-                let operation = operation.map(|index| format!("operation {index}: "));
+                let probe = if self.is_brief {
+                    self.probe(message.sent.time)
+                } else {
+                    ""
+                };
+                let operation = operation.map(|index| format!("operation {index}{probe}: "));
                 let content = self.truncate(&words::content(message), BODY);
                 let text = format!(
                     "{} {}{content}",
@@ -361,8 +382,8 @@ impl Diagram<'_> {
                     let _ = write!(fate, " (and {count} like it until {})", seconds(*until));
                 }
                 let with_ids = format!("{text}{}{fate}", words::ids(message));
-                let shows_ids =
-                    self.is_whole || !message.involves_client() && columns(&with_ids) <= room;
+                let shows_ids = self.is_whole
+                    || !self.is_brief && !message.involves_client() && columns(&with_ids) <= room;
                 (cells, if shows_ids { with_ids } else { text + &fate })
             }
             What::Ended(index, end, before) => {
@@ -468,6 +489,30 @@ impl Diagram<'_> {
         rows
     }
 
+    /// Returns one row for each fault that lasted until this time or longer. Dropped messages show its links.
+    fn fault_periods(&self, faults: &[&FaultPeriod], since: i64) -> Vec<Row> {
+        let lasting = faults
+            .iter()
+            .filter(|fault| fault.stop.is_none_or(|stop| stop >= since));
+        let rows = lasting.map(|fault| {
+            let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
+            let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
+            let effect = effect.map(|effect| format!(": {}", self.truncate(&effect, BODY)));
+            let text = format!(
+                "== {}{}{} ==",
+                fault.kind,
+                until.unwrap_or_default(),
+                effect.unwrap_or_default()
+            );
+            Row {
+                time: fault.start,
+                order: 0,
+                what: What::Note(text),
+            }
+        });
+        rows.collect()
+    }
+
     /// Returns the rows at which faults begin and end.
     fn fault_rows(&self, faults: &[&FaultPeriod], shown: &BTreeSet<usize>) -> Vec<Row> {
         let row = |time, text: String| Row {
@@ -488,8 +533,6 @@ impl Diagram<'_> {
                 .epilogue
                 .cut
                 .is_some_and(|cut| cut < fault.start);
-            let is_of_node =
-                |change: &Change| matches!(change, Change::Node(..) | Change::Speed(_));
             let effect = if is_outage || fault.changes.iter().any(is_of_node) {
                 words::effect(fault)
             } else {
@@ -520,6 +563,10 @@ impl Diagram<'_> {
         }
         rows
     }
+}
+
+fn is_of_node(change: &Change) -> bool {
+    matches!(change, Change::Node(..) | Change::Speed(_))
 }
 
 /// Names a message: `n0 → n1 #12`.

@@ -6,8 +6,8 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::{counted, error_in_words, shortened};
 use glomer_engine::faults::ChangedFate;
-use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
+use glomer_engine::internal::{Answer, SettingExt};
 
 use super::{Diagram, seconds, words};
 
@@ -55,6 +55,11 @@ impl Diagram<'_> {
                 format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
             (sent.time, text)
         });
+        // The trail has the operations, and the drawing the faults.
+        if self.is_brief {
+            let lines = of_changes.map(|(time, line)| format!("{:>10}  {line}", seconds(time)));
+            return Vec::from_iter(lines).join("\n");
+        }
         let mut lines: Vec<(i64, String)> =
             of_faults.chain(of_operations).chain(of_changes).collect();
         lines.sort_by_key(|(time, _)| *time);
@@ -115,6 +120,10 @@ impl Diagram<'_> {
         let cast = self.tested.plan.setting.cast();
         let node = cast.node_of(begun, ended);
         let node = node.map(|node| format!(" at {node}")).unwrap_or_default();
+        let has_no_outcome = ended.is_some_and(|op| op.kind == OpType::Info);
+        if has_no_outcome && self.tested.plan.workload.answer(begun, ended) == Answer::NotAsked {
+            return format!("operation {}{node}: its client restarts", begun.index);
+        }
         let value = |value: &Edn| match value {
             Edn::Nil => String::new(),
             _ => {
@@ -137,14 +146,21 @@ impl Diagram<'_> {
         });
         let index = begun.index;
         let f = &begun.f;
-        // The size of a smallest run does not count these.
-        let epilogue = &self.tested.run.epilogue;
-        let is_probe = epilogue.has_probed && epilogue.cut < Some(begun.time);
-        let probe = if is_probe { " (probe)" } else { "" };
+        let probe = self.probe(begun.time);
         format!(
             "operation {index}{node}: {f}{} → {result}{probe}",
             value(&begun.value)
         )
+    }
+
+    /// Marks an operation that began at this time if it is a probe. The size of a smallest run does not count these.
+    pub(super) fn probe(&self, time: i64) -> &'static str {
+        let epilogue = &self.tested.run.epilogue;
+        if epilogue.has_probed && epilogue.cut < Some(time) {
+            " (probe)"
+        } else {
+            ""
+        }
     }
 
     /// Truncates a string, unless the whole run is shown.

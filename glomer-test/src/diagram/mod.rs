@@ -19,7 +19,7 @@ use glomer_engine::internal::period::FaultPeriod;
 use self::selection::Selection;
 use crate::explanation::slice::Slice;
 use crate::explanation::traffic::Traffic;
-use crate::explanation::trail::Row;
+use crate::explanation::trail::{Row, Sight};
 use crate::explanation::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
 
@@ -42,6 +42,8 @@ pub struct Diagram<'a> {
     /// Number of columns of the terminal.
     width: usize,
     is_whole: bool,
+    /// Whether the diagram only adds the messages to a trail that follows it.
+    is_brief: bool,
 }
 
 impl<'a> Diagram<'a> {
@@ -87,7 +89,19 @@ impl<'a> Diagram<'a> {
             faults,
             width,
             is_whole,
+            is_brief: false,
         }
+    }
+
+    /// Returns the text for a failure in the terminal. If a trail shows the states, it has only the subjects of the
+    /// first reason, the messages of the trail's turns, and the faults between them. Otherwise, it is that of [`in_lines`](Diagram::in_lines).
+    pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &str) -> String {
+        let trail = self.tested.results.why.trails.first();
+        if trail.is_none_or(|trail| trail.sight == Sight::Messages) {
+            return self.in_lines(lines, way_to_all);
+        }
+        self.is_brief = true;
+        self.text_with_note(&selection::for_trails(&self), way_to_all)
     }
 
     /// Returns the text with the subjects of the first reason, the messages that faults affected,
@@ -99,10 +113,7 @@ impl<'a> Diagram<'a> {
             mut spare,
             further,
         } = Selection::new(self);
-        let with_note = |shown: &BTreeSet<usize>| match self.left_out(shown) {
-            Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
-            None => self.text(shown),
-        };
+        let with_note = |shown: &BTreeSet<usize>| self.text_with_note(shown, way_to_all);
         let rows = |text: &str| crate::explanation::wrap::rows(text, self.width);
         let all = self.traffic.select(|message| !selection::sets_up(message));
         if all.len() <= lines {
@@ -165,6 +176,13 @@ impl<'a> Diagram<'a> {
             .collect()
     }
 
+    fn text_with_note(&self, shown: &BTreeSet<usize>, way_to_all: &str) -> String {
+        match self.left_out(shown) {
+            Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
+            None => self.text(shown),
+        }
+    }
+
     fn text(&self, shown: &BTreeSet<usize>) -> String {
         let faults = self.faults_near(shown);
         let parts = [self.listing(&faults), self.drawing(shown, &faults)];
@@ -201,8 +219,13 @@ impl<'a> Diagram<'a> {
             _ => format!(", {affected} of them dropped, copied or late"),
         };
         let count = counted(all, "message");
-        let counts = counts.join(", ");
-        (all > 0).then(|| format!("Left out: {count} ({counts}){affected}."))
+        let kinds = format!(" ({}){affected}", counts.join(", "));
+        (all > 0).then(|| {
+            format!(
+                "Left out: {count}{}.",
+                if self.is_brief { "" } else { &kinds }
+            )
+        })
     }
 
     /// Returns the faults, or those nearest to these messages if the run has many.

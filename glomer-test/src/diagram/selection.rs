@@ -12,7 +12,7 @@ use glomer_checkers_core::verdict::Reason;
 use super::{Diagram, words};
 use crate::explanation::slice::Slice;
 use crate::explanation::traffic::{Message, Traffic};
-use crate::explanation::trail::Event;
+use crate::explanation::trail::{Event, Trail};
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.
 const MAX_LINKS: usize = 30;
@@ -52,13 +52,7 @@ impl Selection {
         let mut requests = traffic.for_operations(&operations);
         let retries = retries(traffic, &requests);
         requests.retain(|index| !retries.contains(index));
-        let mut named = traffic.indices(&why.map(Reason::named_messages).unwrap_or_default());
-        named.extend(
-            traffic
-                .changed(&diagram.tested.run)
-                .iter()
-                .map(|change| change.2),
-        );
+        let named = named(diagram);
         let subjects = [&named[..], &requests].concat();
         let mut shown: BTreeSet<usize> = subjects.iter().copied().collect();
         let trail = TrailMessages::new(diagram);
@@ -191,6 +185,37 @@ impl Selection {
             further,
         }
     }
+}
+
+/// Returns the messages that the first reason names, and those whose fate the schedule changes.
+fn named(diagram: &Diagram<'_>) -> Vec<usize> {
+    let traffic = &diagram.traffic;
+    let mut named = traffic.indices(
+        &diagram
+            .why()
+            .map(Reason::named_messages)
+            .unwrap_or_default(),
+    );
+    named.extend(
+        traffic
+            .changed(&diagram.tested.run)
+            .iter()
+            .map(|change| change.2),
+    );
+    named
+}
+
+/// Returns the named messages, and those of the turns in the trails' main rows. A row with a reply says all about
+/// its request.
+pub(super) fn for_trails(diagram: &Diagram<'_>) -> BTreeSet<usize> {
+    let traffic = &diagram.traffic;
+    let trails = diagram.tested.results.why.trails.iter();
+    let turns = trails.flat_map(Trail::main_rows).filter_map(|row| {
+        let index = traffic.index(row.message()?)?;
+        let is_reply = matches!(row.event, Event::Replied { .. });
+        (!is_reply || !traffic.messages[index].involves_client()).then_some(index)
+    });
+    turns.chain(named(diagram)).collect()
 }
 
 /// The messages that caused the turns of the trails.

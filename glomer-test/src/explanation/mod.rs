@@ -329,8 +329,17 @@ impl Explanation {
             leading: self.leading.min(shown.len()),
             ..Explanation::default()
         };
+        main.forget_maelstrom();
+        let is_in_trail = |subject: &Subject| {
+            let mut operations = self.trails.iter().flat_map(Trail::operations);
+            operations.any(|index| *subject == Subject::Operation(index))
+        };
         for reason in &mut main.reasons {
-            reason.retain_lines(|prominence, _| prominence == Prominence::Main);
+            reason.retain_lines(|prominence, subjects| match prominence {
+                Prominence::Main => true,
+                Prominence::Timeline => !subjects.iter().all(is_in_trail),
+                Prominence::Detail => false,
+            });
         }
         let mut lines = vec![main.brief()];
         if !only_first {

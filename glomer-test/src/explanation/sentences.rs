@@ -28,7 +28,9 @@ use crate::checks::Symptom;
 /// Maximum number of writes that a sentence cites.
 const MAX_WRITES: usize = 5;
 /// Maximum number of characters of an old and a new value that a sentence quotes.
-const MAX_CHANGE: usize = 30;
+const MAX_CHANGE: usize = 18;
+/// Maximum number of characters of a list of receivers.
+const MAX_RECEIVERS: usize = 40;
 
 impl Fact<'_> {
     /// Adds the sentences of the fact to a reason.
@@ -290,7 +292,7 @@ fn sent_in_vain(messages: &[&Message<'_>]) -> String {
         "{} kept sending `{}` to {}: the last {} caused no message",
         messages[0].sent.src,
         messages[0].kind,
-        shortened(&listed(&receivers), MAX_CHANGE),
+        shortened(&listed(&receivers), MAX_RECEIVERS),
         messages.len()
     )
 }

@@ -12,6 +12,20 @@ pub(crate) fn rows(text: &str, width: usize) -> usize {
     text.lines().map(rows).sum()
 }
 
+/// Further indentation of the second and later lines of a broken one.
+const INDENT: usize = 2;
+
+/// Breaks a line that is wider than `width`, as [`wrap`] does. `end` follows each part but the last.
+pub fn broken(line: &str, width: usize, behind: &[char], end: &str) -> String {
+    if columns(line) <= width {
+        return line.to_owned();
+    }
+    let words = line.trim_start_matches(' ');
+    let indent = &line[..line.len() - words.len()];
+    let room = width.saturating_sub(indent.len() + INDENT + end.len());
+    indent.to_owned() + &wrap(words, room, behind).join(&format!("{end}\n{indent}{:INDENT$}", ""))
+}
+
 /// Breaks text into lines of at most `width` columns, only after one of the characters in `behind`.
 /// A word without such a character stays whole, even if it is wider.
 pub fn wrap<'t>(text: &'t str, width: usize, behind: &[char]) -> Vec<&'t str> {

@@ -4,21 +4,24 @@
 //! and one command. `glomer explain` prints what the layout leaves out.
 
 pub mod keep;
-mod screen;
 
 use std::fmt;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::shortened;
 use glomer_checkers_core::verdict::Validity;
 
 use crate::checks::finding::{Finding, Kind};
 use crate::diagram::Diagram;
 use crate::explanation::incident::errors_by_cause;
+use crate::explanation::wrap::broken;
 use crate::results::tested::Tested;
 use crate::search::shrink::Smallest;
 
 /// Number of rows up to which further messages fill a diagram.
 const DIAGRAM_ROWS: usize = 20;
+/// Maximum number of characters of a line of *Why*, such as that of an assertion on two large values.
+const MAX_LINE: usize = 2_000;
 /// Maximum number of figures of a checker that gives no reason.
 const MAX_FIGURES: usize = 12;
 
@@ -37,10 +40,10 @@ pub struct Layout<'a> {
     pub report: String,
     /// The lines with the command that reproduces the failure.
     pub command: String,
-    /// Number of columns of the diagram.
+    /// Number of columns of the diagram and the trails.
     pub width: usize,
-    /// Number of rows that the terminal shows below this text, such as the closing line and the prompt.
-    pub rows_below: usize,
+    /// Whether longer lines of the diagram and of *Why* break at that width. A command does that for all its output.
+    pub breaks_lines: bool,
 }
 
 /// Returns the run that a failure shows: the smallest one, or else the whole one.
@@ -124,7 +127,19 @@ impl Layout<'_> {
         let diagram = Diagram::of(shown, self.width);
         diagram
             .adds_to_reason()
-            .then(|| diagram.in_lines(DIAGRAM_ROWS, &self.way_to_all))
+            .then(|| self.fitted(&diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)))
+    }
+
+    fn fitted(&self, text: &str) -> String {
+        let width = if self.breaks_lines {
+            self.width
+        } else {
+            usize::MAX
+        };
+        let lines = text
+            .lines()
+            .map(|line| broken(&shortened(line, MAX_LINE), width, &[' '], ""));
+        Vec::from_iter(lines).join("\n")
     }
 
     /// Returns the figures of a checker that gives no reason.
@@ -167,10 +182,15 @@ impl fmt::Display for Layout<'_> {
             explanation
                 .trails
                 .iter()
-                .map(|trail| format!("\n{}", trail.brief())),
+                .map(|trail| format!("\n{}", trail.brief(self.width))),
         );
-        let ways = format!("{}\n{}", self.report, self.command);
-        f.write_str(&screen::end(&why, &ways, self.rows_below))
+        write!(
+            f,
+            "{}\n{}\n{}",
+            self.fitted(&why),
+            self.report,
+            self.command
+        )
     }
 }
 

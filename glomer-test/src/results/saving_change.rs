@@ -1,6 +1,6 @@
 //! The change to a message with which a failing run is valid.
 
-use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
@@ -50,17 +50,18 @@ impl SavingChange {
     }
 
     /// Adds the change to the explanation of a run. For a run of the command, names the option that tries it.
-    /// A test needs its schedule, too, and prints that itself.
+    /// A test needs its schedule, too, which `glomer explain` adds.
     pub(crate) fn explain(&self, why: &mut Explanation, is_of_command: bool) {
-        let mut sentence = self.sentence.clone();
-        if is_of_command {
-            sentence += &format!(" Try it: --what-if {}", quoted(&self.change.to_string()));
-        }
         why.amend(why.decisive, |mut reason| {
             reason.name_nodes([&*self.change.from, &*self.change.to]);
-            reason
-                .conclude(&sentence)
-                .about([Subject::Sent(self.message)])
+            let reason = reason
+                .conclude(&self.sentence)
+                .about([Subject::Sent(self.message)]);
+            if !is_of_command {
+                return reason;
+            }
+            let option = format!("Try it: --what-if {}", quoted(&self.change.to_string()));
+            reason.conclude(&option).ranked(Prominence::Detail)
         });
         why.remedy = Some(self.change.clone());
     }

@@ -40,28 +40,31 @@ pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause
     Ok(causes)
 }
 
-/// A run that passes with a prompt message shows only that its delay matters. If the message was overtaken, the run
-/// must also pass when it stays late, and the newer one waits for it.
+/// A run that passes with a prompt message shows only that its delay matters, or that any change hides the failure.
+/// If the message was overtaken, the run must also pass when the newer one waits for it, and fail when it is later still.
 fn order_matters(
     suspect: &Suspect<'_>,
     tested: &Tested,
-    mut experiment: Experiment,
+    experiment: Experiment,
     nodes: &dyn Nodes,
 ) -> io::Result<bool> {
-    let Suspect::Overtaken { new, time, .. } = suspect else {
+    let Suspect::Overtaken { old, new, time } = suspect else {
         return Ok(true);
     };
-    let Some(MessageOnLink { from, to, number }) = on_link(&tested.run, new.sent.id) else {
-        return Ok(false);
+    let fate = ChangedFate::Delay(Duration::from_nanos(time.abs_diff(new.sent.time) + 1));
+    let passes_with_late = |id: u64| {
+        let change = on_link(&tested.run, id)
+            .map(|late| MessageChange::new(&late.from, &late.to, late.number, fate));
+        passes(
+            tested,
+            Experiment {
+                change,
+                ..experiment.clone()
+            },
+            nodes,
+        )
     };
-    let delay = Duration::from_nanos(time.abs_diff(new.sent.time) + 1);
-    experiment.change = Some(MessageChange::new(
-        &from,
-        &to,
-        number,
-        ChangedFate::Delay(delay),
-    ));
-    passes(tested, experiment, nodes)
+    Ok(passes_with_late(new.sent.id)? && !passes_with_late(old.sent.id)?)
 }
 
 fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {

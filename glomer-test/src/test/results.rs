@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::panic::{self, Location};
-use std::{env, thread};
+use std::{env, io, thread};
 
 use glomer_checkers_core::internal::without_numbers;
 use glomer_checkers_core::verdict::Validity;
 use glomer_runtime::internal::{chosen_seed, warn};
 use glomer_runtime::sim::command_for;
+use terminal_size::{Width, terminal_size_of};
 
 use super::stored_run;
 use crate::case::rules::ErrorRule;
@@ -25,9 +26,6 @@ use crate::search::summary::Summary;
 
 /// Maximum number of warnings of single runs.
 const WARNINGS_OF_RUNS: usize = 5;
-
-/// Number of rows that `cargo test` prints after the output of a test, with the prompt.
-const ROWS_OF_CARGO: usize = 10;
 
 const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to try its neighbours, replace \
     `schedule_file` with `regression`";
@@ -111,10 +109,11 @@ impl Tests {
             }
             if let (_, Some(shortfall)) = self.summary.verdict() {
                 assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
-                fail(format!(
-                    "The test fails because {shortfall}.\n{self}\n{}",
-                    self.evidence()
-                ));
+                let evidence = self.evidence();
+                fail(
+                    &format!("The test fails because {shortfall}.\n{self}\n{evidence}"),
+                    None,
+                );
             }
             if self.is_single_replay {
                 warn(SINGLE_REPLAY);
@@ -127,21 +126,24 @@ impl Tests {
         if without_backtraces(&errors) != errors {
             eprintln!("{}", printable(&errors));
         }
-        fail(self.failure(tested))
+        let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
+        let terminal = terminal_size_of(io::stderr()).map(|(Width(columns), _)| columns.into());
+        let fitted = terminal.map(|width| self.failure(tested, &report, Some(width)));
+        fail(&self.failure(tested, &report, None), fitted.as_deref())
     }
 
-    /// Describes the failure of the test.
-    fn failure(&self, whole: &Tested) -> String {
+    /// Describes the failure of the test, for a terminal with this number of columns if there is one.
+    fn failure(&self, whole: &Tested, report: &str, terminal: Option<usize>) -> String {
         let smallest = self.shrunk.as_deref();
         let shown = layout::shown(whole, smallest);
-        let report = stored_run::store(|dir| stored_run::write(dir, whole, self.smallest()));
+        let width = terminal.unwrap_or(WIDTH);
 
         // The user who reproduces a single seed wants all of it.
         let shows_all =
             chosen_seed().is_some() && smallest.is_some() && !shown.run.explains_itself();
         let all = shows_all.then(|| {
             let run = self.smallest().map_or("the run", |_| "the smallest run");
-            format!("All of {run}:\n{}\n\n", Diagram::whole(shown, WIDTH))
+            format!("All of {run}:\n{}\n\n", Diagram::whole(shown, width))
         });
         let way_to_all = match (smallest, shows_all) {
             (_, true) => "The first diagram has all.",
@@ -153,10 +155,10 @@ impl Tests {
             smallest,
             hints: self.hints(whole, shown),
             way_to_all: way_to_all.to_owned(),
-            report,
+            report: report.to_owned(),
             command: format!("To repeat this run: {}", command_for(whole.seed)),
-            width: WIDTH,
-            rows_below: ROWS_OF_CARGO,
+            width,
+            breaks_lines: terminal.is_some(),
         };
         format!(
             "{}{}{layout}",
@@ -193,7 +195,6 @@ impl Tests {
         if !self.shrunk.as_deref().is_none_or(is_complete) {
             hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
         }
-        hints.extend(stored_run::smallest_schedule().and_then(|file| shown.way_to_remedy(&file)));
         hints.extend(self.way_to_keep(whole));
 
         // Nodes that fail at each try of a function would not pass anyway.
@@ -235,16 +236,18 @@ impl Tests {
 }
 
 /// Panics with this text as its last output. The panic hook would print a backtrace below it.
+///
+/// A terminal shows the `fitted` text instead. The payload is the same everywhere, because tests may catch and search it.
 #[track_caller]
-fn fail(text: String) -> ! {
-    let text = printable(&text);
+fn fail(text: &str, fitted: Option<&str>) -> ! {
     let thread = thread::current();
     let name = thread.name().unwrap_or("<unnamed>");
     eprintln!(
-        "\nthread '{name}' panicked at {}:\n{text}",
-        Location::caller()
+        "\nthread '{name}' panicked at {}:\n{}",
+        Location::caller(),
+        printable(fitted.unwrap_or(text))
     );
-    panic::resume_unwind(Box::new(text))
+    panic::resume_unwind(Box::new(printable(text)))
 }
 
 /// Shows the number of runs with each verdict.

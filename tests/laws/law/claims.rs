@@ -35,11 +35,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     check_remedy(trial, tally);
 }
 
-/// Replays the stored smallest run with the printed change.
+/// Replays the stored smallest run with the change that `glomer explain` prints.
 fn check_remedy(trial: &Trial<'_>, tally: &mut Tally) -> Option<()> {
     let run = trial.smallest()?;
     let change = run.summary["remedy"].as_str()?;
-    let text = &trial.outcome.text;
+    let explained = trial.sandbox.run_on("explain", &run.folder, "");
+    let text = &explained.text;
     let (check, changed) = if let Some(variables) = terminal::what_if_variables(text) {
         let file = quoted(run.folder.join("schedule.json").to_str()?);
         let variables = format!(
@@ -51,7 +52,7 @@ fn check_remedy(trial: &Trial<'_>, tally: &mut Tally) -> Option<()> {
             trial.sandbox.run_test(&variables),
         )
     } else {
-        let mut commands = terminal::commands(text, "test").into_iter();
+        let mut commands = terminal::commands(&trial.outcome.text, "test").into_iter();
         let replay = commands.find(|command| command.contains(" --schedule "))?;
         let option = format!(" test --what-if {change} ");
         let command = without_shrinking(replay).replacen(" test ", &option, 1);

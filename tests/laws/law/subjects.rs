@@ -79,9 +79,9 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         return;
     };
     let subjects = Subjects::new(run);
-    // The terminal leaves a diagram to `glomer explain` if it would only repeat *Why*.
+    // The terminal leaves a diagram to `glomer explain` if it would only repeat *Why*, and draws less above a trail.
     let explained;
-    let diagram = match trial.diagram() {
+    let diagram = match trial.diagram().filter(|_| run.summary["trails"].is_null()) {
         None => {
             explained = trial.sandbox.run_on("explain", &run.folder, "");
             terminal::diagrams(&explained.text).pop()

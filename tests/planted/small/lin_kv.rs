@@ -232,7 +232,8 @@ fn update(node: &mut Registers, key: u64, value: Option<u64>) {
     }
 }
 
-const NO_ORDER: &str = "no order of operations explains";
+/// The evidence for any headline on linearizability begins with these words.
+const NO_ORDER: &str = "It ended at ";
 
 const fn at_both_ends(name: &'static str) -> [Mistake; 2] {
     [

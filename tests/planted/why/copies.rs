@@ -120,7 +120,7 @@ fn cas_alone(node: &mut Loner, key: u64, from: u64, to: u64) -> Result<(), Error
 fn does_not_name_a_copy_beside_another_mistake() {
     for seed in 0..5 {
         let text: String = why::<Loner>(test().seeds([seed]));
-        assert!(text.starts_with("Why: no order of "), "seed {seed}: {text}");
+        assert!(text.contains("It ended at "), "seed {seed}: {text}");
         assert!(!text.contains("twice"), "seed {seed}: {text}");
     }
 }

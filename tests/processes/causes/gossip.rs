@@ -7,7 +7,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::{Test, faults, workloads};
 
-use super::Failure;
+use super::{Failure, assert_in_order};
 
 /// A node of a star, which gives a value up after three tries.
 #[derive(Debug, Default)]
@@ -96,10 +96,12 @@ fn an_answer_to_an_older_message_is_drawn() {
         confirms_all: true,
         ..Node::default()
     });
-    Failure::new(tests).assert_shows(
-        &[" gossip values=", ": broadcast message=", " confirm "],
-        &["is lost"],
-    );
+    let failure = Failure::new(tests);
+    let drawn = [" gossip values=", ": broadcast message=", " confirm "];
+    assert_in_order(&failure.explained(), &drawn);
+    // The terminal has only the messages of the trail's turns.
+    failure.assert_shows(&drawn[1..], &["is lost"]);
+    assert!(!failure.0.contains(drawn[0]), "{}", failure.0);
 }
 
 /// A counter that does not recognise copies.

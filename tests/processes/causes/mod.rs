@@ -51,11 +51,17 @@ impl Failure {
         fs::read_to_string(self.folder().join("index.html")).unwrap()
     }
 
+    /// Returns what `glomer explain` prints for the stored run.
+    fn explained(&self) -> String {
+        Sandbox::new()
+            .glomer(&["explain", self.folder().to_str().unwrap()])
+            .1
+    }
+
     /// Asserts that the diagram and the reasons have these parts in order, also those of the stored run.
     #[track_caller]
     fn assert_shows(&self, drawn: &[&str], said: &[&str]) {
-        let (_, stored) = Sandbox::new().glomer(&["explain", self.folder().to_str().unwrap()]);
-        for text in [&self.0, &stored] {
+        for text in [&self.0, &self.explained()] {
             let (_, why) = text.rsplit_once("Why: ").expect(text);
             assert_in_order(text, drawn);
             assert_in_order(why, said);

@@ -123,7 +123,11 @@ fn a_stale_read_shows_its_votes_and_no_other_key() {
         "not awaited",
         "read_ok value=1",
     ];
-    failure.assert_shows(&drawn, &["read 1 from key 3"]);
+    assert_in_order(&failure.explained(), &drawn);
+    failure.assert_shows(
+        &["query_ok found=2"],
+        &["n1 returned the old value 1 for key 3"],
+    );
     assert!(!failure.0.contains("key=7"), "{}", failure.0);
 
     let page = failure.page();
@@ -139,9 +143,10 @@ fn a_stale_read_shows_its_votes_and_no_other_key() {
 #[test]
 fn a_large_run_draws_the_votes_of_the_failing_read_and_sums_up_others() {
     let write = json!({"thread": 2, "at": 0, "f": "write", "value": "[7 0]"});
-    let failure = Failure::new(stale_read(vec![write; 10]));
+    let tests = stale_read(vec![write; 10]);
+    let diagram = glomer_test::internal::diagram::Diagram::of(tests.refused().unwrap(), 100);
     assert_in_order(
-        &failure.0,
+        &diagram.in_lines(20, ""),
         &[
             "(after store_ok from n",
             "query_ok found=",

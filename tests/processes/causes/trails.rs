@@ -129,7 +129,10 @@ fn each_change_within_a_turn_belongs_to_its_own_message() {
     let rows = rows(&trail(&failure));
     assert!(rows.contains(&"n1 changed trim".to_owned()), "{rows:?}");
     assert!(!rows.iter().any(|row| row.contains("received")), "{rows:?}");
-    failure.assert_shows(&["put 1 into", "trim delivered", "± n1 removed 1"], &[]);
+    assert_in_order(
+        &failure.explained(),
+        &["put 1 into", "trim delivered", "± n1 removed 1"],
+    );
 }
 
 #[test]
@@ -410,7 +413,10 @@ fn a_truncated_state_has_not_lost_the_value() {
 #[test]
 fn a_node_that_refuses_markers_fails_without_a_trail() {
     let failure = failure(write_and_read(&[]), "trims,bytes");
-    failure.assert_shows(&[], &["no order of operations"]);
+    failure.assert_shows(
+        &[],
+        &["n1 said that key 0 does not exist, after a write to it had succeeded."],
+    );
     assert_eq!(trail(&failure), Value::Null);
 }
 

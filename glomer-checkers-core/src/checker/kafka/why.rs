@@ -446,7 +446,11 @@ impl Words<'_> {
                         String::new()
                     };
                     let first = messages.first().map(|value| self.sender(key, value));
-                    let text = format!("Key {}: {}{more}.", Excerpt(key), some.join(", "));
+                    let text = format!(
+                        "No poll of key {} returned {}{more}.",
+                        Excerpt(key),
+                        some.join(", ")
+                    );
                     match first.flatten() {
                         Some(sender) => {
                             let who = (self.who)(sender.process);

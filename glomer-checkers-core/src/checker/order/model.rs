@@ -105,6 +105,18 @@ pub trait Model {
         operation.output()
     }
 
+    /// Says in plain words how a result contradicts an operation that had ended before: the rest of a sentence
+    /// whose subject is a node.
+    #[doc(hidden)]
+    fn contradiction(
+        &self,
+        wrong: &Operation<Self::Op, Self::Output>,
+        earlier: &Operation<Self::Op, Self::Output>,
+    ) -> Option<String> {
+        let _ = (wrong, earlier);
+        None
+    }
+
     /// Describes an operation in the reasons of a verdict, such as `read 1` or `write 2`.
     fn words(&self, op: &Self::Op, output: Option<&Self::Output>) -> String {
         match output {

@@ -2,6 +2,7 @@
 
 use crate::history::typed::{Moment, Operation, TypedHistory};
 use crate::verdict::Reason;
+use crate::verdict::internal::{Prominence, ReasonExt};
 use crate::verdict::phrase::{aside, phrase};
 
 use super::Model;
@@ -43,32 +44,50 @@ where
         }
     };
     let when = |position: usize| at(position, operations[position].completed);
-    let reason = Reason::new(format!("no order of operations explains {}", words(stuck)))
-        .of_kind("no order of operations explains an operation");
+    let plain = match room {
+        Room::Until { returned, .. } => {
+            contradiction(model, operations[stuck], operations[returned], history)
+        }
+        Room::Never | Room::Forgotten => None,
+    };
+    // A plain headline has all that the next lines say, apart from the times and the origin of the old value.
+    let (times, origin) = match plain {
+        Some(_) => (Prominence::Timeline, Prominence::Detail),
+        None => (Prominence::Main, Prominence::Main),
+    };
+    let headline =
+        plain.unwrap_or_else(|| format!("no order of operations explains {}", words(stuck)));
+    let reason = Reason::new(headline).of_kind("no order of operations explains an operation");
     let reason = match room {
         Room::Until { returned, made_by } => {
-            let reason = reason.says(phrase!(
-                "It ended {}. It was possible until {} ended {}.",
-                when(stuck),
-                words(returned),
-                when(returned)
-            ));
+            let reason = reason
+                .says(phrase!(
+                    "It ended {}. It was possible until {} ended {}.",
+                    when(stuck),
+                    words(returned),
+                    when(returned)
+                ))
+                .ranked(times);
             let ends_later = |position: usize| {
                 let end = operations[position].completed;
                 end.is_none() || end > operations[returned].completed
             };
             match made_by {
                 // It took effect before its own end.
-                Some(made_by) if ends_later(made_by) => reason.says(phrase!(
-                    "It had become possible with {}, which began {}.",
-                    words(made_by),
-                    at(made_by, Some(operations[made_by].invoked))
-                )),
-                Some(made_by) => reason.says(phrase!(
-                    "It had become possible with {} {}.",
-                    words(made_by),
-                    when(made_by)
-                )),
+                Some(made_by) if ends_later(made_by) => reason
+                    .says(phrase!(
+                        "It had become possible with {}, which began {}.",
+                        words(made_by),
+                        at(made_by, Some(operations[made_by].invoked))
+                    ))
+                    .ranked(origin),
+                Some(made_by) => reason
+                    .says(phrase!(
+                        "It had become possible with {} {}.",
+                        words(made_by),
+                        when(made_by)
+                    ))
+                    .ranked(origin),
                 None => reason,
             }
         }
@@ -88,10 +107,24 @@ where
         return reason;
     }
     let left = left.join(" or ");
-    reason.because(
-        format!("In every possible order, the state before it is {left}."),
-        [],
-    )
+    reason
+        .because(
+            format!("In every possible order, the state before it is {left}."),
+            [],
+        )
+        .ranked(Prominence::Detail)
+}
+
+/// Returns a headline that names the node, if the model has words for both operations.
+fn contradiction<M: Model>(
+    model: &M,
+    wrong: &Operation<M::Op, M::Output>,
+    earlier: &Operation<M::Op, M::Output>,
+    history: &TypedHistory<M::Op, M::Output>,
+) -> Option<String> {
+    let node = history.node_of(wrong)?;
+    let words = model.contradiction(wrong, earlier)?;
+    (earlier.completed? < wrong.invoked).then(|| format!("{node} {words}"))
 }
 
 fn shortened(state: impl std::fmt::Debug) -> String {

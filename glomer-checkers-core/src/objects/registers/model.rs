@@ -348,6 +348,35 @@ impl Model for Registers {
         }
     }
 
+    fn contradiction(
+        &self,
+        wrong: &Operation<Op, KeyedOutput>,
+        earlier: &Operation<Op, KeyedOutput>,
+    ) -> Option<String> {
+        let key = Some(&wrong.op.key).filter(|key| !key.is_nil())?;
+        let result = self.shown(wrong)?;
+        let is_missing = self.is_error(Some(result), MISSING)
+            || wrong.op.f == Function::Read && result.value.is_nil();
+        let claim = match &wrong.op.f {
+            _ if is_missing => format!("said that key {key} does not exist"),
+            Function::Read => format!("returned the old value {} for key {key}", result.value),
+            Function::Cas(from, _) if self.is_mismatch(Some(result)) => {
+                format!("refused a cas from {from} at key {key}")
+            }
+            Function::Cas(from, _) => format!("accepted a cas from {from} at key {key}"),
+            _ => return None,
+        };
+        let fact = match (&earlier.op.f, &earlier.output()?.value) {
+            (Function::Write(Edn::Nil), _) | (Function::Read, Edn::Nil) => return None,
+            (Function::Write(_), _) if is_missing => "a write to it had succeeded".to_owned(),
+            (Function::Write(value), _) => format!("a write of {value} had succeeded"),
+            (Function::Cas(_, to), _) => format!("a cas to {to} had succeeded"),
+            (Function::Read, value) => format!("a read had returned {value}"),
+            _ => return None,
+        };
+        Some(format!("{claim}, after {fact}"))
+    }
+
     fn words(&self, op: &Op, output: Option<&KeyedOutput>) -> String {
         // A single register has no key.
         let key = |before| match &op.key {

@@ -129,6 +129,30 @@ pub enum Reply {
 }
 
 impl Trail {
+    /// Returns the indices of the operations whose replies have a row.
+    pub(crate) fn operations(&self) -> impl Iterator<Item = usize> {
+        self.rows.iter().filter_map(|row| match row.event {
+            Event::Acknowledged { .. } => Some(self.operation),
+            Event::Replied { operation, .. } => Some(operation),
+            _ => None,
+        })
+    }
+
+    /// Returns the rows for the end of a failure. A message without an effect says little if its nodes store the
+    /// value in their next rows.
+    pub(crate) fn main_rows(&self) -> impl Iterator<Item = &Row> {
+        let rows = self.rows.iter().enumerate().filter(|(index, row)| {
+            let stores_it = |turn: &Turn| {
+                let mut later = self.rows[index + 1..].iter();
+                let next = later.find(|next| next.turns().any(|other| other.node == turn.node));
+                next.is_some_and(|next| next.event.is_gain())
+            };
+            !matches!(row.event, Event::Received { .. } | Event::Missed)
+                || !row.turns().all(stores_it)
+        });
+        rows.map(|(_, row)| row)
+    }
+
     /// Returns the row in which a node first lost its last copy of the value, or else those in its memory or on its disk.
     pub fn loss(&self) -> Option<&Row> {
         let losses = self.rows.iter().filter(|row| row.event.is_loss());

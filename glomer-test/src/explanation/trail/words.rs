@@ -15,6 +15,8 @@ use crate::explanation::wrap::columns;
 const MAX_NAMES: usize = 5;
 /// Maximum width of the column of events. A longer event shifts only its own row.
 const MAX_WIDTH: usize = 50;
+/// Number of spaces before each column.
+const GAP: usize = 2;
 
 impl Trail {
     /// Names the write.
@@ -51,30 +53,75 @@ impl Trail {
         (!limits.is_empty()).then(|| limits.join(" "))
     }
 
-    /// Returns the text for the end of a failure, in which only the first row of a function has its source location.
-    pub(crate) fn brief(&self) -> String {
-        let mut seen = BTreeSet::new();
-        let rows = self.rows.iter().map(Row::cells).map(|mut cells| {
-            if !seen.insert(cells[3].clone()) {
-                cells[3].clear();
-            }
-            cells
-        });
-        self.table(rows.collect())
+    /// Returns the text for the end of a failure, for a terminal of this width.
+    pub(crate) fn brief(&self, width: usize) -> String {
+        self.table(self.main_rows(), Some(width))
     }
 
-    fn table(&self, rows: Vec<[String; 4]>) -> String {
-        let [times, events, causes] = [0, 1, 2].map(|column| {
-            let widths = rows.iter().map(|cells| columns(&cells[column]));
+    /// With a width, only removals and the first row of a function have its source location. A row that is too wide
+    /// leaves the location to a list below the rows, and then gives up its alignment.
+    fn table<'r>(&self, rows: impl Iterator<Item = &'r Row>, width: Option<usize>) -> String {
+        let rows = Vec::from_iter(rows.map(|row| (row, row.cells())));
+        let [times, mut events, mut causes, locations] = [0, 1, 2, 3].map(|column| {
+            let widths = rows.iter().map(|(_, cells)| columns(&cells[column]));
             widths
                 .filter(|width| *width <= MAX_WIDTH)
                 .max()
                 .unwrap_or(0)
         });
+        if let Some(width) = width {
+            // The column of events narrows for the locations, as long as half of the rows stay aligned.
+            let room = width.saturating_sub(times + 4 * GAP);
+            let mut widths = Vec::from_iter(rows.iter().map(|(_, cells)| columns(&cells[1])));
+            widths.sort_unstable();
+            let median = widths.get(widths.len() / 2).copied().unwrap_or(0);
+            for (_, [_, event, cause, location]) in &rows {
+                let rest = room.saturating_sub(columns(cause) + columns(location));
+                if columns(event).max(median) <= rest {
+                    events = events.min(rest);
+                }
+            }
+            causes = causes.min(room.saturating_sub(events + locations));
+        }
+
         let mut text = format!("{}:", self.heading());
-        for [time, event, cause, location] in rows {
-            let line = format!("{time:>times$}  {event:events$}  {cause:causes$}  {location}");
-            text += &format!("\n  {}", line.trim_end());
+        let mut located = BTreeSet::new();
+        let mut unlocated = BTreeMap::new();
+        for (row, [time, event, cause, location]) in &rows {
+            let line = |events: usize, causes: usize, location: &str| {
+                let line =
+                    format!("  {time:>times$}  {event:events$}  {cause:causes$}  {location}");
+                line.trim_end().to_owned()
+            };
+            // The widest form that fits, if any.
+            let fitting = |location: &str| {
+                let mut lines = [causes, 0]
+                    .into_iter()
+                    .map(|causes| line(events, causes, location));
+                lines.find(|line| width.is_none_or(|width| columns(line) <= width))
+            };
+            let wants_location =
+                width.is_none() || row.event.is_removal() || !located.contains(location);
+            text.push('\n');
+            if let Some(line) = fitting(location).filter(|_| wants_location) {
+                located.insert(location);
+                text += &line;
+            } else {
+                unlocated.extend(row.function_name().map(|name| (location, name)));
+                text += &fitting("").unwrap_or_else(|| line(0, 0, ""));
+            }
+        }
+        unlocated.retain(|location, _| !located.contains(location));
+        if !unlocated.is_empty() {
+            let functions = unlocated
+                .iter()
+                .map(|(location, name)| format!("{name} at {location}"));
+            text += &format!(
+                "\n  {}",
+                Vec::from_iter(functions)
+                    .join(", ")
+                    .replace(char::is_control, " ")
+            );
         }
         text.extend(self.limits().map(|limits| format!("\n  {limits}")));
         text
@@ -83,7 +130,7 @@ impl Trail {
 
 impl fmt::Display for Trail {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.table(self.rows.iter().map(Row::cells).collect()))
+        f.write_str(&self.table(self.rows.iter(), None))
     }
 }
 
@@ -123,12 +170,13 @@ impl Row {
         )
     }
 
+    fn function_name(&self) -> Option<&str> {
+        Some(self.function.as_ref()?.name.as_deref().unwrap_or("a task"))
+    }
+
     /// Names the function and its message: `append from n1`, `write, on ack from n1`, or `tick`.
     fn cause(&self) -> String {
-        let function = self
-            .function
-            .as_ref()
-            .map(|function| function.name.as_deref().unwrap_or("a task"));
+        let function = self.function_name();
         let Some(message) = &self.turn.message else {
             return function.unwrap_or_default().to_owned();
         };

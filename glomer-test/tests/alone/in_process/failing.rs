@@ -211,7 +211,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();
     assert!(last[2].ends_with(" delivered, the run is valid."), "{text}");
-    assert!(explained.contains(" GLOMER_WHAT_IF=deliver:"), "{text}");
+    assert!(!explained.contains("GLOMER_WHAT_IF"), "{text}");
     assert!(!text.contains("stack backtrace"), "{text}");
 
     // Run the printed command with a `cargo` that runs this program instead of building it.

@@ -227,8 +227,5 @@ fn with_few_writes_a_cas_that_does_not_compare_still_fails() {
     let [test, _] = tests();
     let test = test.max_writes_per_key(1).choose("compares", false);
     let text = failure(test.shrink(Duration::ZERO).run::<Store>());
-    assert!(
-        text.contains("no order of operations explains cas"),
-        "{text}"
-    );
+    assert!(text.contains(" accepted a cas from "), "{text}");
 }

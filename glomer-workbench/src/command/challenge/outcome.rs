@@ -122,7 +122,7 @@ impl ChallengeResult {
         lines.extend(
             self.targets
                 .iter()
-                .map(|target| format!("  {}", target.in_words())),
+                .filter_map(|target| Some(format!("  {}", target.in_words()?))),
         );
         if let Some(evidence) = &self.under_partitions
             && self.done
@@ -181,7 +181,7 @@ impl ChallengeResult {
         let state = if self.done { "done" } else { "not yet" };
         let mut parts = vec![self.verdict.clone()];
         parts.extend(self.passed());
-        parts.extend(self.targets.iter().map(TargetResult::in_words));
+        parts.extend(self.targets.iter().filter_map(TargetResult::in_words));
         parts.extend(self.caveat.clone());
         if !self.done && !self.only_misses_targets() {
             parts.extend(self.why.first().cloned());

@@ -158,14 +158,16 @@ impl Target {
 }
 
 impl TargetResult {
-    pub(super) fn in_words(&self) -> String {
+    /// Returns `None` if the run has no figure: what was not measured was not missed.
+    pub(super) fn in_words(&self) -> Option<String> {
+        self.figure?;
         let word = if self.met { "met:" } else { "missed: must be" };
-        format!(
+        Some(format!(
             "{} {} ({word} {})",
             self.what,
             self.shown_figure(),
             self.goal()
-        )
+        ))
     }
 
     fn goal(&self) -> String {

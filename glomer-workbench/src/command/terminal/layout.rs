@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsFd;
 
 use clap::builder::styling::Style;
-use glomer_test::internal::explanation::wrap::{self, wrap};
+use glomer_test::internal::explanation::wrap::broken;
 use terminal_size::{Width, terminal_size_of};
 
 use super::shell::{shell_command, this_program};
@@ -13,9 +13,6 @@ use crate::drivers::terminal;
 
 /// Width of diagrams in files and pipes.
 const WIDTH: usize = 100;
-
-/// Further indentation of the second and later lines of a broken one.
-const INDENT: usize = 2;
 
 /// Prints text to standard output.
 ///
@@ -64,16 +61,13 @@ fn fit_line(line: &str, width: usize, program: &str) -> String {
     let words = line.trim_start_matches(' ');
     let is_command = words.starts_with(program) || words.starts_with("mkdir ");
     let is_quoted = is_command && words.contains(['\'', '"']);
-    if wrap::columns(line) <= width || is_quoted {
+    if is_quoted {
         return line.to_owned();
     }
     let end = if is_command { " \\" } else { "" };
-    let indent = &line[..line.len() - words.len()];
-    let room = width.saturating_sub(indent.len() + INDENT + end.len());
     // The code that reproduces a run in `cargo test` has hardly any spaces.
     let is_code = words.starts_with("Test::new(");
-    let lines = wrap(words, room, if is_code { &[')'] } else { &[' '] });
-    indent.to_owned() + &lines.join(&format!("{end}\n{indent}{:INDENT$}", ""))
+    broken(line, width, if is_code { &[')'] } else { &[' '] }, end)
 }
 
 #[cfg(test)]

@@ -16,9 +16,6 @@ use crate::command::options::SHRINK_LIMIT;
 use crate::command::terminal::layout::width;
 use crate::command::terminal::shell::{shell_command, this_program};
 
-/// The rows below a failure: the closing line, and the prompt.
-const ROWS_BELOW: usize = 2;
-
 impl Job<'_> {
     /// Describes the run in `dir`, which is not valid.
     pub(crate) fn layout(&self, whole: &Tested, smallest: Option<&Smallest>, dir: &Path) -> String {
@@ -55,7 +52,7 @@ impl Job<'_> {
             report: format!("Report: {}", shown_dir.join("index.html").display()),
             command,
             width: width(),
-            rows_below: ROWS_BELOW,
+            breaks_lines: false,
         };
         layout.to_string()
     }
