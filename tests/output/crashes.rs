@@ -199,3 +199,42 @@ fn a_crash_is_not_mixed_up_with_a_restart_of_a_client_or_with_a_target() {
         "{text}"
     );
 }
+
+#[test]
+fn a_long_last_line_keeps_its_end_and_loses_its_colours() {
+    let each = r#"if count == 2: sys.exit("\x1b[31mERROR\x1b[0m " + "x" * 200 + " disk is full")"#;
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(&echo_node("", each)));
+    let (_, text) = glomer(&sandbox, ECHO);
+    let (_, why) = text.split_once("\nWhy: ").expect(&text);
+    assert!(
+        why.contains("`ERROR x") && why.contains("x disk is full`"),
+        "{why}"
+    );
+}
+
+/// n0 sends n1 a long `sync` at its first request, after which n1 ignores everything.
+const FALLS_SILENT: &str = r#"
+is_silent, has_synced = False, False
+for message in map(json.loads, sys.stdin):
+    body, me = message["body"], message["dest"]
+    is_silent |= body["type"] == "sync"
+    if me == "n0" and body["type"] == "echo" and not has_synced:
+        has_synced = True
+        print(json.dumps({"src": me, "dest": "n1", "body": {"type": "sync", "data": "x" * 70000}}))
+    if not is_silent:
+        body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
+        print(json.dumps({"src": me, "dest": message["src"], "body": body}), flush=True)
+"#;
+
+#[test]
+fn a_process_that_falls_silent_has_the_message_before_that() {
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(FALLS_SILENT));
+    let test = "test -w echo --bin node.py --clock virtual --node-count 2 --time-limit 2 --seed 1 --require-progress --no-shrink";
+    let (_, text) = glomer(&sandbox, test);
+    let (_, rest) = text
+        .split_once("n1 has sent nothing since it got the `sync` #")
+        .expect(&text);
+    assert!(rest.contains(" from n0, of 700"), "{text}");
+}

@@ -1,7 +1,7 @@
 //! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::{Op, Process};
+use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
@@ -89,7 +89,7 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
-    /// The code of that error, unless it says that the node waits for others.
+    /// The code of that error if most tries got it, unless it says that the node waits for others.
     pub(crate) refusal: Option<u32>,
     /// When the run gave up the last try, if its client never did.
     pub(crate) given_up: Option<i64>,
@@ -126,6 +126,16 @@ impl Symptom {
     pub(crate) fn since(&self) -> i64 {
         let first = self.earlier.iter().chain(&self.alike).next();
         first.unwrap_or(&self.last).time
+    }
+
+    /// Returns the invocation of the last operation that succeeded at the node before it was stuck.
+    pub(crate) fn last_success<'r>(&self, run: &'r Run, plan: &Plan) -> Option<&'r Op> {
+        let cast = plan.setting.cast();
+        let served = run.pairs().into_iter().rfind(|(begun, ended)| {
+            ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= self.since())
+                && cast.node_of(begun, *ended) == Some(&self.node)
+        });
+        served.map(|(begun, _)| begun)
     }
 
     fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {
@@ -200,7 +210,14 @@ impl Symptom {
             last: last_try.invoked.clone(),
             error: reply.and_then(|op| op.error.clone()),
             refusal: reply.and_then(Answer::code).filter(|code| {
+                let of_tries = stall
+                    .requests
+                    .iter()
+                    .filter(|request| tries.contains(&request.invoked.index));
+                let refused = of_tries
+                    .filter(|request| request.completed.and_then(Answer::code) == Some(*code));
                 stuck.lacks.is_none()
+                    && refused.count() * 2 > tries.len()
                     && ![Error::TIMEOUT, Error::TEMPORARILY_UNAVAILABLE].contains(code)
             }),
             given_up,

@@ -47,7 +47,9 @@ pub(crate) enum Fact<'a> {
     /// The last delivery to a process that ended.
     LastMessage(Cow<'a, NetEvent>),
 
-    /// A stuck node gave its client the error that its own call had got.
+    /// The first delivery to a stuck node after its last message.
+    SilentSince(Cow<'a, NetEvent>),
+    /// A call got the error that a stuck node then gave its client.
     PassedOn {
         call: &'a Message<'a>,
         error: &'a Message<'a>,
@@ -123,7 +125,7 @@ pub(super) fn select<'a>(
                 let is_routine = experiments.routine_errors.contains(&ErrorKind::new(event));
                 has_room && (delivery.is_some() || !is_routine)
             }
-            Fact::TurnedTo(_) => has_room,
+            Fact::TurnedTo(_) | Fact::PassedOn { .. } => has_room,
             _ => true,
         };
         if is_wanted && !selected.iter().any(|earlier| fact.repeats(earlier)) {
@@ -145,17 +147,9 @@ pub(super) fn select<'a>(
         .map(|restart| &restart.node);
     let ranked = selected.into_iter().map(|fact| {
         let is_detail = match &fact {
-            Fact::FirstFailure(..) | Fact::Tries(..) | Fact::States(..) => has_cause,
-            Fact::SentInVain(_) => passes_on,
-            Fact::LastEvent {
-                message,
-                unanswered,
-                ..
-            } => {
-                has_cause
-                    && unanswered.is_none()
-                    && (message.involves_client() || message.kind == "error")
-            }
+            Fact::Tries(..) | Fact::States(..) => has_cause,
+            // A message in vain may be harmless, so it does not replace the fate of the request.
+            Fact::SentInVain(_) | Fact::FirstFailure(..) | Fact::LastEvent { .. } => passes_on,
             Fact::Crash(event) | Fact::Restart(event) => {
                 restarted == Some(&event.node)
                     && event.crash.lost.is_empty()
@@ -181,6 +175,10 @@ impl Fact<'_> {
             (Fact::Suspect(one), Fact::Suspect(other)) => one.is_like(other),
             (Fact::Error(one, _), Fact::Error(other, _)) => {
                 ErrorKind::new(one) == ErrorKind::new(other)
+            }
+            (Fact::PassedOn { call: one, .. }, Fact::PassedOn { call: other, .. }) => {
+                (&one.sent.dest, one.body.field("key"))
+                    == (&other.sent.dest, other.body.field("key"))
             }
             (Fact::TurnedTo(one), Fact::TurnedTo(other)) => one.kind == other.kind,
             (Fact::LastLine(_, last), Fact::UnusualLines(_, lines)) => {

@@ -7,9 +7,8 @@ use glomer_checkers_core::internal::{
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Epilogue;
-use glomer_engine::internal::engine::journal::CrashEvent;
+use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
 use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
-use glomer_engine::internal::text::excerpt;
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::Crash;
 
@@ -24,6 +23,7 @@ use super::suspects::Suspect;
 use super::traffic::{Message, kind_of};
 use super::{follow_values, seconds};
 use crate::checks::Symptom;
+use crate::printable::printable;
 
 /// Maximum number of writes that a sentence cites.
 const MAX_WRITES: usize = 5;
@@ -85,13 +85,9 @@ impl Fact<'_> {
             }
             Fact::LastMessage(event) => {
                 let text = format!(
-                    "The last message that {} got was the `{}` #{} from {}, of {}, at {}.",
+                    "The last message that {} got was {}.",
                     event.dest,
-                    kind_of(&event),
-                    event.id,
-                    event.src,
-                    counted(event.size(), "byte"),
-                    seconds(event.time)
+                    delivery(&event)
                 );
                 reason.name_nodes([&*event.dest]);
                 reason
@@ -99,6 +95,16 @@ impl Fact<'_> {
                     .about([Subject::Ended(event.id, event.time)])
             }
 
+            Fact::SilentSince(event) => {
+                let text = format!(
+                    "{} has sent nothing since it got {}.",
+                    event.dest,
+                    delivery(&event)
+                );
+                reason
+                    .conclude(&text)
+                    .about([Subject::Ended(event.id, event.time)])
+            }
             Fact::PassedOn { call, error } => {
                 let text = passed_on(call, error) + &within(handler(error)) + ".";
                 reason.conclude(&text).about([error, call].map(sending))
@@ -244,11 +250,24 @@ fn cited(request: &Request<'_>) -> String {
     )
 }
 
-fn quoted(line: &str) -> String {
+fn delivery(event: &NetEvent) -> String {
     format!(
-        "`{}`",
-        shortened(&excerpt(line.trim().as_bytes()), MAX_LOG_LINE)
+        "the `{}` #{} from {}, of {}, at {}",
+        kind_of(event),
+        event.id,
+        event.src,
+        counted(event.size(), "byte"),
+        seconds(event.time)
     )
+}
+
+/// Quotes a log line. Of a long one, it keeps both ends, since a structured log has its text after the time and the source.
+fn quoted(line: &str) -> String {
+    let mut shown = Vec::from_iter(printable(line.trim()).chars());
+    if shown.len() > MAX_LOG_LINE {
+        shown.splice(MAX_LOG_LINE / 3..shown.len() - MAX_LOG_LINE * 2 / 3, ['…']);
+    }
+    format!("`{}`", String::from_iter(shown))
 }
 
 /// Names a function: `` `join` at src/main.rs:17 ``.
@@ -275,7 +294,7 @@ fn passed_on(call: &Message<'_>, error: &Message<'_>) -> String {
     let key = field(call, "key").map(|key| format!(" of key {key}"));
     let text = field(error, "text").map(|text| format!(", {text}"));
     format!(
-        "{} answered its `{}`{} with error {}{}. {} passed that on",
+        "{} answered the `{}`{} with error {}{}, which {} got",
         call.sent.dest,
         call.kind,
         key.unwrap_or_default(),

@@ -1,10 +1,8 @@
 //! Quotes the standard error of nodes: uncaught panics and exceptions, and the last lines of a node that
 //! ended or fell silent.
 
-use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::engine::problem::Problem;
@@ -107,13 +105,9 @@ pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fa
     let Some(lines) = stderr.last_lines.get(node).filter(|_| !has_panicked) else {
         return Vec::new();
     };
-    let cast = index.plan.setting.cast();
-    let served = index.run.pairs().into_iter().rfind(|(begun, ended)| {
-        ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= stuck.since())
-            && cast.node_of(begun, *ended) == Some(node)
-    });
+    let served = stuck.last_success(index.run, index.plan);
     let is_routine = |line: &LogLine| match served {
-        Some((begun, _)) => line.since < begun.time,
+        Some(begun) => line.since < begun.time,
         None => line.since <= 0 && line.recurs,
     };
     let mut unusual = Vec::from_iter(lines.iter().filter(|line| !is_routine(line)));

@@ -7,7 +7,8 @@ use glomer_checkers_core::history::Op;
 use glomer_checkers_core::internal::listed;
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::SettingExt;
-use glomer_runtime::driver::is_client;
+use glomer_engine::internal::engine::journal::EventKind;
+use glomer_runtime::driver::{is_client, is_service};
 
 use super::facts::Fact;
 use super::index::Index;
@@ -96,7 +97,10 @@ pub(super) fn facts<'a>(
     match &first.lacks {
         Some(lacks) => facts.extend(lacked_write(first, lacks, index)),
         None => {
-            facts.extend(passed_on(first, traffic));
+            facts.extend(passed_on(first, traffic).unwrap_or_default());
+            if first.error.is_none() {
+                facts.extend(silenced_by(&first.node, index));
+            }
             facts.extend(sent_in_vain(first, symptoms, index));
             facts.extend(failed_request(first, index));
         }
@@ -126,25 +130,53 @@ pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Fact<'a> {
     Fact::States(states, index.plan.setting.nodes.len())
 }
 
-/// Returns the error of a service or a peer that the node passed on to its client in the last try.
-fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Fact<'a>> {
+/// Returns the errors that the node may have passed on to its client in the last try: those with the same code that
+/// followed from the request. The errors of peers count only if no service gave one.
+fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Vec<Fact<'a>>> {
     let messages = &traffic.messages;
     let request = telling_request(&symptom.last, Some(symptom), traffic)?;
     let reply = messages
         .iter()
         .position(|reply| reply.request == Some(request))?;
     let code = messages[reply].body.field("code")?;
-    let mut causes = messages[reply].causes.iter().map(|cause| &messages[*cause]);
-    let error =
-        causes.rfind(|cause| cause.kind == "error" && cause.body.field("code") == Some(code))?;
-    Some(Fact::PassedOn {
-        call: &messages[error.request?],
-        error,
-    })
+
+    let mut earlier = traffic.with_consequences(&[request]);
+    earlier.extend(&messages[reply].causes);
+    let errors = earlier.range(..reply).rev().map(|index| &messages[*index]);
+    let errors =
+        errors.filter(|error| error.kind == "error" && error.body.field("code") == Some(code));
+    let mut errors = Vec::from_iter(errors);
+    if errors.iter().any(|error| is_service(&error.sent.src)) {
+        errors.retain(|error| is_service(&error.sent.src));
+    }
+    let facts = errors.into_iter().filter_map(|error| {
+        let call = &messages[error.request?];
+        Some(Fact::PassedOn { call, error })
+    });
+    Some(facts.collect())
+}
+
+/// Returns the message of a peer after which the node has sent nothing.
+fn silenced_by<'a>(node: &str, index: &'a Index<'_>) -> Option<Fact<'a>> {
+    let journal = &index.run.journal;
+    // A full journal lacks the last events.
+    if journal.count() as u64 != journal.total() {
+        return None;
+    }
+    let mut first = None;
+    for event in journal.all() {
+        match event.kind {
+            EventKind::Send if *event.src == *node => first = None,
+            EventKind::Recv if *event.dest == *node => first = first.or(Some(event)),
+            _ => {}
+        }
+    }
+    let of_peer = first.filter(|event| !is_client(&event.src));
+    of_peer.map(Fact::SilentSince)
 }
 
 /// Returns the messages that the node kept sending during its probes, and that made no receiver send anything.
-/// A type is routine, like a heartbeat, if nodes that still serve send it in vain, too.
+/// A type is routine, like a heartbeat, if nodes that still serve send it in vain, too, or the node did so while it served.
 fn sent_in_vain<'a>(stuck: &Symptom, symptoms: &[Symptom], index: &'a Index<'_>) -> Vec<Fact<'a>> {
     let messages = &index.traffic().messages;
     let mut has_effect = vec![false; messages.len()];
@@ -163,8 +195,17 @@ fn sent_in_vain<'a>(stuck: &Symptom, symptoms: &[Symptom], index: &'a Index<'_>)
         .failed_failover()
         .and_then(|failover| failover.healed);
     let times = stuck.first_try.max(index.complete_since())..healed.unwrap_or(i64::MAX);
+    let served = stuck.last_success(index.run, index.plan).map(|op| op.time);
+    // For each type that the node sent until then, whether any such message had an effect.
+    let mut while_serving: BTreeMap<&str, bool> = BTreeMap::new();
     for (message, has_effect) in messages.iter().zip(has_effect) {
         let sent = &*message.sent;
+        if *sent.src == stuck.node
+            && Some(sent.time) < served
+            && message.arrivals().next().is_some()
+        {
+            *while_serving.entry(&message.kind).or_default() |= has_effect;
+        }
         let is_own =
             message.request.is_none() && !message.involves_client() && sent.src != sent.dest;
         if is_own && times.contains(&sent.time) && message.arrivals().next().is_some() {
@@ -182,9 +223,10 @@ fn sent_in_vain<'a>(stuck: &Symptom, symptoms: &[Symptom], index: &'a Index<'_>)
     let serves = |node: &str| symptoms.iter().all(|symptom| symptom.node != node);
     let mut types: BTreeMap<&str, Vec<&Message<'_>>> = BTreeMap::new();
     for ((kind, src, _), streak) in &streaks {
-        let is_routine = streaks
-            .keys()
-            .any(|(other, src, _)| other == kind && serves(src));
+        let is_routine = while_serving.get(kind) == Some(&false)
+            || streaks
+                .keys()
+                .any(|(other, src, _)| other == kind && serves(src));
         if *src == stuck.node && !is_routine {
             types.entry(kind).or_default().extend(streak);
         }

@@ -48,7 +48,9 @@ fn admit(node: &mut Member) {
 #[handler("generate", reply = "id")]
 async fn generate(node: &Shared<Member>, cx: &Context) -> Result<String, Error> {
     if node.read(|node| node.reads_store) {
-        return cx.seq_kv().read("next").await;
+        let next = cx.seq_kv().read("next").await;
+        cx.lin_kv().read_or("optional", 0).await?;
+        return next;
     }
     if !node.read(|node| node.is_admitted) {
         return Err(Error::temporarily_unavailable("not admitted"));
@@ -100,9 +102,51 @@ fn a_node_that_passes_on_an_error_is_not_called_stuck() {
     }));
     let said = [
         "n0, n1 and n2 keep answering `generate` with error 20.",
-        r#"seq-kv answered its `read` of key "next" with error 20"#,
+        r#"lin-kv answered the `read` of key "optional" with error 20"#,
+        r#"seq-kv answered the `read` of key "next" with error 20"#,
         &handler("generate"),
     ];
     failure.assert_shows(&[], &said);
+    assert!(!failure.0.contains("kept sending"), "{}", failure.0);
+}
+
+mod ignoring {
+    use glomer_runtime::prelude::*;
+
+    /// Serves only in its first two seconds. Then it refuses the requests from this second on, and ignores the others.
+    #[derive(Debug)]
+    pub(super) struct State(pub(super) u64);
+
+    #[every("500ms")]
+    fn tick(_: &State, cx: &Context) {
+        cx.peers().for_each(|peer| cx.send(peer, Alive {}));
+    }
+
+    #[handler("alive")]
+    fn alive(_: &State) {}
+
+    #[handler("generate", reply = "id")]
+    async fn generate(state: &Shared<State>, cx: &Context) -> Result<String, Error> {
+        match cx.now().as_secs() {
+            ..2 => Ok(format!("{} {:?}", cx.sender(), cx.msg_id())),
+            now if now >= state.read(|state| state.0) => Err(Error::abort("late")),
+            _ => std::future::pending().await,
+        }
+    }
+}
+
+#[test]
+fn neither_a_heartbeat_nor_a_late_error_hides_that_a_node_ignores_requests() {
+    let operations =
+        (0..3).map(|thread| json!({"thread": thread, "at": 1.0, "f": "generate", "value": "nil"}));
+    let test = replay(
+        Test::new(workloads::UniqueIds),
+        "unique-ids",
+        operations.collect(),
+        json!([]),
+    );
+    let test = test.require_progress().latency(Latency::constant(ms(10)));
+    let failure = Failure::new(test.run_with(|_| ignoring::State(32)));
+    failure.assert_shows(&[], &["n0, n1 and n2 are stuck"]);
     assert!(!failure.0.contains("kept sending"), "{}", failure.0);
 }

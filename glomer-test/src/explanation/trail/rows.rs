@@ -411,9 +411,10 @@ impl<'a> Reader<'a> {
                     _ => message,
                 };
                 let message = id.and_then(|id| messages.get(&id)).cloned();
-                let carrier = id.filter(|id| carriers.contains(id));
+                // A timer may handle a request that the node has queued.
+                let may_bring_copy = id.is_none_or(|id| carriers.contains(&id));
                 Row {
-                    lookalike: carrier.and_then(|id| self.lookalike(id, time, &event)),
+                    lookalike: self.lookalike(id, time, &event).filter(|_| may_bring_copy),
                     turn: Turn {
                         time,
                         node,
@@ -428,14 +429,14 @@ impl<'a> Reader<'a> {
         rows.collect()
     }
 
-    /// Returns the other request that a message may have brought in place of the write: the request itself, or else
+    /// Returns the other request that a turn may have handled in place of the write: the request itself, or else
     /// the last one that began between the write and this time.
-    fn lookalike(&self, message: u64, time: i64, event: &Event) -> Option<usize> {
+    fn lookalike(&self, message: Option<u64>, time: i64, event: &Event) -> Option<usize> {
         if !event.is_gain() && !matches!(event, Event::Received { .. } | Event::Missed) {
             return None;
         }
         let write = self.write.writer.begun;
-        if let Some(index) = self.replay.journal.operation_of(message) {
+        if let Some(index) = message.and_then(|id| self.replay.journal.operation_of(id)) {
             return (index != write.index).then_some(index);
         }
         let mut others = self.write.lookalikes.iter().map(|op| op.begun);
