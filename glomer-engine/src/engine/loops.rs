@@ -347,7 +347,7 @@ impl Sender {
         let count = self.counts.entry(hash).or_default();
         *count += 1;
 
-        if let Some(id) = msg_id.filter(|_| !is_reply) {
+        if !is_reply && let Some(id) = msg_id {
             let request = Request {
                 dest: dest.to_owned(),
                 kind: kind.clone(),

@@ -70,7 +70,10 @@ impl Fields {
 
     /// Returns the code and the text of an error.
     pub(super) fn error(&self) -> Option<(i64, String)> {
-        let code = self.code.as_ref().filter(|_| self.kind == "error")?;
+        if self.kind != "error" {
+            return None;
+        }
+        let code = self.code.as_ref()?;
         let text = self.text.as_ref().and_then(|text| text.as_str());
         Some((code.as_i64()?, excerpt(text.unwrap_or_default().as_bytes())))
     }

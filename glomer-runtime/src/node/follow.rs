@@ -135,10 +135,10 @@ impl<S: 'static> Node<S> {
     /// Returns the holdings if they have changed, and the text of the state.
     fn look(&self, following: &mut Following) -> (Option<Vec<Holdings>>, Option<String>) {
         // A node that is still reading its disk has not lost what it lacks.
-        let state = self
-            .states
-            .first()
-            .filter(|_| self.core.life.is_ready.get());
+        if !self.core.life.is_ready.get() {
+            return (None, None);
+        }
+        let state = self.states.first();
         let Some(state) = state.and_then(|state| self.registry.show(&**state, MAX_STATE_BYTES))
         else {
             return (None, None);
@@ -150,9 +150,11 @@ impl<S: 'static> Node<S> {
             ..Holdings::in_state(&state.text, state.is_truncated, marker)
         });
         let holdings = Some(holdings.collect());
-        let has_changed = holdings != following.holdings;
+        if holdings == following.holdings {
+            return (None, Some(state.text));
+        }
         following.holdings.clone_from(&holdings);
-        (holdings.filter(|_| has_changed), Some(state.text))
+        (holdings, Some(state.text))
     }
 }
 

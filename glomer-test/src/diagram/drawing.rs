@@ -496,7 +496,11 @@ impl Diagram<'_> {
             .filter(|fault| fault.stop.is_none_or(|stop| stop >= since));
         let rows = lasting.map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = words::effect(fault).filter(|_| fault.changes.iter().any(is_of_node));
+            let effect = if fault.changes.iter().any(is_of_node) {
+                words::effect(fault)
+            } else {
+                None
+            };
             let effect = effect.map(|effect| format!(": {}", self.truncate(&effect, BODY)));
             let text = format!(
                 "== {}{}{} ==",

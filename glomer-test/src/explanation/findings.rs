@@ -63,7 +63,11 @@ impl Finding {
                 let first = self.first_symptom().expect("a node is stuck");
                 let mut facts = stuck::facts(first, symptoms, index);
                 facts.extend(requires_progress.then(|| stuck::states(first, index)));
-                let refusal = stuck::refusal(first, symptoms).filter(|_| leads_with_error);
+                let refusal = if leads_with_error {
+                    stuck::refusal(first, symptoms)
+                } else {
+                    None
+                };
                 let reason =
                     Reason::new(refusal.unwrap_or_else(|| stuck::headline(first, symptoms)));
                 tell(

@@ -492,13 +492,13 @@ fn tries(symptom: &Symptom, last: &Request<'_>, epilogue: &Epilogue) -> String {
             crashed(epilogue),
             seconds(time)
         ),
-        (None, Some(failover)) => match failover.healed.filter(|_| !failover.is_to_blame) {
-            Some(time) => format!(
+        (None, Some(failover)) => match failover.healed {
+            Some(time) if !failover.is_to_blame => format!(
                 "After {} was cut off and the network healed at {}",
                 failover.node,
                 seconds(time)
             ),
-            None => format!("Without {}", failover.node),
+            _ => format!("Without {}", failover.node),
         },
         (None, None) => "On a healed network".to_owned(),
     };

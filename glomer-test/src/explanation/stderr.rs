@@ -52,8 +52,10 @@ pub(super) fn fatal_reason(panic: &Panic, problem: &Problem, run: &Run) -> Reaso
 
 /// Adds the last log line and the last message of a process that ended or fell silent.
 pub(crate) fn with_last_words(reason: Reason, problem: &Problem, run: &Run) -> Reason {
-    let has_spoken = problem.is_violation() || problem.is_refused_start();
-    let Some(node) = problem.node.as_ref().filter(|_| !has_spoken) else {
+    if problem.is_violation() || problem.is_refused_start() {
+        return reason;
+    }
+    let Some(node) = &problem.node else {
         return reason;
     };
     let line = problem.stderr.iter().rfind(|line| !line.trim().is_empty());
@@ -101,8 +103,10 @@ pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fa
     let node = stuck.node.as_str();
     let stderr = &index.run.journal.stderr;
     // A panic has a reason of its own.
-    let has_panicked = stderr.panics.iter().any(|panic| panic.node == node);
-    let Some(lines) = stderr.last_lines.get(node).filter(|_| !has_panicked) else {
+    if stderr.panics.iter().any(|panic| panic.node == node) {
+        return Vec::new();
+    }
+    let Some(lines) = stderr.last_lines.get(node) else {
         return Vec::new();
     };
     let served = stuck.last_success(index.run, index.plan);

@@ -81,9 +81,10 @@ impl Explanation {
     /// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
     pub(crate) fn suspects<'a>(&self, index: &'a Index<'_>) -> Vec<Suspect<'a>> {
         let run = index.run;
-        let is_wanted =
-            is_small(run) && run.journal.count() <= MAX_EVENTS && !run.explains_itself();
-        let Some(reason) = self.reasons.get(self.decisive).filter(|_| is_wanted) else {
+        if !is_small(run) || run.journal.count() > MAX_EVENTS || run.explains_itself() {
+            return Vec::new();
+        }
+        let Some(reason) = self.reasons.get(self.decisive) else {
             return Vec::new();
         };
         let messages = Suspects::new(reason, index);

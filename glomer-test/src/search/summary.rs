@@ -222,8 +222,10 @@ impl Summary {
 
     /// Returns what [`add`](Summary::add) would return for this run.
     pub(super) fn number_in_kind(&self, tested: &Tested) -> u64 {
-        let failure = tested.identity().filter(|_| tested.has_failed());
-        failure.map_or(0, |failure| {
+        if !tested.has_failed() {
+            return 0;
+        }
+        tested.identity().map_or(0, |failure| {
             self.failures.get(&failure).map_or(0, |alike| alike.runs) + 1
         })
     }

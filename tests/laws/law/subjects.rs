@@ -81,12 +81,12 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     let subjects = Subjects::new(run);
     // The terminal leaves a diagram to `glomer explain` if it would only repeat *Why*, and draws less above a trail.
     let explained;
-    let diagram = match trial.diagram().filter(|_| run.summary["trails"].is_null()) {
-        None => {
+    let diagram = match trial.diagram() {
+        Some(printed) if run.summary["trails"].is_null() => Some(printed),
+        _ => {
             explained = trial.sandbox.run_on("explain", &run.folder, "");
             terminal::diagrams(&explained.text).pop()
         }
-        printed => printed,
     };
     let shown = |what: String| format!("The diagram lacks {what}.\n{}", trial.outcome.shown());
     if !run.operations.is_empty() {

@@ -412,9 +412,13 @@ impl<'a> Reader<'a> {
                 };
                 let message = id.and_then(|id| messages.get(&id)).cloned();
                 // A timer may handle a request that the node has queued.
-                let may_bring_copy = id.is_none_or(|id| carriers.contains(&id));
+                let lookalike = if id.is_none_or(|id| carriers.contains(&id)) {
+                    self.lookalike(id, time, &event)
+                } else {
+                    None
+                };
                 Row {
-                    lookalike: self.lookalike(id, time, &event).filter(|_| may_bring_copy),
+                    lookalike,
                     turn: Turn {
                         time,
                         node,

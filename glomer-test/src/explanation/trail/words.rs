@@ -103,7 +103,7 @@ impl Trail {
             let wants_location =
                 width.is_none() || row.event.is_removal() || !located.contains(location);
             text.push('\n');
-            if let Some(line) = fitting(location).filter(|_| wants_location) {
+            if wants_location && let Some(line) = fitting(location) {
                 located.insert(location);
                 text += &line;
             } else {
