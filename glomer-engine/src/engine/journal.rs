@@ -283,6 +283,12 @@ impl Journal {
         self.events.len() + self.stored.as_ref().map_or(0, |stored| stored.count())
     }
 
+    /// Returns whether [`all`](Journal::all) lacks the last events, which were only counted.
+    #[doc(hidden)]
+    pub fn is_truncated(&self) -> bool {
+        (self.count() as u64) < self.total
+    }
+
     /// Returns the time of the last event in [`all`](Journal::all), or 0.
     pub fn last(&self) -> i64 {
         let stored = self.stored.as_ref().and_then(|stored| stored.last());

@@ -256,9 +256,12 @@ impl Loops {
 
         let is_too_long = self.is_too_long();
         self.has_delayed |= is_too_long;
-        let has_repeated = self.senders[&node].has_repeated();
-        (has_repeated || is_too_long && self.senders[&node].takes_part())
-            && !mem::replace(&mut self.has_found_loop, true)
+        if self.has_found_loop {
+            return false;
+        }
+        let sender = &self.senders[&node];
+        self.has_found_loop = sender.has_repeated() || is_too_long && sender.takes_part();
+        self.has_found_loop
     }
 
     /// Returns whether a message in flight circles.

@@ -3,22 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use glomer_checkers_core::internal::listed;
 use glomer_runtime::sim::{Address, Role};
 use serde::Deserialize;
 
-use super::{CALM_LATENCY, Engine, Phase, foreign_kind};
+use super::{Engine, foreign_kind};
 use crate::workloads::text::excerpt;
 
 const MAX_MESSAGES: usize = 1_000;
 const MAX_BYTES: usize = 4 << 20;
 /// Maximum number of senders or receivers that a description names.
 const MAX_NAMES: usize = 5;
-
-/// The time after the last slow message in which a chain of timers ends.
-const LINGER: Duration = Duration::from_millis(60);
 
 /// The way out for a message that circles.
 pub(crate) const CIRCLE_ADVICE: &str =
@@ -140,34 +136,9 @@ impl Engine {
         self.most_frequent_of(self.traffic.messages.iter())
     }
 
-    /// Warns if the run ends while a message still circles.
-    ///
-    /// Periodic gossip looks like that if its period equals the latency. So such a run first lingers on the healed
-    /// network, where timers no longer follow the messages.
-    pub(super) fn look_for_circle(&mut self, now: Duration) {
-        match self.phase {
-            Phase::Lingering(until) if until <= now => self.phase = Phase::Over,
-            Phase::Over if self.problem.is_none() && self.loops.has_unreported_circle(now) => {
-                if self.plan.latency.mean() > CALM_LATENCY && self.epilogue.cut.is_some() {
-                    self.phase = Phase::Lingering(self.heal_network(now) + LINGER);
-                    return;
-                }
-            }
-            _ => return,
-        }
-
-        let circling = self.traffic.messages.iter().filter(|sent| sent.circles);
-        if self.loops.has_unreported_circle(now)
-            && let Some(message) = self.most_frequent_of(circling)
-        {
-            let mut text = format!(
-                "the run ended while a message still circled, each copy causing the next: {message}. {CIRCLE_ADVICE}"
-            );
-            if !self.is_virtual() {
-                text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";
-            }
-            self.warn(text);
-        }
+    /// Returns the most frequent type among those of the last messages that circle.
+    pub(super) fn most_circling(&self) -> Option<Frequent> {
+        self.most_frequent_of(self.traffic.messages.iter().filter(|sent| sent.circles))
     }
 
     fn most_frequent_of<'a>(&self, messages: impl Iterator<Item = &'a Sent>) -> Option<Frequent> {

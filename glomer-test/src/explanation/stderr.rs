@@ -66,8 +66,7 @@ pub(crate) fn with_last_words(reason: Reason, problem: &Problem, run: &Run) -> R
 
 fn last_message<'a>(node: &str, run: &'a Run) -> Option<Fact<'a>> {
     let journal = &run.journal;
-    // A full journal lacks the last events.
-    if journal.count() as u64 != journal.total() {
+    if journal.is_truncated() {
         return None;
     }
     let delivered = journal

@@ -159,8 +159,7 @@ fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Vec<Fact
 /// Returns the message of a peer after which the node has sent nothing.
 fn silenced_by<'a>(node: &str, index: &'a Index<'_>) -> Option<Fact<'a>> {
     let journal = &index.run.journal;
-    // A full journal lacks the last events.
-    if journal.count() as u64 != journal.total() {
+    if journal.is_truncated() {
         return None;
     }
     let mut first = None;

@@ -109,7 +109,7 @@ impl<'a> Messages<'a> {
             carrying: Vec::new(),
         };
         messages.carrying = messages.carrying(wanted);
-        if journal.count() as u64 != journal.total() {
+        if journal.is_truncated() {
             messages.journal_end = Some(journal.last());
         }
         messages

@@ -68,7 +68,7 @@ pub(super) fn from_journal<'a>(
     let is_idle =
         |timer: &TimerEvent| is_periodic(timer) && idle.contains(&(timer.time, timer.node.clone()));
     // Without the messages around them, timers would suggest that the network was silent.
-    let is_truncated = (journal.count() as u64) < journal.total();
+    let is_truncated = journal.is_truncated();
     let end = if is_truncated {
         journal.last()
     } else {
