@@ -7,7 +7,6 @@ use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::Test;
-use glomer_workbench::faults::Partition;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::workloads::{Echo as Echoes, GCounter};
 use serde_json::json;
@@ -274,10 +273,15 @@ mod waits_for_peer {
 
 #[test]
 fn a_loop_that_waits_for_the_end_of_a_fault_still_passes() {
-    let test = Test::new(Echoes).nodes(2).concurrency(2).rate(1.0);
+    // The partition lasts long enough for the loop to be delayed.
+    let schedule = json!({
+        "version": 4, "workload": "echo", "seed": 1, "nodes": ["n0", "n1"], "concurrency": 2, "time-limit": 40,
+        "operations": [{"thread": 1, "at": 1, "f": "echo", "value": "\"hello\""}],
+        "faults": [{"fault": "partition", "value": ":one", "begin": 0, "effects": [{"partition": {"n0": ["n1"], "n1": ["n0"]}}]}]
+    });
+    let test = Test::new(Echoes).schedule(Schedule::from_json(&schedule.to_string()).unwrap());
     let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
-    let test = test.nemesis(Partition).nemesis_interval(secs(15));
-    let test = test.time_limit(secs(40)).require_progress().seeds([1]);
+    let test = test.require_progress();
     let tests = test.run_programs(|_| Program::of::<waits_for_peer::State>());
     assert!(tests.warnings().concat().contains(" is in a loop"));
     tests.assert_valid();
