@@ -57,6 +57,8 @@ fn the_node_of_the_readme_fails_its_test_as_shown() {
     let readme = read("README.md");
     let code = as_shown(include_str!("snippets/readme.rs"));
     assert_eq!(blocks(&readme, "rust").concat(), code);
+    let first_handler = blocks(&readme, "rust,ignore")[0];
+    assert!(code.contains(first_handler), "{first_handler}");
 
     let failure = example::failure();
     let reason = failure.lines().skip_while(|line| !line.starts_with("Why:"));
