@@ -6,4 +6,3 @@ mod model;
 mod public_names;
 mod readme;
 mod reference;
-mod upgrading;
