@@ -88,7 +88,7 @@ pub struct SearchSettings {
     pub rate: f64,
     /// Clients of each node, with a workload of this crate.
     clients: usize,
-    /// Whether node faults target at most a minority.
+    /// Whether node faults target at most a minority, as they do for 7 of 10 seeds.
     pub keeps_majority: bool,
     /// Whether the run begins fault-free, and its faults share their time.
     pub faults_share_time: bool,
@@ -218,7 +218,8 @@ impl SearchSettings {
         faults.iter().nth(index as usize)
     }
 
-    /// Returns the maximum number of writes to a key, if the run has few. They multiply the yield of rounds.
+    /// Returns the maximum number of writes to a key, if the run has few. They multiply the yield of rounds, so
+    /// 7 of 8 runs with rounds have few writes, and only a quarter of the others.
     pub fn few_writes(&self, workload: &AnyWorkload, has_rounds: bool) -> Option<u64> {
         let rng = Rng::named(self.seed, &["search", "writes"]);
         let keyed = [LinKv::NAME, TxnListAppend::NAME, TxnRwRegister::NAME];
