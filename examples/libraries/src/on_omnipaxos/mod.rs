@@ -136,7 +136,7 @@ fn tick(node: &mut Node) {
     node.paxos().tick();
 }
 
-/// Runs after each step of the node.
+/// Runs after each handler call.
 fn drive(node: &mut Node, cx: &Context) {
     for request in node.front.take_requests() {
         submit(node.paxos(), request);

@@ -108,7 +108,7 @@ fn tick(node: &mut Node, cx: &Context) {
     node.raw().tick();
 }
 
-/// Runs after each step of the node.
+/// Runs after each handler call.
 fn drive(node: &mut Node, cx: &Context) {
     for request in node.front.take_requests() {
         match request {
