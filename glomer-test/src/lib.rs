@@ -1,5 +1,38 @@
 //! Tests the nodes of a distributed system under faults, in `cargo test`.
 //!
+//! This node generates ids. Its test checks that they are unique, even if nodes are killed:
+//!
+//! ```
+//! use std::time::Duration;
+//!
+//! use glomer_runtime::prelude::*;
+//! use glomer_test::{Test, faults, workloads};
+//!
+//! #[derive(Default)]
+//! struct Ids {
+//!     made: u64,
+//! }
+//!
+//! #[handler("generate", reply = "id")]
+//! fn generate(state: &mut Ids, cx: &Context) -> String {
+//!     state.made += 1;
+//!     // A restarted node counts from 1 again, so the id also needs a random part.
+//!     format!("{}-{}-{:016x}", cx.node_id(), state.made, cx.rng().next_u64())
+//! }
+//!
+//! // #[test]
+//! fn no_id_comes_twice() {
+//!     Test::new(workloads::UniqueIds)
+//!         .nodes(3)
+//!         .nemesis(faults::Kill)
+//!         .time_limit(Duration::from_secs(20))
+//!         .seeds(0..10)
+//!         .run::<Ids>()
+//!         .assert_valid();
+//! }
+//! # no_id_comes_twice();
+//! ```
+//!
 //! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
 //! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that
 //! fails to a small counterexample. With deterministic nodes, a seed reproduces its run. For a CRDT
