@@ -542,6 +542,26 @@ fn help_and_version_have_exit_code_0() {
 }
 
 #[test]
+fn help_begins_with_examples_whose_options_exist() {
+    let sandbox = Sandbox::new();
+    let help = stdout(&sandbox.glomer(&["--help"]));
+    let (top, _) = help.split_once("Usage:").unwrap();
+    let top = top.replace("\\\n", "");
+    let lines = top.lines().map(str::trim);
+    let examples: Vec<&str> = lines
+        .filter_map(|line| line.strip_prefix("glomer "))
+        .collect();
+    assert_eq!(examples.len(), 3, "{help}");
+
+    for example in examples {
+        // clap rejects a wrong argument before it reaches `--help`.
+        let args: Vec<&str> = example.split_whitespace().chain(["--help"]).collect();
+        let output = sandbox.glomer(&args);
+        assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
+    }
+}
+
+#[test]
 fn short_help_has_groups_with_a_line_for_each_common_option() {
     let sandbox = Sandbox::new();
     let help = stdout(&sandbox.glomer(&["test", "-h"]));

@@ -15,9 +15,25 @@ use crate::command::terminal::layout::print_error;
 use crate::command::{self, usage};
 use crate::drivers::terminal::print;
 
+/// The examples at the top of `glomer --help`. Each line fits 80 columns, because clap would wrap it.
+const EXAMPLES: &str = "\
+Examples:
+  # Create a node, and run a Gossip Glomers challenge with it
+  glomer new my-node --workload broadcast
+  cd my-node
+  glomer challenge 3c --clock virtual
+
+  # Search for a bug in any program, and shrink the first failure
+  glomer test -w broadcast --bin ./node --clock virtual \\
+      --nemesis partition --until-failure";
+
+/// Puts the examples between the summary and the usage.
+const HELP: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}";
+
 /// Run and check nodes that speak Maelstrom's protocol, in any language.
 #[derive(Debug, Parser)]
 #[command(name = "glomer", version, propagate_version = true)]
+#[command(before_help = EXAMPLES, help_template = HELP)]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
