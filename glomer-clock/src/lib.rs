@@ -85,7 +85,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 pub use error::Error;
-pub use step::Step;
+pub use step::{Step, SyncScope};
 use tracer::Tracer;
 pub use turn::{GRID, Turn};
 #[cfg(not(all(
@@ -147,6 +147,11 @@ impl Program {
     /// [`begin`](Program::begin).
     pub fn take_step(&mut self) -> Option<Step> {
         self.0.take_step()
+    }
+
+    /// Returns how much the last step has synced, if it was a [`Step::Sync`] or a write that syncs.
+    pub fn sync_scope(&self) -> SyncScope {
+        self.0.sync_scope()
     }
 
     /// Sets the time, adds input, and runs the program until every thread waits.

@@ -38,3 +38,13 @@ pub enum Step {
     /// It used this system call or flag, whose effect no other variant describes.
     Other(&'static str),
 }
+
+/// How much of a file a sync covers. The default is all of it, as with `fsync`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SyncScope {
+    /// The offsets of the bytes, for `msync` or a write that syncs. `None` for all bytes.
+    pub range: Option<Range<u64>>,
+    /// Whether the sync asks only for what is needed to read these bytes, as `fdatasync` does.
+    pub is_data_only: bool,
+}

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::{Error, Step, Turn};
+use crate::{Error, Step, SyncScope, Turn};
 
 pub(crate) const IS_SUPPORTED: bool = false;
 
@@ -23,6 +23,10 @@ impl Tracer {
     }
 
     pub(crate) fn take_step(&mut self) -> Option<Step> {
+        match self.0 {}
+    }
+
+    pub(crate) fn sync_scope(&self) -> SyncScope {
         match self.0 {}
     }
 

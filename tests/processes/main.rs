@@ -23,6 +23,7 @@ mod options;
 mod plain_programs;
 mod probes;
 mod rare_steps;
+mod real_disks;
 mod replay;
 mod replicas;
 mod roles;

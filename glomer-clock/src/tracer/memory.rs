@@ -99,6 +99,8 @@ pub(super) fn open_to_write(pid: Pid) -> io::Result<File> {
 /// A range of addresses with the same permissions.
 pub(super) struct Mapping {
     pub(super) range: Range<u64>,
+    /// Where in its file the mapping starts.
+    pub(super) offset: u64,
     is_writable: bool,
     pub(super) is_shared: bool,
     pub(super) is_code_of_file: bool,
@@ -113,11 +115,13 @@ pub(super) fn mappings(pid: Pid) -> io::Result<Vec<Mapping>> {
         let mut fields = line.splitn(6, |byte| *byte == b' ');
         let (start, end) = str::from_utf8(fields.next()?).ok()?.split_once('-')?;
         let permissions = fields.next()?;
-        let inode = fields.nth(2)?;
+        let offset = str::from_utf8(fields.next()?).ok()?;
+        let inode = fields.nth(1)?;
         let path = fields.next().unwrap_or_default().trim_ascii_start();
         let address = |hex| u64::from_str_radix(hex, 16).ok();
         Some(Mapping {
             range: address(start)?..address(end)?,
+            offset: address(offset)?,
             is_writable: permissions.starts_with(b"rw"),
             is_shared: permissions.ends_with(b"s"),
             is_code_of_file: permissions == b"r-xp" && inode != b"0",

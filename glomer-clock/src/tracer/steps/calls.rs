@@ -9,9 +9,9 @@ use nix::unistd::Pid;
 use rustix::fs::{FileType, OFlags, fcntl_getfl, fstat, tell};
 
 use super::folder::{Folder, Opened};
-use crate::Step;
 use crate::tracer::arch::{Registers, old, unnamed};
 use crate::tracer::memory;
+use crate::{Step, SyncScope};
 
 /// The calls that change or sync files, apart from `open` and `mmap`. `sync_file_range` is not one of them: it stores
 /// no length, and does not flush the disk's cache.
@@ -59,8 +59,13 @@ const RELINKED: Step = Step::Other("a file that is open under a removed name");
 
 /// What a system call is about to do in the folder.
 pub(super) enum Intent {
-    /// The call only waits for the disk, so the kernel need not execute it. It may name an open file.
-    Sync(Step, Option<u64>),
+    /// The call only waits for the disk, so the kernel need not execute it.
+    Sync {
+        step: Step,
+        scope: SyncScope,
+        /// The number of the open file that the call names.
+        file: Option<u64>,
+    },
     Change(Change),
 }
 
@@ -102,6 +107,13 @@ pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option
         Opened::Named(file) => Some(step(file)),
         Opened::Relinked => Some(RELINKED),
     };
+    let sync = |step: Step, file: Option<u64>| {
+        let scope = SyncScope {
+            range: None,
+            is_data_only: registers.call() == libc::SYS_fdatasync,
+        };
+        Some(Intent::Sync { step, scope, file })
+    };
     let step = match registers.call() {
         libc::SYS_write | libc::SYS_writev => return of_file(first, FileCall::Write(None, 0)),
         libc::SYS_pwrite64 | libc::SYS_pwritev => {
@@ -118,16 +130,11 @@ pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option
         libc::SYS_mmap => return of_file(fifth, FileCall::Map),
 
         libc::SYS_fsync | libc::SYS_fdatasync => {
-            return Some(Intent::Sync(step_of(first, &Step::Sync)?, Some(first)));
+            return sync(step_of(first, &Step::Sync)?, Some(first));
         }
-        libc::SYS_syncfs => return Some(Intent::Sync(Step::SyncAll, Some(first))),
-        libc::SYS_sync => return Some(Intent::Sync(Step::SyncAll, None)),
-        libc::SYS_msync => {
-            return Some(Intent::Sync(
-                msync(folder, tid, first, second, third)?,
-                None,
-            ));
-        }
+        libc::SYS_syncfs => return sync(Step::SyncAll, Some(first)),
+        libc::SYS_sync => return sync(Step::SyncAll, None),
+        libc::SYS_msync => return msync(folder, tid, first, second, third),
 
         libc::SYS_ftruncate => step_of(first, &|file| Step::Resize(file, second))?,
         libc::SYS_truncate => Step::Resize(folder.target(tid, CWD, first)?, second),
@@ -172,16 +179,29 @@ pub(super) fn intent(folder: &Folder, tid: Pid, registers: &Registers) -> Option
 }
 
 /// Returns `None` for an `msync` that Linux refuses, or that syncs nothing in the folder.
-fn msync(folder: &Folder, tid: Pid, start: u64, length: u64, flags: u64) -> Option<Step> {
-    let is_aligned = start.is_multiple_of(rustix::param::page_size() as u64);
+fn msync(folder: &Folder, tid: Pid, start: u64, length: u64, flags: u64) -> Option<Intent> {
+    let page = rustix::param::page_size() as u64;
+    let is_aligned = start.is_multiple_of(page);
     if !is_aligned || flags as i32 & !libc::MS_INVALIDATE != libc::MS_SYNC {
         return None;
     }
-    let mut files = folder.mapped(tid, start..start.checked_add(length)?)?;
-    if files.len() > 1 {
-        return Some(Step::Other("one `msync` for several files"));
-    }
-    files.pop().map(Step::Sync)
+    let end = start.checked_add(length)?.checked_next_multiple_of(page)?;
+    let mut files = folder.mapped(tid, start..end)?;
+    let (path, range) = files.pop_first()?;
+    let step = if files.is_empty() {
+        Step::Sync(path)
+    } else {
+        Step::Other("one `msync` for several files")
+    };
+    let scope = SyncScope {
+        range: Some(range),
+        is_data_only: true,
+    };
+    Some(Intent::Sync {
+        step,
+        scope,
+        file: None,
+    })
 }
 
 /// Returns whether a sync of this open file reaches a disk.
@@ -220,14 +240,16 @@ fn rename(from: Option<PathBuf>, to: Option<PathBuf>) -> Option<Step> {
 }
 
 impl Change {
-    /// Returns the step of a call with this result, if it has one. `open_file` returns a file by its number.
+    /// Returns the step of a call with this result, if it has one, and the scope of a write that syncs. `open_file`
+    /// returns a file by its number.
     pub(super) fn step(
         self,
         result: i64,
         open_file: impl FnOnce(u64) -> Option<OwnedFd>,
-    ) -> Option<Step> {
+    ) -> Option<(Step, SyncScope)> {
+        let unsynced = |step: Step| (step, SyncScope::default());
         let (file, number, kind) = match self {
-            Change::Known(step) => return (result >= 0).then_some(step),
+            Change::Known(step) => return (result >= 0).then(|| unsynced(step)),
             Change::OfFile { file, number, kind } => (file, number, kind),
         };
         let handle = open_file(number)?;
@@ -235,25 +257,31 @@ impl Change {
         let length = || fstat(&handle).ok().map(|about| about.st_size as u64);
         // `O_SYNC` includes this flag.
         let mut is_synced = flags.bits() as i32 & libc::O_DSYNC != 0;
+        let mut is_data_only = flags.bits() as i32 & libc::O_SYNC != libc::O_SYNC;
         // The call waits for its pipe, and will write while the tracer attends to other threads.
         if matches!(kind, FileCall::Splice) && result == RESTARTS {
-            return Some(if is_synced {
+            return Some(unsynced(if is_synced {
                 Step::Other("a `splice` with `O_SYNC` that had to wait")
             } else {
                 Step::Map(file)
-            });
+            }));
         }
 
         let result = u64::try_from(result).ok()?;
         let range = match kind {
             // `mprotect` can make any such mapping writable.
-            FileCall::Map => return flags.contains(OFlags::RDWR).then_some(Step::Map(file)),
-            FileCall::Allocate(0) => return Some(Step::Resize(file, length()?)),
+            FileCall::Map => {
+                return flags
+                    .contains(OFlags::RDWR)
+                    .then(|| unsynced(Step::Map(file)));
+            }
+            FileCall::Allocate(0) => return Some(unsynced(Step::Resize(file, length()?))),
             FileCall::Allocate(libc::FALLOC_FL_KEEP_SIZE) => return None,
             FileCall::Write(..) | FileCall::Copy | FileCall::Splice if result == 0 => return None,
             FileCall::Allocate(_) | FileCall::Copy | FileCall::Splice => None,
             FileCall::Write(offset, call_flags) => {
                 is_synced |= call_flags & (libc::RWF_DSYNC | libc::RWF_SYNC) != 0;
+                is_data_only &= call_flags & libc::RWF_SYNC == 0;
                 let appends = flags.contains(OFlags::APPEND) || call_flags & libc::RWF_APPEND != 0;
                 let end = match offset {
                     _ if appends => length(),
@@ -263,10 +291,15 @@ impl Change {
                 end.map(|end| end.saturating_sub(result)..end)
             }
         };
-        Some(Step::Write {
+        let scope = SyncScope {
+            range: range.clone(),
+            is_data_only,
+        };
+        let step = Step::Write {
             file,
             range,
             is_synced,
-        })
+        };
+        Some((step, scope))
     }
 }

@@ -1,5 +1,6 @@
 //! Finds out which file of the watched folder a system call means.
 
+use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
@@ -64,19 +65,29 @@ impl Folder {
         self.relative(&name.canonicalize().unwrap_or(name))
     }
 
-    /// Returns the files that a thread shares at these addresses. Returns `None` if some address is not mapped.
-    pub(super) fn mapped(&self, tid: Pid, addresses: Range<u64>) -> Option<Vec<PathBuf>> {
-        let mut files = Vec::new();
+    /// Returns the files that a thread shares at these addresses, each with a range that includes the offsets of
+    /// those bytes. Returns `None` if some address is not mapped.
+    pub(super) fn mapped(
+        &self,
+        tid: Pid,
+        addresses: Range<u64>,
+    ) -> Option<BTreeMap<PathBuf, Range<u64>>> {
+        let mut files: BTreeMap<PathBuf, Range<u64>> = BTreeMap::new();
         let mut next = addresses.start;
         for mapping in memory::mappings(tid).ok()? {
             if next < addresses.end && mapping.range.contains(&next) {
-                next = mapping.range.end;
-                if mapping.is_shared {
-                    files.extend(self.relative(&mapping.path));
+                let offset = |address: u64| mapping.offset + (address - mapping.range.start);
+                if mapping.is_shared
+                    && let Some(file) = self.relative(&mapping.path)
+                {
+                    let start = offset(next);
+                    let end = offset(addresses.end.min(mapping.range.end));
+                    let range = files.entry(file).or_insert(start..end);
+                    *range = range.start.min(start)..range.end.max(end);
                 }
+                next = mapping.range.end;
             }
         }
-        files.dedup();
         (next >= addresses.end).then_some(files)
     }
 }

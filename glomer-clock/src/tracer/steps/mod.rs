@@ -20,12 +20,13 @@ use super::calls::WRITES;
 use super::stops::{self, Stop};
 use super::tasks::{Resume, State};
 use super::{Tracer, filter, ignore_killed};
-use crate::Step;
+use crate::{Step, SyncScope};
 
 pub(super) struct Steps {
     folder: Folder,
     /// The step that the caller has not taken yet.
     last: Option<Step>,
+    scope: SyncScope,
     /// The thread that took it. Its state says that it runs.
     stopped: Option<Pid>,
 }
@@ -40,6 +41,7 @@ impl Tracer {
         self.steps = Some(Steps {
             folder,
             last: None,
+            scope: SyncScope::default(),
             stopped: None,
         });
         Ok(())
@@ -47,6 +49,11 @@ impl Tracer {
 
     pub(crate) fn take_step(&mut self) -> Option<Step> {
         self.steps.as_mut()?.last.take()
+    }
+
+    pub(crate) fn sync_scope(&self) -> SyncScope {
+        let steps = self.steps.as_ref();
+        steps.map(|steps| steps.scope.clone()).unwrap_or_default()
     }
 
     pub(super) fn has_step(&self) -> bool {
@@ -58,6 +65,13 @@ impl Tracer {
     pub(super) fn add_step(&mut self, step: Option<Step>) {
         if let Some(steps) = &mut self.steps {
             steps.last = step;
+        }
+    }
+
+    fn add_scoped_step(&mut self, step: Step, scope: SyncScope) {
+        if let Some(steps) = &mut self.steps {
+            steps.last = Some(step);
+            steps.scope = scope;
         }
     }
 
@@ -102,12 +116,13 @@ impl Tracer {
         match folder.and_then(|folder| calls::intent(folder, tid, &registers)) {
             None => {}
             // The kernel answers a call that syncs nothing.
-            Some(Intent::Sync(_, Some(file)))
-                if !self.file(pid, file).is_some_and(calls::can_sync) => {}
-            Some(Intent::Sync(step, _)) => {
+            Some(Intent::Sync {
+                file: Some(file), ..
+            }) if !self.file(pid, file).is_some_and(calls::can_sync) => {}
+            Some(Intent::Sync { step, scope, .. }) => {
                 registers.answer(0);
                 ignore_killed(registers.set(tid))?;
-                self.add_step(Some(step));
+                self.add_scoped_step(step, scope);
             }
             Some(Intent::Change(change)) => {
                 ignore_killed(ptrace::syscall(tid, None))?;
@@ -116,8 +131,9 @@ impl Tracer {
                     stop => return self.handle_stop(tid, stop),
                 }
                 let result = Registers::read(tid)?.result();
-                let step = change.step(result, |number| self.file(pid, number));
-                self.add_step(step);
+                if let Some((step, scope)) = change.step(result, |number| self.file(pid, number)) {
+                    self.add_scoped_step(step, scope);
+                }
             }
         }
         self.end_step(tid)

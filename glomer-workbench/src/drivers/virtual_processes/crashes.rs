@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use glomer_clock::Step;
+use glomer_clock::{Step, SyncScope};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::virtual_time::Outlet;
@@ -67,6 +67,7 @@ impl Crashes {
         &mut self,
         node: usize,
         step: &Step,
+        scope: &SyncScope,
         outlet: &mut Outlet<'_>,
     ) -> io::Result<()> {
         self.has_seen_write |= matches!(step, Step::Write { .. } | Step::Map(_));
@@ -76,7 +77,7 @@ impl Crashes {
             if outlet.is_halted(node) {
                 return Ok(());
             }
-            self.update(node, |disk| disk.follow_sync(step))?;
+            self.update(node, |disk| disk.follow_sync(step, scope))?;
         }
         if let Some(change) = durable::change(step) {
             outlet.note_change(node, change);

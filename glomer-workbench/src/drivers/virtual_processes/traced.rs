@@ -136,7 +136,7 @@ impl Traced {
             logs.watch([])?;
             let proceeded = self.program.proceed(WATCH_INTERVAL);
             if let Some(step) = self.program.take_step() {
-                crashes.follow(node, &step, outlet)?;
+                crashes.follow(node, &step, &self.program.sync_scope(), outlet)?;
                 if let Step::Output(output) = step
                     && let Err(kind) = self.hand_over(output, |text| line(outlet, text))
                 {

@@ -33,6 +33,10 @@ pub(super) struct Contents {
     resized: Option<Resized>,
     /// Whether any byte may change without a system call.
     is_mapped: bool,
+    /// The end of the last page that a sync has written. Pages after it still need their blocks.
+    allocated: u64,
+    /// Whether the file got another name after its creation.
+    is_renamed: bool,
 }
 
 /// The lengths that the program has set since the last sync.
@@ -40,6 +44,8 @@ pub(super) struct Contents {
 struct Resized {
     shortest: u64,
     last: u64,
+    /// Whether the file has got no name since.
+    is_latest: bool,
 }
 
 impl Contents {
@@ -62,7 +68,16 @@ impl Contents {
         self.resized = Some(Resized {
             shortest,
             last: length,
+            is_latest: true,
         });
+        self.allocated = self.allocated.min(length.next_multiple_of(PAGE));
+    }
+
+    pub(super) fn note_new_name(&mut self) {
+        self.is_renamed = true;
+        if let Some(resized) = &mut self.resized {
+            resized.is_latest = false;
+        }
     }
 
     pub(super) fn map(&mut self) {
@@ -83,6 +98,49 @@ impl Contents {
             none => none.insert(NamedTempFile::new_in(copies)?.into_temp_path()),
         };
         File::options().read(true).write(true).open(path)
+    }
+
+    /// Makes the pages durable that have a byte of a range. Returns whether that includes the file's names, even if the
+    /// program asked only for the data. ext4 then commits its journal only to store a new length or new blocks.
+    pub(super) fn sync_range(
+        &mut self,
+        path: &Path,
+        copies: &Path,
+        range: Range<u64>,
+    ) -> io::Result<bool> {
+        let file = open(path)?;
+        let copy = self.open_copy(copies)?;
+        let length = file.metadata()?.len();
+        let old_length = copy.metadata()?.len();
+        let start = range.start / PAGE * PAGE;
+        let end = range.end.min(length).next_multiple_of(PAGE).min(length);
+        let is_covered =
+            |changed: &Range<u64>| start <= changed.start && changed.end.min(length) <= end;
+
+        let changed = self.changed();
+        let written_ends = changed
+            .iter()
+            .filter(|changed| changed.start < end && start < changed.end);
+        let written_end = written_ends.map(|changed| changed.end.min(end)).max();
+        let written_end = written_end.unwrap_or_default();
+        let grows = written_end > old_length.min(self.allocated);
+        // An earlier change of length may be in an earlier commit than the new name.
+        let is_resized = self
+            .resized
+            .is_some_and(|resized| resized.is_latest && resized.last != old_length);
+        self.allocated = self.allocated.max(written_end.next_multiple_of(PAGE));
+
+        if changed.iter().all(is_covered) {
+            self.sync(path, copies)?;
+        } else {
+            if let Some(Resized { shortest, last, .. }) = self.resized.take() {
+                copy.set_len(shortest.min(old_length))?;
+                copy.set_len(last)?;
+            }
+            copy_all(&file, &copy, start..end)?;
+            self.written.retain(|changed| !is_covered(changed));
+        }
+        Ok(grows || is_resized || !self.is_renamed)
     }
 
     /// Makes the content of the file at a path durable. `copies` is the folder for the copy.
@@ -107,12 +165,8 @@ impl Contents {
         if kept < before {
             copy.set_len(kept)?;
         }
-        // A file system that compresses may store an overwrite with zeros as a hole, so this copies holes, too.
         for range in changed {
-            let end = range.end.min(kept).min(length);
-            for start in (range.start..end).step_by(CHUNK as usize) {
-                copy.write_all_at(&read(&file, &(start..end.min(start + CHUNK)))?, start)?;
-            }
+            copy_all(&file, &copy, range.start..range.end.min(kept).min(length))?;
         }
         copy_data(&file, &copy, kept..length)?;
         copy.set_len(length)?;
@@ -136,7 +190,7 @@ impl Contents {
         let mut end = copy.metadata()?.len();
         let mut has_tail = true;
         match self.resized {
-            Some(Resized { shortest, last }) if rng.chance(0.5) => {
+            Some(Resized { shortest, last, .. }) if rng.chance(0.5) => {
                 copy.set_len(shortest.min(end))?;
                 copy.set_len(last)?;
                 end = last;
@@ -220,7 +274,16 @@ impl Contents {
         self.written.clear();
         self.resized = None;
         self.is_mapped = false;
+        self.is_renamed = false;
     }
+}
+
+/// Copies holes, too, because a file system that compresses may store an overwrite with zeros as a hole.
+fn copy_all(from: &File, to: &File, range: Range<u64>) -> io::Result<()> {
+    for start in range.clone().step_by(CHUNK as usize) {
+        to.write_all_at(&read(from, &(start..range.end.min(start + CHUNK)))?, start)?;
+    }
+    Ok(())
 }
 
 fn copy_data(from: &File, to: &File, range: Range<u64>) -> io::Result<()> {

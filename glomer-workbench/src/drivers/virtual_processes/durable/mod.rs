@@ -1,22 +1,25 @@
 //! What a power loss leaves in a node's disk folder.
 //!
 //! The node works on the real folder. This module copies a file when the node syncs it, and notes which names are
-//! durable. After a power loss, it rebuilds the folder from these. `docs/reference/faults.md` has the rules.
+//! durable. After a power loss, it rebuilds the folder from these. `docs/reference/faults.md` has the rules,
+//! and `tests/disks` compares them with real file systems.
 //!
 //! Invariant: where this module cannot follow the node, it keeps all data.
 
 mod attributes;
 mod contents;
 mod names;
+mod reach;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashSet};
 use std::fs::{self, Metadata};
 use std::io;
+use std::ops::Range;
 use std::os::unix::fs::{MetadataExt, symlink};
 use std::path::{Path, PathBuf};
 
-use glomer_clock::Step;
+use glomer_clock::{Step, SyncScope};
 use glomer_runtime::Rng;
 use glomer_runtime::sim::NodeStep;
 use glomer_test::internal::stored::folder::with_path;
@@ -24,7 +27,7 @@ use glomer_test::internal::stored::folder::with_path;
 use self::attributes::Attributes;
 use self::contents::Contents;
 use self::names::{Change, Id, Names, ROOT};
-use crate::drivers::folders::{self, TempFolder};
+use crate::drivers::folders::{self, TempFolder, WHOLE};
 use crate::drivers::process::empty_directory;
 
 /// The shares of the power losses that keep nothing and everything of what was not synced. The rest keeps a part.
@@ -192,11 +195,16 @@ impl DurableDisk {
         let displaced = paths
             .last()
             .and_then(|(path, _)| self.names.current.find(path));
+        let mut placed = paths
+            .iter()
+            .filter_map(|(_, id)| self.items.get(id.as_ref()?));
         match entries.collect() {
             Some(entries) => self.names.change(Change {
                 entries,
                 step,
                 displaced,
+                places_folder: placed.any(|item| matches!(item, Item::Folder)),
+                is_split: false,
             }),
             None => self.note_unknown(UNSEEN_FILE),
         }
@@ -239,6 +247,7 @@ impl DurableDisk {
             Step::Create(path) => drop(self.add(path)?),
             Step::Link(from, to) => {
                 if let Some(id) = self.find(from) {
+                    self.update(from, Contents::note_new_name);
                     self.set_name(to, id);
                 }
             }
@@ -247,6 +256,7 @@ impl DurableDisk {
                 if let Some(id) = self.find(from)
                     && self.names.current.find(to) != Some(id)
                 {
+                    self.update(from, Contents::note_new_name);
                     let step = NodeStep::Rename(name(from), name(to));
                     self.change_names(&[(from, None), (to, Some(id))], step);
                 }
@@ -259,33 +269,36 @@ impl DurableDisk {
     }
 
     /// Performs the [sync](sync()) of a step.
-    pub(super) fn follow_sync(&mut self, step: &Step) -> io::Result<()> {
+    pub(super) fn follow_sync(&mut self, step: &Step, scope: &SyncScope) -> io::Result<()> {
         match step {
             _ if self.unknown.is_some() => Ok(()),
-            Step::Sync(file) | Step::Write { file, .. } => self.sync(file),
+            Step::Sync(file) | Step::Write { file, .. } => self.sync(file, scope),
             _ => self.sync_all(),
         }
     }
 
-    fn sync(&mut self, path: &Path) -> io::Result<()> {
+    fn sync(&mut self, path: &Path, scope: &SyncScope) -> io::Result<()> {
         let Some(id) = self.find(path) else {
             return Ok(());
         };
-        self.names.sync_names_of(id);
+        let needed_journal = self.sync_item(path, id, scope.range.clone().unwrap_or(WHOLE))?;
         if !matches!(self.items.get(&id), Some(Item::File(_))) {
             self.names.sync_folder(id);
+        } else if needed_journal || !scope.is_data_only {
+            self.names.sync_names_of(id);
         }
-        self.sync_item(path, id)
+        Ok(())
     }
 
-    fn sync_item(&mut self, path: &Path, id: Id) -> io::Result<()> {
+    /// Returns whether even a sync of only the data keeps the item's names.
+    fn sync_item(&mut self, path: &Path, id: Id, range: Range<u64>) -> io::Result<bool> {
         self.note_attributes(path, id)?;
         let Some(Item::File(contents)) = self.items.get_mut(&id) else {
-            return Ok(());
+            return Ok(true);
         };
         let real = self.folder.join(path);
         contents
-            .sync(&real, self.copies.path())
+            .sync_range(&real, self.copies.path(), range)
             .map_err(with_path(&real))
     }
 
@@ -303,7 +316,7 @@ impl DurableDisk {
         }
         self.names.sync_first(self.names.unsynced_count());
         for (path, id) in self.names.current.paths() {
-            self.sync_item(&path, id)?;
+            self.sync_item(&path, id, WHOLE)?;
         }
         Ok(())
     }

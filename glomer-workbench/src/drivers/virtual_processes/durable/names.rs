@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 
 use glomer_runtime::sim::NodeStep;
 
+use super::reach::{Need, Reach};
+
 /// Identifies a file, a folder or a symbolic link, like an inode. No number is used twice.
 pub(super) type Id = u64;
 
@@ -27,6 +29,21 @@ impl Tree {
         Some((self.find(path.parent()?)?, path.file_name()?.to_owned()))
     }
 
+    pub(super) fn get(&self, entry: &Entry) -> Option<Id> {
+        self.0.get(entry).copied()
+    }
+
+    pub(super) fn children(&self, folder: Id) -> impl Iterator<Item = (&Entry, &Id)> {
+        self.0
+            .range((folder, OsString::new())..(folder + 1, OsString::new()))
+    }
+
+    /// Returns the folder that has this item. This searches all names.
+    pub(super) fn parent(&self, id: Id) -> Option<Id> {
+        let ((folder, _), _) = self.0.iter().find(|(_, item)| **item == id)?;
+        Some(*folder)
+    }
+
     pub(super) fn find(&self, path: &Path) -> Option<Id> {
         path.iter().try_fold(ROOT, |folder, name| {
             self.0.get(&(folder, name.to_owned())).copied()
@@ -38,21 +55,23 @@ impl Tree {
         let mut paths = vec![(PathBuf::new(), ROOT)];
         let mut next = 0;
         while let Some((parent, folder)) = paths.get(next).cloned() {
-            let entries = self
-                .0
-                .range((folder, OsString::new())..(folder + 1, OsString::new()));
+            let entries = self.children(folder);
             paths.extend(entries.map(|((_, name), id)| (parent.join(name), *id)));
             next += 1;
         }
         paths.split_off(1)
     }
 
+    fn set(&mut self, entry: Entry, target: Option<Id>) {
+        match target {
+            Some(id) => self.0.insert(entry, id),
+            None => self.0.remove(&entry),
+        };
+    }
+
     fn apply(&mut self, change: &Change) {
-        for (entry, id) in &change.entries {
-            match id {
-                Some(id) => self.0.insert(entry.clone(), *id),
-                None => self.0.remove(entry),
-            };
+        for (entry, target) in &change.entries {
+            self.set(entry.clone(), *target);
         }
     }
 }
@@ -64,13 +83,34 @@ pub(super) struct Change {
     pub(super) step: NodeStep,
     /// What has lost its name, and got no new one.
     pub(super) displaced: Option<Id>,
+    pub(super) places_folder: bool,
+    /// Whether this is the rest of a rename, after a sync has taken care of the new name.
+    pub(super) is_split: bool,
 }
 
 impl Change {
+    /// Returns what gets a name.
+    pub(super) fn placed(&self) -> Option<Id> {
+        self.entries.iter().find_map(|(_, target)| *target)
+    }
+
     /// Returns what gets or loses a name.
-    fn items(&self) -> impl Iterator<Item = Id> {
-        let placed = self.entries.iter().filter_map(|(_, target)| *target);
-        placed.chain(self.displaced)
+    pub(super) fn items(&self) -> impl Iterator<Item = Id> {
+        self.placed().into_iter().chain(self.displaced)
+    }
+
+    /// Removes what a sync has made durable, or has made obsolete.
+    fn remove_synced(&mut self, reach: &Reach) {
+        let placed = self.placed();
+        self.entries
+            .retain(|(entry, _)| !reach.entries.contains(entry));
+        if placed.is_some() && self.placed().is_none() {
+            self.displaced = placed;
+            self.is_split = true;
+        }
+        for (_, target) in &mut self.entries {
+            target.take_if(|id| reach.items.contains(id));
+        }
     }
 }
 
@@ -94,51 +134,40 @@ impl Names {
         }
     }
 
-    /// Makes the current names of a file or folder durable.
+    /// Makes the current names of a file durable.
     pub(super) fn sync_names_of(&mut self, id: Id) {
         if self.renamed.remove(&id) {
-            self.sync(|change| change.items().any(|item| item == id));
+            self.sync(vec![Need::Item(id)]);
         }
     }
 
-    /// Makes all names in a folder durable.
+    /// Makes the name of a folder durable, and all names in it.
     pub(super) fn sync_folder(&mut self, folder: Id) {
-        self.sync(|change| {
-            change
-                .entries
-                .iter()
-                .any(|((parent, _), _)| *parent == folder)
-        });
+        let entries = self.unsynced.iter().flat_map(|change| &change.entries);
+        let inside = entries.filter(|((parent, _), _)| *parent == folder);
+        let needs = inside.map(|(entry, _)| Need::Entry(entry.clone()));
+        self.sync(needs.chain([Need::Item(folder)]).collect());
     }
 
-    /// Makes changes durable, with the earlier changes that they depend on: those of the same names, those
-    /// that placed their folders, and those that saved data from a removal. Otherwise, a new file could replace one
-    /// that has only been renamed.
-    fn sync(&mut self, is_synced: impl Fn(&Change) -> bool) {
-        let mut entries: BTreeSet<Entry> = BTreeSet::new();
-        let mut folders: BTreeSet<Id> = BTreeSet::new();
-        let mut displaced: BTreeSet<Id> = BTreeSet::new();
-        let mut needed = vec![false; self.unsynced.len()];
-        for (change, needed) in self.unsynced.iter().zip(&mut needed).rev() {
-            *needed = is_synced(change)
-                || change.entries.iter().any(|(entry, target)| {
-                    entries.contains(entry)
-                        || displaced.contains(&entry.0)
-                        || target.is_some_and(|id| folders.contains(&id) || displaced.contains(&id))
-                });
-            if *needed {
-                displaced.extend(change.displaced);
-                entries.extend(change.entries.iter().map(|(entry, _)| entry.clone()));
-                folders.extend(change.entries.iter().map(|((folder, _), _)| *folder));
-            }
+    fn sync(&mut self, needs: Vec<Need>) {
+        let reach = Reach::new(needs, &self.current, &self.durable, &self.unsynced);
+        for entry in &reach.old_names {
+            self.durable.set(entry.clone(), None);
         }
-        let mut needed = needed.into_iter();
-        for change in self
-            .unsynced
-            .extract_if(.., |_| needed.next() == Some(true))
-        {
-            self.durable.apply(&change);
+        for entry in &reach.entries {
+            self.durable.set(entry.clone(), self.current.get(entry));
         }
+
+        // A change that no longer changes anything must not count as lost.
+        let mut targets: BTreeMap<Entry, Option<Id>> = BTreeMap::new();
+        self.unsynced.retain_mut(|change| {
+            change.remove_synced(&reach);
+            change.entries.retain(|(entry, target)| {
+                let before = targets.insert(entry.clone(), *target);
+                before.unwrap_or_else(|| self.durable.get(entry)) != *target
+            });
+            !change.entries.is_empty()
+        });
     }
 
     pub(super) fn unsynced_count(&self) -> usize {
@@ -147,8 +176,16 @@ impl Names {
 
     /// Makes the oldest changes durable.
     pub(super) fn sync_first(&mut self, count: usize) {
+        let mut moved = Vec::new();
         for change in self.unsynced.drain(..count) {
             self.durable.apply(&change);
+            if change.is_split {
+                moved.extend(change.displaced.map(Need::Item));
+            }
+        }
+        // A file that has lost its old name needs its new one.
+        if !moved.is_empty() {
+            self.sync(moved);
         }
     }
 
