@@ -15,6 +15,7 @@ mod environment;
 mod error_fields;
 mod explained;
 mod failing;
+mod file_names;
 mod habits;
 mod life;
 mod machines;

@@ -246,6 +246,21 @@ fn a_schedule_of_version_8_can_be_replayed() {
     }
 }
 
+/// Version 9 of a schedule can let a kill wait until its end.
+#[test]
+fn a_schedule_of_version_9_can_be_replayed() {
+    let sandbox = Sandbox::with("version-1/runs");
+    let text = fs::read_to_string(stored("").join("../version-9/schedule.json")).unwrap();
+    let in_turn = text.replace(":never", r#"[:send \"learn\"]"#);
+    for (schedule, expected) in [(text, 1), (in_turn, 0)] {
+        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        let (code, text) = sandbox.glomer(
+            "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
+        );
+        assert_eq!(code, Some(expected), "{text}");
+    }
+}
+
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.
 #[test]
 fn a_schedule_of_version_2_can_be_replayed() {

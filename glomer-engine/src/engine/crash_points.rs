@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 
 use glomer_runtime::Rng;
 
+use super::file_names::FileNames;
 use crate::faults::Effect;
-use crate::faults::step_kind::StepKind;
+use crate::faults::step_kind::{StepKind, Verb, shape};
 
 /// How the kills of a run wait.
 struct Aim {
@@ -46,7 +47,7 @@ const REPAIR_STEPS: u64 = 2;
 /// snapshot after every 60 writes, that raised the failing runs from 37 to 48 of 240.
 const TAKES_NEW_KIND: f64 = 0.2;
 
-/// Further kinds are not drawn. A node may have a new name for each file.
+/// Further kinds are not drawn. A node may have a file for each key.
 const MAX_KINDS: usize = 256;
 
 /// What the nodes of a run have shown so far.
@@ -55,6 +56,7 @@ pub(super) struct CrashPoints {
     rng: Rng,
     /// The number of steps of each kind, outside of starts.
     counts: BTreeMap<StepKind, u64>,
+    names: FileNames,
     has_files: bool,
     draws_message_kinds: bool,
     /// For each node, the number of calls on files in its last start.
@@ -66,6 +68,7 @@ impl CrashPoints {
         CrashPoints {
             rng: Rng::named(seed, &["crashes"]),
             counts: BTreeMap::new(),
+            names: FileNames::default(),
             has_files: false,
             draws_message_kinds: Rng::named(seed, &["crashes", "kinds"])
                 .chance(DRAWS_MESSAGE_KINDS),
@@ -83,6 +86,23 @@ impl CrashPoints {
 
     pub(super) fn note_start_step(&mut self, node: usize) {
         self.start_steps[node] += 1;
+    }
+
+    /// Notes that a file or a folder has got this path.
+    pub(super) fn note_name(&mut self, path: &str, is_first_start: bool) {
+        // A fixed name has kinds of its own, and may have been the only name of its shape.
+        if self.names.note(path, is_first_start) {
+            let shape = shape(path);
+            self.counts.retain(|kind, _| kind.object != shape);
+        }
+    }
+
+    /// Returns the kind of a step with this message type or path. Of a name that may be random, only the shape counts.
+    pub(super) fn kind(&self, verb: Verb, object: &str) -> StepKind {
+        if verb.is_on_file() && !self.names.is_fixed(object) {
+            return StepKind::new(verb, &shape(object));
+        }
+        StepKind::new(verb, object)
     }
 
     /// Counts a step. Returns whether a waiting kill should take it instead of the kind that it drew, because the
@@ -134,13 +154,29 @@ impl CrashPoints {
         effects
     }
 
-    /// Draws a kind. One that is a hundred times as rare is drawn ten times as often.
+    /// Draws a kind. Of the kinds on files, it first draws the call, with the weight of the call's rarest kind. Otherwise,
+    /// the many files of one call would crowd out the other calls.
     fn draw_kind(&self) -> Option<&StepKind> {
-        let weight = |count: &u64| 1.0 / (*count as f64).sqrt();
-        let mut rest = self.rng.unit() * self.counts.values().map(weight).sum::<f64>();
-        self.counts.iter().find_map(|(kind, count)| {
-            rest -= weight(count);
-            (rest < 0.0).then_some(kind)
+        let kinds = self.counts.iter().map(|(kind, count)| (kind, *count));
+        let kinds: Vec<(&StepKind, u64)> = kinds.collect();
+        let groups =
+            kinds.chunk_by(|(one, _), (next, _)| one.is_on_file() && one.verb == next.verb);
+        let groups =
+            groups.filter_map(|group| Some((group, group.iter().map(|(_, count)| *count).min()?)));
+        match self.draw_rare(&Vec::from_iter(groups))? {
+            [(kind, _)] => Some(kind),
+            group => self.draw_rare(group),
+        }
+    }
+
+    /// Draws one of some counted things. One that is a hundred times as rare is drawn ten times as often.
+    fn draw_rare<T: Copy>(&self, counted: &[(T, u64)]) -> Option<T> {
+        let weight = |count: u64| 1.0 / (count as f64).sqrt();
+        let total: f64 = counted.iter().map(|(_, count)| weight(*count)).sum();
+        let mut rest = self.rng.unit() * total;
+        counted.iter().find_map(|(thing, count)| {
+            rest -= weight(*count);
+            (rest < 0.0).then_some(*thing)
         })
     }
 }

@@ -20,9 +20,11 @@ use glomer_runtime::sim::{Address, NodeStep, Passage, Role};
 use super::clients::Owner;
 use super::crash_points::CrashPoints;
 use super::foreign::foreign_kind;
+use super::impact::AwaitedStep;
 use super::{Engine, Phase, Step, wire};
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
+use crate::faults::schedule::codec::step_value;
 use crate::faults::script::FinalCrash;
 use crate::faults::step_kind::{StepKind, Verb};
 use crate::faults::{Effect, NemesisOp};
@@ -67,6 +69,9 @@ struct WaitingKill {
     steps: u64,
     /// `None` until a step of that kind has come. The kill then lands before the next operation of the nemesis.
     due: Option<Duration>,
+    /// The calls on files that a drawn kill has let pass. It cannot take the kind of one of these later, because its
+    /// replay would land at the first such step.
+    passed: BTreeSet<(Verb, String)>,
 }
 
 impl WaitingKill {
@@ -76,6 +81,12 @@ impl WaitingKill {
             .effects
             .iter()
             .filter_map(Effect::victim)
+    }
+
+    fn has_passed(&self, kind: &StepKind) -> bool {
+        self.passed
+            .iter()
+            .any(|(verb, path)| kind.matches(*verb, path))
     }
 
     /// Lets the kill count from this step, if it ends this node. With `may_move`, a kill of one node moves to this
@@ -96,11 +107,11 @@ impl WaitingKill {
     }
 
     /// Counts a step. Returns the end of the node's halt, if the step was the last one.
-    fn count(&mut self, now: Duration, node: usize, kind: &StepKind) -> Option<HaltEnd> {
+    fn count(&mut self, now: Duration, node: usize, verb: Verb, object: &str) -> Option<HaltEnd> {
         let counts = match &self.from {
-            Some(from) => self.due.is_some() || from == kind,
+            Some(from) => self.due.is_some() || from.matches(verb, object),
             // Schedules of version 7 were recorded without these steps.
-            None => !matches!(kind.verb, Verb::Receive | Verb::Sync),
+            None => !matches!(verb, Verb::Receive | Verb::Sync),
         };
         if !counts || self.steps == 0 || self.victims().all(|victim| victim != node) {
             return None;
@@ -153,11 +164,12 @@ impl Crashes {
         self.points = draws.then(|| CrashPoints::new(plan.seed, plan.setting.nodes.len()));
     }
 
-    /// Adds to a kill that the run has drawn where it lands.
+    /// Adds to a kill that the run has drawn where it lands, unless its round has decided that.
     pub(super) fn draw_points(&self, operation: &mut NemesisOp) {
         let effects = &mut operation.strike.effects;
         if let Some(points) = &self.points
             && operation.fault.cut_kind() == Some(CutKind::Kill)
+            && !effects.iter().any(Effect::is_crash_point)
             && let Some(victim) = effects.iter().find_map(Effect::victim)
         {
             effects.extend(points.draw(victim));
@@ -310,22 +322,38 @@ impl Engine {
             due: from.is_none().then_some(now + MAX_WAIT),
             from,
             steps: steps.unwrap_or(1),
+            passed: BTreeSet::new(),
         });
         None
     }
 
     /// Performs the kill that waits, if one does. No later operation of the nemesis may overtake it.
     pub(super) fn land_waiting_kill(&mut self, now: Duration) {
-        if let Some(waiting) = self.crashes.waiting.take() {
-            if let (Some(points), Some(kind), None) =
-                (&mut self.crashes.points, &waiting.from, waiting.due)
-            {
-                points.forget(kind);
+        let Some(mut waiting) = self.crashes.waiting.take() else {
+            return;
+        };
+        if let Some(kind) = waiting.from.filter(|kind| *kind != StepKind::NEVER) {
+            let came = waiting.due.is_some();
+            match &mut self.crashes.points {
+                Some(points) if !came => points.forget(&kind),
+                Some(_) => {}
+                None => self.impact.awaited_steps.push(AwaitedStep {
+                    kind: step_value(&kind).to_string(),
+                    came,
+                }),
             }
-            self.nemesis
-                .note_kill(now - self.origin.unwrap_or_default());
-            self.apply_nemesis_op(now, waiting.operation);
+            if !came {
+                let effects = &mut waiting.operation.strike.effects;
+                effects.retain(|effect| {
+                    !matches!(effect, Effect::FromStep(_) | Effect::AfterSteps(_))
+                });
+                effects.push(Effect::FromStep(StepKind::NEVER));
+                self.script.replace_last_effects(effects);
+            }
         }
+        self.nemesis
+            .note_kill(now - self.origin.unwrap_or_default());
+        self.apply_nemesis_op(now, waiting.operation);
     }
 
     /// Lands the kill that is due, or lets a halted node continue.
@@ -351,6 +379,11 @@ impl Engine {
 
     /// Notes that a node has changed a file, or is about to sync one.
     pub(crate) fn note_file_step(&mut self, now: Duration, node: usize, step: NodeStep) {
+        if let Some(points) = &mut self.crashes.points
+            && let NodeStep::Creation(path) | NodeStep::Rename(_, path) = &step
+        {
+            points.note_name(path, self.origin.is_none());
+        }
         if self.is_ready(node) {
             return self.note_step(now, node, step);
         }
@@ -367,8 +400,8 @@ impl Engine {
 
     /// Counts a step of a node, and halts the node if a kill has waited for that step.
     pub fn note_step(&mut self, now: Duration, node: usize, step: NodeStep) {
-        if let Some(kind) = StepKind::from_step(&step)
-            && let Some(end) = self.count_step(now, node, kind)
+        if let Some((verb, object)) = Verb::from_step(&step)
+            && let Some(end) = self.count_step(now, node, verb, object)
         {
             self.halt(node, step, end);
         }
@@ -377,8 +410,8 @@ impl Engine {
     /// Notes that a node handles a message. A kill that has waited for it lands after this turn.
     pub(super) fn note_received(&mut self, now: Duration, message: &Passage<Arc<str>>) {
         if self.needs_steps() && self.network.role(message.src) == Role::Server {
-            let kind = StepKind::new(Verb::Receive, kind_of(&message.message));
-            self.count_step(now, message.dest.index(), kind);
+            let kind = kind_of(&message.message);
+            self.count_step(now, message.dest.index(), Verb::Receive, &kind);
         }
     }
 
@@ -393,28 +426,42 @@ impl Engine {
     }
 
     /// Returns the end of the node's halt, if a kill has waited for this step.
-    fn count_step(&mut self, now: Duration, node: usize, kind: StepKind) -> Option<HaltEnd> {
+    fn count_step(
+        &mut self,
+        now: Duration,
+        node: usize,
+        verb: Verb,
+        object: &str,
+    ) -> Option<HaltEnd> {
         if !self.is_ready(node) {
             return None;
         }
         let Crashes {
             points, waiting, ..
         } = &mut self.crashes;
-        let is_preferred = points
-            .as_mut()
-            .is_some_and(|points| points.note_step(&kind));
+        let preferred = points.as_mut().and_then(|points| {
+            let kind = points.kind(verb, object);
+            points.note_step(&kind).then_some(kind)
+        });
         let waiting = waiting.as_mut()?;
 
         // The schedule gets the step and the victim that a drawn kill takes, so a replay draws nothing.
-        if points.is_some()
-            && waiting.due.is_none()
-            && (is_preferred || waiting.from.as_ref() == Some(&kind))
-        {
-            waiting.aim(node, &kind, self.plan.setting.faults_in_rounds);
-            self.script
-                .replace_last_effects(&waiting.operation.strike.effects);
+        if points.is_some() && waiting.due.is_none() {
+            let awaited = waiting
+                .from
+                .as_ref()
+                .filter(|from| from.matches(verb, object));
+            let preferred = preferred.filter(|kind| !waiting.has_passed(kind));
+            if let Some(kind) = awaited.cloned().or(preferred) {
+                waiting.aim(node, &kind, self.plan.setting.faults_in_rounds);
+                self.script
+                    .replace_last_effects(&waiting.operation.strike.effects);
+            }
+            if verb.is_on_file() {
+                waiting.passed.insert((verb, object.to_owned()));
+            }
         }
-        waiting.count(now, node, &kind)
+        waiting.count(now, node, verb, object)
     }
 
     /// Notes that a node has sent the message with this number.

@@ -45,6 +45,9 @@ pub struct Impact {
     /// The rounds that the run drew.
     #[serde(default)]
     pub rounds: RoundCounts,
+    /// The steps for which the kills of a replay waited, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub awaited_steps: Vec<AwaitedStep>,
     /// The active traps. They move to `past` when their effect ends.
     #[serde(skip)]
     set: Vec<Trap>,
@@ -53,6 +56,15 @@ pub struct Impact {
     /// Number of syncs of all disks, if the driver sees them.
     #[serde(skip)]
     syncs: u64,
+}
+
+/// A step for which a kill of a schedule waited.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct AwaitedStep {
+    /// The kind of the step, as the schedule has it.
+    pub kind: String,
+    /// Whether a victim took such a step.
+    pub came: bool,
 }
 
 /// The use of a fault in a run.

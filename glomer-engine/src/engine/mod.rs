@@ -11,6 +11,7 @@ mod crashes;
 pub mod epilogue;
 mod experiments;
 mod faults;
+mod file_names;
 mod final_circle;
 mod foreign;
 mod healing;

@@ -9,7 +9,7 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::{Fault, Faults, PowerLoss};
 use glomer_engine::internal::RoundCounts;
 use glomer_engine::internal::engine::Hits;
-use glomer_engine::internal::engine::impact::{Awaited, FaultUse};
+use glomer_engine::internal::engine::impact::{Awaited, AwaitedStep, FaultUse};
 
 use super::coverage::Coverage;
 use crate::case::rules::{ErrorRule, Role};
@@ -55,6 +55,8 @@ pub struct Summary {
     states: u64,
     coverage: Coverage,
     faults: BTreeMap<String, FaultUse>,
+    /// The steps for which the kills of a schedule waited, each with whether it came in some run.
+    awaited_steps: Vec<AwaitedStep>,
     /// The faults from which the seeds draw.
     offered: Vec<String>,
     /// The faults that the user asked for only through a set.
@@ -183,6 +185,12 @@ impl Summary {
             let all = self.faults.entry(fault.name.clone());
             all.and_modify(|all| all.add(fault))
                 .or_insert_with(|| fault.clone());
+        }
+        for (index, step) in run.impact.awaited_steps.iter().enumerate() {
+            match self.awaited_steps.get_mut(index) {
+                Some(known) => known.came |= step.came,
+                None => self.awaited_steps.push(step.clone()),
+            }
         }
         let causes = if rules.errors == ErrorRule::Warn {
             tested.run.node_errors.causes.as_slice()
@@ -400,8 +408,24 @@ impl Summary {
             Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
             _ => format!("{}, because {}", idle(fault), fault.why_idle()),
         });
-        let all = self.many_inconclusive().into_iter().chain(idle);
+        let missed = self.missed_crash_point().map(|missed| {
+            missed + "; unless your fix has removed that call or message, search again for a new schedule"
+        });
+        let all = self
+            .many_inconclusive()
+            .into_iter()
+            .chain(missed)
+            .chain(idle);
         all.chain(self.coverage.unknown_optional()).collect()
+    }
+
+    /// Names a crash point of a schedule that no run has reached. A variant may well miss one.
+    fn missed_crash_point(&self) -> Option<String> {
+        let step = self.awaited_steps.iter().find(|step| !step.came)?;
+        Some(format!(
+            "a crash of the schedule waited in vain for {}, so its bug may still be there",
+            step.kind
+        ))
     }
 
     /// Returns the requested faults that took effect in no run. A schedule brings its own faults,
@@ -539,6 +563,11 @@ impl Summary {
                 self.inconclusive_runs(),
                 self.total()
             ));
+        }
+        if stuck.is_none()
+            && let Some(missed) = self.missed_crash_point()
+        {
+            return Some(missed);
         }
         let most_frequent = by_frequency(&self.caveats).first().copied();
         let Some(group) = stuck.or(self.first_caveat(Kind::Panic)).or(most_frequent) else {

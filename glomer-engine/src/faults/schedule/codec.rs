@@ -16,13 +16,14 @@ use glomer_runtime::sim::{Chosen, MessageChange};
 
 use self::effects::CRASH;
 pub(in crate::faults) use self::effects::one_message_value;
+pub(crate) use self::effects::step_value;
 use super::check::ScheduleError;
 use super::{PlannedFault, Schedule};
 use crate::faults::script::{Episode, FinalCrash, Script};
 use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 8;
+pub(super) const VERSION: u64 = 9;
 
 /// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
 /// a key instead.
@@ -402,8 +403,8 @@ impl Schedule {
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
             Meaning::Trigger | Meaning::TimeJump => 6,
             Meaning::FinalCrash(FinalCrash::AfterTurn) => 5,
-            Meaning::Crash if effects::names_step_or_restart(&fault.value) => 8,
-            Meaning::FinalCrash(_) | Meaning::Crash => 7,
+            Meaning::FinalCrash(_) => 7,
+            Meaning::Crash => effects::crash_version(&fault.value),
             Meaning::Choice | Meaning::LateCopy | Meaning::Hold => 3,
             Meaning::Message => 2,
             Meaning::Plain => 1,

@@ -22,6 +22,7 @@ const AFTER_STEPS: &str = "after-steps";
 const DROPS_UNSYNCED: &str = "drops-unsynced?";
 const FROM_STEP: &str = "from-step";
 const IN_RESTART: &str = "in-restart";
+const NEVER: &str = "never";
 
 const VERBS: [(Verb, &str); 8] = [
     (Verb::Send, "send"),
@@ -137,18 +138,23 @@ fn with_crash_details(target: Edn, effects: &[Effect]) -> Edn {
     Edn::Tagged(CRASH.to_owned(), Box::new(Edn::map(details)))
 }
 
-fn step_value(kind: &StepKind) -> Edn {
-    let verb = VERBS.iter().find(|(verb, _)| *verb == kind.verb);
-    let (_, verb) = verb.expect("each verb has a name");
-    Edn::vector([Edn::kw(*verb), kind.object.as_str().into()])
+/// Returns a kind of step as a schedule has it.
+pub(crate) fn step_value(kind: &StepKind) -> Edn {
+    match VERBS.iter().find(|(verb, _)| *verb == kind.verb) {
+        Some((_, verb)) => Edn::vector([Edn::kw(*verb), kind.object.as_str().into()]),
+        None => Edn::kw(NEVER),
+    }
 }
 
 fn step_kind(value: &Edn) -> Result<StepKind, String> {
+    if value.name() == Some(NEVER) {
+        return Ok(StepKind::NEVER);
+    }
     if let Some([verb, object]) = value.as_seq()
         && let Some((verb, _)) = VERBS.iter().find(|(_, name)| verb.name() == Some(name))
         && let Some(object) = object.name()
     {
-        let kind = StepKind::new(*verb, object.to_owned());
+        let kind = StepKind::new(*verb, object);
         if kind.is_on_file()
             && object != "."
             && object
@@ -167,9 +173,16 @@ fn step_kind(value: &Edn) -> Result<StepKind, String> {
     ))
 }
 
-/// Returns whether the value of a crash has a key that came with version 8.
-pub(super) fn names_step_or_restart(value: &Edn) -> bool {
-    matches!(value, Edn::Tagged(_, map) if map.get(FROM_STEP).or(map.get(IN_RESTART)).is_some())
+/// Returns the lowest version of the format that has the value of a crash.
+pub(super) fn crash_version(value: &Edn) -> u64 {
+    let Edn::Tagged(_, map) = value else {
+        return 7;
+    };
+    match map.get(FROM_STEP).map(step_kind) {
+        Some(Ok(kind)) if kind.is_shape_or_never() => 9,
+        None if map.get(IN_RESTART).is_none() => 7,
+        _ => 8,
+    }
 }
 
 /// Adds the details in the value of a crash to its effects. Returns the value for the history.
