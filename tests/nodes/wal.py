@@ -45,7 +45,7 @@ def recover() -> list[int]:
         os.truncate("log", 20 * len(found))
     if BUG == "promotes-new-snapshot" and os.path.exists("new"):
         os.rename("new", "snapshot")
-    write("log", 0, b"")
+    write("log", 0, b"", BUG != "shows-unsynced")
     sync(".")
     return found
 

@@ -19,10 +19,7 @@ fn assert_found(bug: &str) {
     let (failure, text) = glomer(&sandbox, &options, bug);
     assert!(failure != Some(0) && text.contains("Why:"), "{bug}: {text}");
     let schedule = sandbox.kept("schedule.json");
-    assert_eq!(
-        serde_json::from_str::<Value>(&schedule).unwrap()["version"],
-        8
-    );
+    assert!(serde_json::from_str::<Value>(&schedule).unwrap()["version"].as_u64() >= Some(8));
     let history = sandbox.kept("history.edn");
 
     fs::write(sandbox.0.path().join("run.json"), schedule).unwrap();
@@ -214,4 +211,60 @@ fn the_explanation_names_both_crashes_of_the_outage_after_the_last_good_read() {
     ] {
         assert!(text.contains(named), "{text}");
     }
+}
+
+#[test]
+fn the_explanation_of_a_short_run_lists_each_crash() {
+    if !has_tracer() {
+        return;
+    }
+    let sandbox = sandbox(WAL);
+    let add = |thread: u32, at: f64| json!({"thread": thread, "at": at, "f": "add", "value": thread.to_string()});
+    let fault = |name: &str, begin: f64, details: &str| {
+        let value = format!("#glomer/crash {{{details}}}");
+        json!({"fault": name, "value": value, "begin": begin, "end": begin + 0.4, "effects": [{"kill": "n0"}]})
+    };
+    // The first kill is harmless. The power loss tears the log, which hides the next record.
+    let faults = [
+        fault("kill", 0.5, r#":from-step [:sync "log"]"#),
+        fault(
+            "power-loss",
+            1.5,
+            r#":from-step [:sync "log"] :drops-unsynced? true"#,
+        ),
+        fault("kill", 3.0, ":target :one"),
+    ];
+    let mut runs = (0..20).map(|seed| {
+        let schedule = json!({
+            "version": 8, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 4, "time-limit": 5,
+            "operations": [add(0, 0.6), add(1, 1.6), add(2, 2.5)], "faults": faults,
+        });
+        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+        let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0";
+        glomer(&sandbox, options, "keeps-torn-tail")
+    });
+    let (_, text) = runs.find(|(code, _)| *code == Some(1)).unwrap();
+    for named in [
+        "At 0.600 s, n0 was killed right before its sync",
+        "At 1.600 s, n0 lost power right before its sync of `log`, and had not synced its write to `log`",
+    ] {
+        assert_eq!(text.matches(named).count(), 1, "{text}");
+    }
+}
+
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_search_finds_a_read_of_a_record_that_is_not_durable() {
+    if !has_tracer() {
+        return;
+    }
+    let sandbox = sandbox(WAL);
+    let (code, text) = glomer(
+        &sandbox,
+        &format!("{SEARCH} --runs 100 --no-shrink"),
+        "shows-unsynced",
+    );
+    let (counts, _) = text.split_once(" invalid, ").expect(&text);
+    let failures: u32 = counts.rsplit(' ').next().unwrap().parse().unwrap();
+    assert!(code == Some(1) && failures >= 4, "{text}");
 }

@@ -31,6 +31,10 @@ const AFTERMATH: Range<u64> = 10..500;
 /// Time for which killed nodes stay down, in ms.
 const DOWNTIME: Range<u64> = 1..50;
 
+/// The share of the kills that a power loss follows at once, if the rounds have both and nothing else. A killed process
+/// may leave an unsynced write, which its successor shows to a read. The next sync would hide that bug.
+const CUTS_POWER_AFTER_KILL: f64 = 0.25;
+
 /// The mean wait for a write in fault intervals, after 0, 1, 2 and more rounds in a row without one. The nodes may need
 /// longer to elect a leader. The growth begins late, because bugs in elections need a few short rounds in a row.
 const STRETCHES: [f64; 5] = [1.0, 1.0, 1.0, 2.0, 4.0];
@@ -148,10 +152,10 @@ impl Rounds {
     }
 
     pub(super) fn note_kill(&mut self, now: Duration) {
-        if let Some(wait) = self.kill_wait.take()
-            && let Some((restart, _)) = self.due.front_mut()
-        {
-            *restart += now - wait.start;
+        if let Some(wait) = self.kill_wait.take() {
+            for (at, _) in &mut self.due {
+                *at += now - wait.start;
+            }
         }
     }
 
@@ -200,10 +204,29 @@ impl Rounds {
                 kills => kills[self.rng.below(kills.len() as u64) as usize].clone(),
             };
             let strike = self.draw_victims(&*kill, plan);
-            let restart = now + millis(&self.rng, DOWNTIME);
-            self.due
-                .push_back((now, NemesisOp::begin(kill.clone(), strike)));
-            self.due.push_back((restart, NemesisOp::end(kill, plan)));
+            let restart = self.add_crash(plan, now, kill.clone(), strike.clone());
+            if !kill.drops_unsynced()
+                && self.cuts.is_empty()
+                && let Some(power_loss) = self
+                    .kills
+                    .iter()
+                    .find(|kill| kill.drops_unsynced())
+                    .cloned()
+                && self.rng.chance(CUTS_POWER_AFTER_KILL)
+            {
+                // The first step is the reply to a read, or a write that is not synced yet.
+                let victims = strike.effects.iter().filter_map(Effect::victim);
+                let effects = victims
+                    .map(Effect::PowerLoss)
+                    .chain([Effect::AfterSteps(1)]);
+                let effects = effects.collect();
+                self.add_crash(
+                    plan,
+                    restart + INSTANT,
+                    power_loss,
+                    Strike { effects, ..strike },
+                );
+            }
         }
         let lacked_write = self.waiting_since.replace(now).is_some();
         self.without_write = if lacked_write {
@@ -216,6 +239,21 @@ impl Rounds {
         let interval = plan.nemesis_interval.max(SHORTEST_INTERVAL);
         self.end = now + INSTANT + interval.mul_f64(2.0 * stretch * self.rng.unit());
         self.sent.iter_mut().for_each(|count| *count /= 2);
+    }
+
+    /// Adds a crash to the round, and returns the time of its restart.
+    fn add_crash(
+        &mut self,
+        plan: &Plan,
+        at: Duration,
+        kill: Arc<dyn Fault>,
+        strike: Strike,
+    ) -> Duration {
+        let restart = at + millis(&self.rng, DOWNTIME);
+        self.due
+            .push_back((at, NemesisOp::begin(kill.clone(), strike)));
+        self.due.push_back((restart, NemesisOp::end(kill, plan)));
+        restart
     }
 
     /// Draws the fault of a round. If it may drop or hold messages, it holds them a third of the time.

@@ -147,8 +147,11 @@ impl Diagram<'_> {
             })
             .collect();
         shown.drain(..shown.len().saturating_sub(max));
-        let named = self.why().and_then(|why| crashes::concerning(why, run));
-        shown.extend(named.filter(|event| !shown.contains(event)));
+        let mut named = self
+            .why()
+            .map_or(Vec::new(), |why| crashes::concerning(why, run));
+        named.retain(|event| !shown.contains(event));
+        shown.extend(named);
         shown
     }
 

@@ -1,4 +1,4 @@
-//! Finds the crash that undid what a failure is about.
+//! Finds the crashes that may have undone what a failure is about.
 
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
@@ -13,16 +13,20 @@ use super::{cited_times, is_small};
 
 /// In a run with at most this many crashes, each one at a call on a file is a suspect. The smallest run of a bug in a snapshot
 /// has many operations, but few crashes.
-const FEW_CRASHES: usize = 4;
+const FEW_CRASHES: usize = 6;
 
-/// Returns the crash that concerns a reason, if one does.
-pub(super) fn fact<'a>(reason: &Reason, run: &'a Run) -> Option<Fact<'a>> {
-    let crash = concerning(reason, run).map(Fact::Crash);
-    crash.or_else(|| restart(reason, run).map(Fact::Restart))
+/// Returns the crashes that concern a reason.
+pub(super) fn facts<'a>(reason: &Reason, run: &'a Run) -> Vec<Fact<'a>> {
+    let crashes = concerning(reason, run);
+    if crashes.is_empty() {
+        return Vec::from_iter(restart(reason, run).map(Fact::Restart));
+    }
+    crashes.into_iter().map(Fact::Crash).collect()
 }
 
-/// Returns a crash, or the pair of it and another one if the second came in the restart after the first.
-pub(super) fn of_outage<'a>(event: &'a CrashEvent, run: &'a Run) -> Vec<&'a CrashEvent> {
+/// Returns a crash, or the pair of it and another one if the second came in the restart after the first. Either may
+/// have done the harm.
+fn of_outage<'a>(event: &'a CrashEvent, run: &'a Run) -> Vec<&'a CrashEvent> {
     let crashes = run.journal.crashes().iter();
     let of_node: Vec<&CrashEvent> = crashes.filter(|other| other.node == event.node).collect();
     // A kill between turns has no event, so the event before that of a restart may belong to another outage.
@@ -45,9 +49,10 @@ pub(crate) fn ended_by_itself(run: &Run) -> Option<&Problem> {
         .filter(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }))
 }
 
-/// Returns the crash that a node may have stumbled over, if the node has ended by itself.
-pub(crate) fn before_end(run: &Run) -> Option<&CrashEvent> {
-    concerning(&Reason::new(ended_by_itself(run)?.headline()), run)
+/// Returns the crashes that a node may have stumbled over, if the node has ended by itself.
+pub(crate) fn before_end(run: &Run) -> Vec<&CrashEvent> {
+    let reason = ended_by_itself(run).map(|problem| Reason::new(problem.headline()));
+    reason.map_or(Vec::new(), |reason| concerning(&reason, run))
 }
 
 /// Returns the last crash that a node of a small run had during the failure.
@@ -69,8 +74,29 @@ fn restart<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
         .rfind(|event| times.contains(&event.time) && is_concerned(&event.node))
 }
 
-/// Returns the crash that most likely undid what a reason is about.
-pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
+/// Returns the crashes that may have undone what a reason is about, in order.
+///
+/// A smallest run needs each of its crashes, and any of them may have done the harm. A long run has many harmless
+/// ones, so it gets only the most likely.
+pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
+    let suspects = suspects(reason, run);
+    let is_short = is_small(run) || run.journal.crashes().len() <= FEW_CRASHES;
+    let is_confirmed = run.violation.is_some() && suspects.iter().any(|event| event.crash.was_seen);
+    let named = if is_short && !is_confirmed {
+        suspects
+    } else {
+        Vec::from_iter(most_likely(suspects, reason, run))
+    };
+    let mut named: Vec<&CrashEvent> = named
+        .into_iter()
+        .flat_map(|event| of_outage(event, run))
+        .collect();
+    named.sort_by_key(|event| (event.time, &event.node));
+    named.dedup();
+    named
+}
+
+fn suspects<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
     let has_ended = ended_by_itself(run).is_some();
     // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
     let is_suspect = |crash: &Crash| {
@@ -83,30 +109,48 @@ pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashE
         }
     };
     let crashes = run.journal.crashes().iter();
-    if let Some(violation) = &run.violation {
+    if run.violation.is_some() {
         let suspects = crashes.filter(|event| event.crash.was_seen || is_suspect(&event.crash));
+        return suspects.collect();
+    }
+
+    let mut suspects: Vec<&CrashEvent> = crashes.filter(|event| is_suspect(&event.crash)).collect();
+    if let Some(node) = failed_node(run) {
+        suspects.retain(|event| event.node == *node);
+    } else if !suspects.is_empty() {
+        let end = *cited_times(reason, run).end();
+        suspects.retain(|event| event.time <= end);
+    }
+    suspects
+}
+
+fn most_likely<'a>(
+    mut suspects: Vec<&'a CrashEvent>,
+    reason: &Reason,
+    run: &Run,
+) -> Option<&'a CrashEvent> {
+    if let Some(violation) = &run.violation {
+        let suspects = suspects.into_iter();
         return suspects.max_by_key(|event| (event.crash.was_seen, event.node == violation.node));
     }
-    let mut suspects = crashes.filter(|event| is_suspect(&event.crash)).peekable();
-    suspects.peek()?;
     // A node that cannot restart has stumbled over what its last crash left.
-    if let Some(node) = run
-        .problem
-        .as_ref()
-        .and_then(|problem| problem.node.as_ref())
-    {
-        return suspects.rfind(|event| event.node == *node);
+    if failed_node(run).is_some() || suspects.is_empty() {
+        return suspects.pop();
     }
     let times = cited_times(reason, run);
     let last_seen = last_seen(reason, run);
-    let earlier = suspects.filter(|event| event.time <= *times.end());
-    earlier.min_by_key(|event| {
+    suspects.into_iter().min_by_key(|event| {
         (
             event.time < *times.start(),
             !reason.nodes().contains(&event.node),
             Some(event.time) < last_seen,
         )
     })
+}
+
+/// Returns the node whose problem ended the run.
+fn failed_node(run: &Run) -> Option<&String> {
+    run.problem.as_ref()?.node.as_ref()
 }
 
 /// Returns when a missing value was last known to exist. The reason's last operation is the read that lacks it.

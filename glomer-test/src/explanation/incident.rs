@@ -71,7 +71,7 @@ pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
             .about([Subject::Sent(id)]);
         reason.mark([id]);
     }
-    let crash = Vec::from_iter(crashes::fact(&reason, run));
+    let crash = crashes::facts(&reason, run);
     with_circumstances(
         tell(reason, crash, run, &Experiments::default()),
         run,

@@ -231,8 +231,7 @@ impl Explanation {
             && run.violation.is_none()
             && !run.explains_itself()
         {
-            let crash = crashes::fact(decisive, run);
-            self.add_facts(self.decisive, Vec::from_iter(crash), index);
+            self.add_facts(self.decisive, crashes::facts(decisive, run), index);
         }
         if let Some(first) = self.reasons.first() {
             self.add_facts(0, unhandled::facts(first, run), index);

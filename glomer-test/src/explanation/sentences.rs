@@ -55,7 +55,7 @@ impl Fact<'_> {
             Fact::KillOfAll => reason.conclude("Faults killed all nodes at once."),
             Fact::Crash(event) => {
                 reason.name_nodes([event.node.as_str()]);
-                let reason = reason.conclude(&crashes(event, run));
+                let reason = reason.conclude(&crash(event));
                 if run.violation.is_some() && event.crash.was_seen {
                     reason.conclude(Crash::ADVICE)
                 } else {
@@ -376,13 +376,7 @@ fn copied_request(CopiedRequest { first, second }: &CopiedRequest) -> String {
     )
 }
 
-/// Describes a crash. A crash in a restart comes with the one before it, because either may have done the harm.
-pub(crate) fn crashes(event: &CrashEvent, run: &Run) -> String {
-    let events = super::crashes::of_outage(event, run);
-    Vec::from_iter(events.into_iter().map(crash)).join(" ")
-}
-
-fn crash(event: &CrashEvent) -> String {
+pub(crate) fn crash(event: &CrashEvent) -> String {
     format!(
         "At {}, {} {}.",
         seconds(event.time),

@@ -405,7 +405,9 @@ impl Tested {
         }
         let mut lines = stderr::with_last_words(Reason::new(""), problem, &self.run).lines();
         lines.extend(
-            crashes::before_end(&self.run).map(|crash| sentences::crashes(crash, &self.run)),
+            crashes::before_end(&self.run)
+                .into_iter()
+                .map(sentences::crash),
         );
         why.extend(lines.iter().map(|line| format!("\n  {line}")));
         Some((why, problem.quoted_log().trim_end().to_owned()))
