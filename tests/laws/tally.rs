@@ -45,7 +45,7 @@ checks! {
     2: InitIsFirst EventsHaveOrderOfNode DiagramHasOrderOfNode PageHasOrderOfNode;
     3: IdleFailsCommand IdleFailsChallenge IdleFailsTest IdleFailsExhaustive;
     4: CommandRepeats ChallengeRepeats ValidCommandRepeats CommandPassesAfterFix LineRepeats LinePassesAfterFix SeedOfTestRepeats
-       SeedOfTestPassesAfterFix NeighboursPassAfterFix CallsRepeat CallsPassAfterFix;
+       SeedOfTestPassesAfterFix VariantsPassAfterFix CallsRepeat CallsPassAfterFix;
     5: ReplayAgrees ExplainAgrees ExplainClosesAlike FolderCheckAgrees InterruptedRunHasNoVerdict TruncatedRunIsRefused
        ReplayHasSameCalls;
     6: SmallestRunHasDiagram DiagramHasOperations DiagramHasMessages DiagramHasNodes PageOpensAtSubject

@@ -4,7 +4,7 @@ use glomer_workbench::Test;
 
 use crate::child::new_test;
 
-/// Returns the test that a line builds, with a few neighbours.
+/// Returns the test that a line builds, with a few variants.
 ///
 /// # Panics
 /// If the line has another form.

@@ -477,7 +477,7 @@ fn a_kill_in_a_restart_counts_among_the_kills_of_a_lost_value() {
 }
 
 #[test]
-fn neighbours_find_a_crash_point_that_an_edit_has_moved() {
+fn variants_find_a_crash_point_that_an_edit_has_moved() {
     if !has_tracer() {
         return;
     }
@@ -501,6 +501,7 @@ fn neighbours_find_a_crash_point_that_an_edit_has_moved() {
             text.contains(&format!("a crash moved from step {moved}")),
             "{text}"
         );
+        assert!(text.contains("variants of this schedule"), "{text}");
     }
 }
 

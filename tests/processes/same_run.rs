@@ -98,7 +98,7 @@ fn the_printed_line_overwrites_no_earlier_regression_test() {
 }
 
 #[test]
-fn neighbours_without_the_recorded_run_get_a_warning() {
+fn variants_without_the_recorded_run_get_a_warning() {
     let sandbox = Sandbox::new();
     let node = Path::new(env!("CARGO_BIN_EXE_flood"));
     sandbox.test(node, "--time-limit 1 --seed 7");

@@ -11,6 +11,7 @@ mod nodes;
 mod open_runs;
 mod routine_errors;
 pub mod shrink;
+pub mod strength;
 pub mod summary;
 mod trail;
 pub mod what_if;

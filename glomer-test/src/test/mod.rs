@@ -405,11 +405,14 @@ impl Test {
         }
     }
 
-    /// Keeps a failure as a test. Replays the `schedule.json` of its run, and then the neighbours of that run.
+    /// Keeps a failure as a test. Replays the `schedule.json` of its run, and then variants of that run.
     ///
-    /// A single replay is brittle: any edit of a node may shift its timers, and so hide the bug. A neighbour has
-    /// the same operations and faults with another seed, and most neighbours stretch all times by a factor of up
-    /// to 3. Some move a crash by up to 4 steps. Default: 200 runs; [`seeds`](Test::seeds) chooses other neighbours.
+    /// A single replay is brittle: any edit of a node may shift its timers, and so hide the bug. A variant has
+    /// the same operations and faults with another seed, and may stretch all times or move a crash.
+    /// Default: 200 runs; [`seeds`](Test::seeds) chooses other variants.
+    ///
+    /// While the test fails, it also says how many variants fail, which takes up to 10 s. If hardly any do, a later
+    /// pass shows little.
     ///
     /// The file has the settings of the run, but not the code of its test. So keep invariants and custom faults.
     /// `cargo test` resolves a relative path from the folder of your `Cargo.toml`.

@@ -22,12 +22,13 @@ use crate::layout::{self, Layout};
 use crate::printable::printable;
 use crate::results::tested::{Tested, WIDTH};
 use crate::search::shrink::{Shrunk, Smallest, is_complete};
+use crate::search::strength::Strength;
 use crate::search::summary::Summary;
 
 /// Maximum number of warnings of single runs.
 const WARNINGS_OF_RUNS: usize = 5;
 
-const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to try its neighbours, replace \
+const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to try its variants, replace \
     `schedule_file` with `regression`";
 
 /// The results of a [`Test`](super::Test).
@@ -41,6 +42,8 @@ pub struct Tests {
     pub(super) coverage: Option<String>,
     /// Whether the test replays a file once, as it is.
     pub(super) is_single_replay: bool,
+    /// How many variants fail, if this is a regression test that fails.
+    pub(super) strength: Option<Strength>,
     pub(super) refused: Option<Box<Tested>>,
     /// The settings that the seed of the refused run drew.
     pub(super) drawn: Vec<String>,
@@ -196,6 +199,7 @@ impl Tests {
             hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
         }
         hints.extend(self.way_to_keep(whole));
+        hints.extend(self.strength.as_ref().map(Strength::to_string));
 
         // Nodes that fail at each try of a function would not pass anyway.
         let answers = &whole.judged.answers;

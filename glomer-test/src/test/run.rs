@@ -62,7 +62,7 @@ impl Test {
         let (mut case, of_schedule) = self.whole_case()?;
         if case.rules.tries_neighbours && self.deviations.is_some() {
             return Err(
-                "`exhaustive` tries no neighbours; replace `regression` with `schedule_file`"
+                "`exhaustive` tries no variants; replace `regression` with `schedule_file`"
                     .to_owned(),
             );
         }
@@ -192,10 +192,17 @@ impl Test {
         let last = search
             .run(indices, &inputs, &mut ())
             .map_err(|error| error.to_string())?;
+        let strength = match (&last, &case.schedule, chosen) {
+            (Some(last), Some(schedule), None) => search
+                .strength(last, schedule.seed, 0..seeds.len() as u64, &inputs)
+                .map_err(|error| error.to_string())?,
+            _ => None,
+        };
         let summary = search.summary().clone();
         let mut tests = self.conclude(nodes, summary, last, |seed| {
             case.of_seed(&self.workload, seed)
         })?;
+        tests.strength = strength;
         if let Some(seed) = chosen
             && tests.summary.total() > 1
         {
@@ -258,6 +265,7 @@ impl Test {
             summary,
             coverage: None,
             is_single_replay: false,
+            strength: None,
             refused: refused.map(Box::new),
             drawn: Vec::new(),
             shrunk: shrunk.flatten().map(Box::new),

@@ -67,7 +67,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
                 let with_runs = command.replacen(" --schedule ", " --runs 4 --schedule ", 1);
                 let others = sandbox.run(&format!("{fix} {with_runs}"));
                 let passes = others.code == 0;
-                tally.check(Check::NeighboursPassAfterFix, passes, || show(&others));
+                tally.check(Check::VariantsPassAfterFix, passes, || show(&others));
             }
         }
     }

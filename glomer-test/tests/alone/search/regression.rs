@@ -135,14 +135,40 @@ fn a_doubled_timeout_passes_one_replay_and_other_seeds_but_not_a_regression_test
     assert_eq!(refused.validity(), Validity::False);
     assert!(refused.run.schedule.time_limit > ms(1_200));
 
-    // The seed of a neighbour is enough to reproduce it.
+    // The seed of a variant is enough to reproduce it.
     let again = broadcast().regression(&file).seeds([refused.seed]);
     let again = run(again, ms(1_200));
     assert_eq!(again.refused().unwrap().run.schedule, refused.run.schedule);
 }
 
 #[test]
-fn the_fixed_node_passes_all_neighbours_without_a_warning() {
+fn a_failing_test_says_how_many_of_its_variants_fail() {
+    let failure = |test: Test, patience| {
+        let tests = run(test, patience);
+        let payload = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
+        let text = payload.downcast::<String>().unwrap();
+        text.split_whitespace().collect::<Vec<_>>().join(" ")
+    };
+    let text = failure(broadcast().regression(lost()), ms(600));
+    assert!(
+        text.contains("Of the first 5 variants of this schedule, 5 fail."),
+        "{text}"
+    );
+    assert!(!text.contains("weak"), "{text}");
+
+    let exact = broadcast().regression(lost()).seeds(0..20);
+    let text = failure(exact.judge(|tested| assert!(tested.seed != 7)), secs(4));
+    assert!(
+        text.contains("Of the 19 variants of this schedule, 0 fail. So the test is weak"),
+        "{text}"
+    );
+
+    let text = failure(broadcast().schedule_file(lost()), ms(600));
+    assert!(!text.contains("variants"), "{text}");
+}
+
+#[test]
+fn the_fixed_node_passes_all_variants_without_a_warning() {
     let tests = run(broadcast().regression(lost()), secs(4));
     assert_eq!(tests.count(Validity::True), 200);
     assert_eq!(tests.warnings(), [""; 0]);

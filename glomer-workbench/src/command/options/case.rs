@@ -273,7 +273,7 @@ pub struct CaseOptions {
     /// Replay the operations and faults in this file, such as schedule.json
     ///
     /// The workload, the seed and all other settings default to their recorded values. Glomer never
-    /// takes a program from the file. With --runs, Glomer also tries the neighbours of the run: other
+    /// takes a program from the file. With --runs, Glomer also tries variants of the run: other
     /// seeds, and stretched times.
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Reproduce a run")]

@@ -1,7 +1,7 @@
 //! Prints a search of many seeds in virtual time, and stores the runs that fail.
 
 use std::io;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use glomer_test::internal::judge::Shortfall;
 use glomer_test::internal::results::Ending;
@@ -49,15 +49,23 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         needs_advice: false,
         last_failure: None,
     };
-    let ended = search.run(indices, &|index| job.input(seeds.at(index)), &mut printer);
+    let inputs = |index: u64| job.input(seeds.at(index));
+    let ended = search.run(indices, &inputs, &mut printer);
+    let took = printer.began.elapsed();
+    let strength = ended.and_then(|last| match (last, &job.case.schedule) {
+        (Some(last), Some(schedule)) => {
+            search.strength(&last, schedule.seed, seeds.indices(), &inputs)
+        }
+        _ => Ok(None),
+    });
     job.progress.clear();
-    ended.inspect_err(|_| printer.flush())?;
+    let strength = strength.inspect_err(|_| printer.flush())?;
     let summary = search.summary();
     if summary.tally.is_interrupted {
         job.progress.print_always(&fitted(interruption(&summary)));
     }
     job.progress
-        .print_always(&fitted(totals(&summary, printer.began).join("\n")));
+        .print_always(&fitted(totals(&summary, took).join("\n")));
     let (ending, shortfall) = summary.verdict();
     if let Some(shortfall) = shortfall {
         printer.explain(&shortfall)?;
@@ -66,6 +74,9 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.advise_on_workload()?;
     }
     printer.flush();
+    if let Some(strength) = strength {
+        job.progress.print_always(&fitted(strength.to_string()));
+    }
     if let Some(both) = summary.mixed_failures() {
         job.progress.print_always(&fitted(both));
     }
@@ -228,8 +239,8 @@ fn seed(tested: &Tested) -> String {
 }
 
 /// Returns the lines with the number of runs, the effects of faults, the warnings, and the kinds of failures.
-fn totals(summary: &Summary, began: Instant) -> Vec<String> {
-    let seconds = began.elapsed().as_secs_f64();
+fn totals(summary: &Summary, took: Duration) -> Vec<String> {
+    let seconds = took.as_secs_f64();
     let rate = summary.total() as f64 / seconds;
     let mut lines = vec![
         format!("{summary} ({seconds:.1} s, {rate:.1} per s)"),

@@ -49,7 +49,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         job.schedule_file.is_some() && !selection.is_series() && job.case.what_if.is_empty();
     if is_single_replay && job.case.is_virtual() && summary.ending() == Ending::Valid {
         print_error(&format!(
-            "One replay may pass with the bug still there. To try its neighbours, add --runs {NEIGHBOURS}{}.",
+            "One replay may pass with the bug still there. To try its variants, add --runs {NEIGHBOURS}{}.",
             before_arguments(job)
         ));
     }
