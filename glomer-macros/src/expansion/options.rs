@@ -225,7 +225,8 @@ fn wire_type(arguments: &Arguments, example: &Ident, errors: &mut Errors) -> Opt
             &literal,
             format!(
                 "`{text}` is the reply to `{request}`: return it from `#[handler(\"{request}\")]`, \
-                 and get it from `cx.rpc(…).await`"
+                 and get it from `cx.rpc(…).await`. If it is a message of its own, rename it, as in \
+                 `#[handler(\"{request}_ack\")]`"
             ),
         );
     }

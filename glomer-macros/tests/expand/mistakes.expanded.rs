@@ -29,7 +29,7 @@ const _: () = {
 }
 
 ::core::compile_error! {
-    "`broadcast_ok` is the reply to `broadcast`: return it from `#[handler(\"broadcast\")]`, and get it from `cx.rpc(…).await`"
+    "`broadcast_ok` is the reply to `broadcast`: return it from `#[handler(\"broadcast\")]`, and get it from `cx.rpc(…).await`. If it is a message of its own, rename it, as in `#[handler(\"broadcast_ack\")]`"
 }
 
 ::core::compile_error! {
