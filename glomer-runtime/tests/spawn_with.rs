@@ -1,5 +1,14 @@
 //! A handler starts a task that uses the state.
 
+use std::borrow::Cow;
+use std::cell::{LazyCell, RefCell};
+use std::collections::BinaryHeap;
+use std::mem::ManuallyDrop;
+use std::panic::AssertUnwindSafe;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::sync::{Arc, LazyLock, Mutex, RwLock};
+
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
 use serde_json::json;
@@ -104,6 +113,72 @@ fn a_named_state_type_accepts_a_borrowed_reference() {
     let mut cluster = Cluster::<Sums>::new(1).start();
     cluster.call("n0", AddTwice {}).unwrap();
     assert_eq!(cluster.call("n0", Both {}), Ok((2, 0, None)));
+}
+
+/// A state without `#[handlers]`.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Plain(u64);
+
+/// Spawns a task that adds 1 for each pointer.
+macro_rules! count_through {
+    ($cx:ident, $State:ty: $($pointer:expr),+ $(,)?) => {$(
+        $cx.spawn_with::<$State>(&$pointer, async |state, _| state.with(|state| state.0 += 1));
+    )+};
+}
+
+#[handler("borrow_plain")]
+fn borrow_plain(state: &mut Plain, cx: &Context) {
+    let cell = RefCell::new(state.clone());
+    let lock = RwLock::new(state.clone());
+    count_through!(cx, Plain:
+        cell.borrow(), cell.borrow_mut(), &cell.borrow(), lock.read().unwrap(), lock.write().unwrap(),
+        Mutex::new(state.clone()).lock().unwrap(), BinaryHeap::from([state.clone()]).peek_mut().unwrap(),
+        RefCell::new(&mut *state).borrow(), Mutex::new(&*state).lock().unwrap(), Cow::Borrowed(state),
+        Pin::new(&mut *state), Box::new(&mut *state), Rc::new(&*state), AssertUnwindSafe(&*state), &&*state,
+    );
+}
+
+#[handler("own_sum")]
+fn own_sum(_: &Sum, cx: &Context) {
+    count_through!(cx, Sum:
+        Box::new(Sum(0)), &Box::new(Sum(0)), Rc::new(Sum(0)), Arc::new(Sum(0)), Box::pin(Sum(0)),
+        Rc::pin(Sum(0)), Arc::pin(Sum(0)), ManuallyDrop::new(Sum(0)), AssertUnwindSafe(Sum(0)),
+        LazyCell::new(|| Sum(0)), LazyLock::new(Sum::default),
+    );
+}
+
+#[test]
+fn a_named_state_type_accepts_pointers_and_guards() {
+    let mut cluster = Cluster::<Plain>::new(1).start();
+    cluster.call("n0", BorrowPlain {}).unwrap();
+    assert_eq!(cluster.state("n0", |state| state.0), 15);
+
+    let mut cluster = Cluster::<Sum>::new(1).start();
+    cluster.call("n0", OwnSum {}).unwrap();
+    assert_eq!(cluster.call("n0", ReadSum {}), Ok(11));
+}
+
+#[handler("add_boxed")]
+fn add_boxed(state: &mut Box<Plain>, cx: &Context) {
+    cx.spawn_with(state, async |state, _| state.with(|plain| plain.0 += 1));
+}
+
+#[handler("add_locked")]
+fn add_locked(state: &Arc<Mutex<u64>>, cx: &Context) {
+    cx.spawn_with(state, async |state, _| {
+        state.read(|sum| *sum.lock().unwrap() += 1)
+    });
+}
+
+#[test]
+fn a_state_that_is_itself_a_pointer_is_inferred() {
+    let mut cluster = Cluster::<Box<Plain>>::new(1).start();
+    cluster.call("n0", AddBoxed {}).unwrap();
+    assert_eq!(cluster.state("n0", |state| state.0), 1);
+
+    let mut cluster = Cluster::<Arc<Mutex<u64>>>::new(1).start();
+    cluster.call("n0", AddLocked {}).unwrap();
+    assert_eq!(cluster.state("n0", |sum| *sum.lock().unwrap()), 1);
 }
 
 #[test]

@@ -1,9 +1,17 @@
 //! Tasks that outlive the handler that spawned them.
 
+use std::borrow::Cow;
+use std::cell::{LazyCell, Ref, RefMut};
+use std::collections::binary_heap::PeekMut;
+use std::mem::ManuallyDrop;
+use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
+use std::rc::Rc;
+use std::sync::{Arc, LazyLock, MutexGuard, RwLockReadGuard, RwLockWriteGuard};
 
 use super::{Context, Shared};
 use crate::core::{Origin, OriginKind, Task};
+use crate::registry::Part;
 
 impl Context {
     /// Runs a future concurrently with the handlers, until the node ends.
@@ -55,17 +63,48 @@ impl Context {
     /// `state` says which state the task gets: that of the node, or one of its [parts](macro@crate::Parts).
     /// Pass what the handler has: a `&S`, a `&mut S` or a `&Shared<S>`.
     ///
+    /// This handler starts one task for each peer, which retries until that peer has the value:
+    ///
     /// ```
-    /// # use std::time::Duration;
+    /// # use std::collections::BTreeSet;
     /// # use glomer_runtime::prelude::*;
-    /// #[handler("add_later")]
-    /// fn add_later(sum: &mut u64, cx: &Context, amount: u64) {
-    ///     cx.spawn_with(sum, async move |sum, cx| {
-    ///         cx.sleep(Duration::from_secs(1)).await;
-    ///         sum.with(|sum| *sum += amount);
-    ///     });
+    /// # use glomer_runtime::sim::{Cluster, secs};
+    /// #[derive(Default)]
+    /// struct State {
+    ///     value: u64,
+    ///     informed: BTreeSet<String>,
     /// }
+    ///
+    /// #[handler("announce")]
+    /// fn announce(state: &mut State, cx: &Context, value: u64) {
+    ///     state.value = value;
+    ///     for peer in cx.peers() {
+    ///         // `peer` borrows from the handler's `cx`, so the task needs its own copy.
+    ///         let peer = peer.to_owned();
+    ///         cx.spawn_with(state, async move |state, cx| {
+    ///             while cx.rpc(&peer, Learn { value }).await.is_err() {
+    ///                 cx.sleep(secs(1)).await;
+    ///             }
+    ///             state.with(|state| state.informed.insert(peer));
+    ///         });
+    ///     }
+    /// }
+    ///
+    /// #[handler("learn")]
+    /// fn learn(state: &mut State, value: u64) {
+    ///     state.value = value;
+    /// }
+    /// # let mut cluster = Cluster::<State>::new(3).start();
+    /// # cluster.partition(["n0"], ["n1", "n2"]);
+    /// # cluster.call("n0", Announce { value: 7 }).unwrap();
+    /// # cluster.run_for(secs(3));
+    /// # cluster.heal();
+    /// # cluster.run_for(secs(30));
+    /// # assert_eq!(cluster.state("n0", |state| state.informed.len()), 2);
+    /// # assert_eq!(cluster.state("n2", |state| state.value), 7);
     /// ```
+    ///
+    /// Without `to_owned`, the compiler says that "`cx` escapes the function body".
     ///
     /// The compiler cannot infer `S` from a `&Shared<S>`. If a handler passes its own parameter, as in
     /// `cx.spawn_with(state, …)`, the attribute fills it in. For another `Shared`, or in a helper function or a
@@ -114,7 +153,8 @@ type TaskArguments<S> = Box<dyn FnOnce() -> (Shared<S>, Context)>;
 /// An `S` or a `Shared<S>`.
 #[diagnostic::on_unimplemented(
     message = "`spawn_with` expects a `{S}` here, but got a `{Self}`",
-    note = "name the type of the task's state, as in `spawn_with::<State>`"
+    note = "name the type of the task's state, as in `spawn_with::<State>`; for a pointer to the \
+            state, pass `&*pointer`"
 )]
 pub trait StateOrShared<S> {
     /// Prepares the arguments of a task for this state.
@@ -129,21 +169,43 @@ impl<S: 'static> StateOrShared<S> for S {
     }
 }
 
-// `spawn_with::<State>(&state, …)` may borrow a reference. The same `impl` for `Box<S>` would make
-// `S` ambiguous for a state that is itself a `Box`.
-#[diagnostic::do_not_recommend]
-impl<S: 'static> StateOrShared<S> for &S {
-    fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
-        S::task_arguments(self, cx)
-    }
+/// Lets `spawn_with::<State>` dereference these types, as the compiler would for a parameter `&State`.
+///
+/// An `impl` for every `Deref` would overlap with the one for `S`.
+macro_rules! dereference {
+    (impl [$($generics:tt)*] $Pointer:ty) => {
+        #[diagnostic::do_not_recommend]
+        impl<$($generics)*> StateOrShared<S> for $Pointer {
+            fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
+                S::task_arguments(self, cx)
+            }
+        }
+    };
+    ($generics:tt $($Pointer:ty),+) => {$(
+        dereference!(impl $generics $Pointer);
+        dereference!(impl $generics &$Pointer);
+        dereference!(impl $generics &mut $Pointer);
+    )+};
 }
 
-#[diagnostic::do_not_recommend]
-impl<S: 'static> StateOrShared<S> for &mut S {
-    fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
-        S::task_arguments(self, cx)
-    }
-}
+dereference!([S: 'static] &S, &mut S, Pin<&S>, Pin<&mut S>);
+dereference!([S: 'static] Ref<'_, S>, Ref<'_, &S>, Ref<'_, &mut S>);
+dereference!([S: 'static] RefMut<'_, S>, RefMut<'_, &S>, RefMut<'_, &mut S>);
+dereference!([S: 'static] MutexGuard<'_, S>, MutexGuard<'_, &S>, MutexGuard<'_, &mut S>);
+dereference!([S: 'static] RwLockReadGuard<'_, S>, RwLockReadGuard<'_, &S>, RwLockReadGuard<'_, &mut S>);
+dereference!([S: 'static] RwLockWriteGuard<'_, S>, RwLockWriteGuard<'_, &S>, RwLockWriteGuard<'_, &mut S>);
+dereference!([S: 'static] Box<&S>, Box<&mut S>, Rc<&S>, Rc<&mut S>, Arc<&S>, Arc<&mut S>);
+dereference!([S: 'static] ManuallyDrop<&S>, ManuallyDrop<&mut S>);
+dereference!([S: 'static] AssertUnwindSafe<&S>, AssertUnwindSafe<&mut S>);
+dereference!([S: Clone + 'static] Cow<'_, S>);
+dereference!([S: Ord + 'static] PeekMut<'_, S>);
+
+// A pointer that owns its target may itself be the state, as `Arc<Mutex<T>>` is. Without the bound, the compiler
+// could not infer `S` for such a state. A target with `#[handlers]` is the state, since its handlers would not
+// run behind a pointer.
+dereference!([S: Part] Box<S>, Rc<S>, Arc<S>, Pin<Box<S>>, Pin<Rc<S>>, Pin<Arc<S>>);
+dereference!([S: Part] ManuallyDrop<S>, AssertUnwindSafe<S>);
+dereference!([S: Part, F: FnOnce() -> S] LazyCell<S, F>, LazyLock<S, F>);
 
 impl<S: 'static> StateOrShared<S> for Shared<S> {
     fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {

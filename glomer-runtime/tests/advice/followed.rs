@@ -2,6 +2,7 @@
 
 #![expect(dead_code)]
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use glomer_runtime::sim::{Cluster, Latency, Program, Turn, ms};
@@ -107,4 +108,8 @@ fn spawn_work(state: &Shared<State>, cx: &Context) {
     cx.spawn_with::<State>(state, async move |state, cx| {
         if let Err(error) = work(state, cx).await { cx.log(error) }
     });
+}
+
+fn spawn_through(pointer: Rc<State>, cx: &Context) {
+    cx.spawn_with::<State>(&*pointer, async |_, _| {});
 }

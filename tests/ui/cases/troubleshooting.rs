@@ -25,4 +25,17 @@ fn compare(sent: Add) {
     assert_eq!(sent, Add {});
 }
 
+#[handler("ping")]
+fn ping(state: &mut u64, cx: &Context) {
+    for peer in cx.peers() {
+        cx.spawn_with(state, async move |_, cx| {
+            let _ = cx.rpc(peer, Ping {}).await;
+        });
+    }
+}
+
+fn through_a_box(boxed: Box<u64>, cx: &Context) {
+    cx.spawn_with::<u64>(&boxed, async |_, _| {});
+}
+
 fn main() {}
