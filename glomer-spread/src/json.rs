@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::de::Error as _;
+use serde::ser::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::value::{RawValue, to_raw_value};
 
@@ -13,8 +14,8 @@ use crate::value::MAX_DEPTH;
 /// Any JSON value. Unlike `serde_json::Value`, it is ordered, so a [`Spread`](crate::Spread) can hold it.
 ///
 /// Values that fit a `u64` come first, in numeric order. White space, escapes and the order of an object's
-/// keys make no difference. `1.50` equals `1.5`, but `1` differs from `1.0`. A number that an `f64` would
-/// round stays as it was written.
+/// keys make no difference. `1.50` equals `1.5`, and `-0` equals `0`. But `1` differs from `1.0`, and
+/// `-0.0` from `0.0`. A number that an `f64` would round stays as it was written.
 ///
 /// ```
 /// use std::collections::BTreeSet;
@@ -35,35 +36,86 @@ enum Repr {
     Other(Box<RawValue>),
 }
 
-/// Removes white space and needless escapes, and sorts keys. `depth` arrays and objects enclose the value.
-fn canonical(value: &RawValue, depth: usize) -> serde_json::Result<Box<RawValue>> {
-    let text = value.get();
-    match text.as_bytes() {
-        [b'[' | b'{', ..] if depth == MAX_DEPTH => Err(serde_json::Error::custom(format_args!(
-            "the value nests more than {MAX_DEPTH} arrays and objects"
-        ))),
-        [b'[', ..] => {
-            let items: Vec<&RawValue> = serde_json::from_str(text)?;
-            let items = items.into_iter().map(|item| canonical(item, depth + 1));
-            to_raw_value(&items.collect::<Result<Vec<_>, _>>()?)
-        }
-        [b'{', ..] => {
-            let mut fields = BTreeMap::new();
-            for (key, field) in serde_json::from_str::<BTreeMap<String, &RawValue>>(text)? {
-                fields.insert(key, canonical(field, depth + 1)?);
+/// A parsed value, which serializes in canonical form: without white space and needless escapes, and with
+/// sorted keys.
+///
+/// `serde_json::Value` would round numbers, and a `RawValue` for each level would parse the text once per level.
+enum Tree<'a> {
+    Array(Vec<Tree<'a>>),
+    Object(BTreeMap<String, Tree<'a>>),
+    /// A scalar, or a value that nests too deeply.
+    Leaf(&'a RawValue),
+}
+
+impl<'a> Tree<'a> {
+    /// Takes a value from the start of `rest`, which is part of valid JSON. `depth` arrays and objects
+    /// enclose the value.
+    fn take(rest: &mut &'a str, depth: usize) -> serde_json::Result<Self> {
+        if depth < MAX_DEPTH && skip(rest, '[') {
+            let mut items = Vec::new();
+            while !skip(rest, ']') {
+                items.push(Self::take(rest, depth + 1)?);
+                skip(rest, ',');
             }
-            to_raw_value(&fields)
+            Ok(Self::Array(items))
+        } else if depth < MAX_DEPTH && skip(rest, '{') {
+            let mut fields = BTreeMap::new();
+            while !skip(rest, '}') {
+                let key = serde_json::from_str(take_raw(rest)?.get())?;
+                skip(rest, ':');
+                fields.insert(key, Self::take(rest, depth + 1)?);
+                skip(rest, ',');
+            }
+            Ok(Self::Object(fields))
+        } else {
+            take_raw(rest).map(Self::Leaf)
         }
-        [b'"', ..] => to_raw_value(&serde_json::from_str::<String>(text)?),
-        _ => match exact_float(text) {
-            Some(float) => to_raw_value(&float),
-            None => Ok(value.to_owned()),
-        },
+    }
+}
+
+/// Skips white space, and then `sign` if it follows. Returns whether it does.
+fn skip(rest: &mut &str, sign: char) -> bool {
+    *rest = rest.trim_ascii_start();
+    let after = rest.strip_prefix(sign);
+    *rest = after.unwrap_or(rest);
+    after.is_some()
+}
+
+fn take_raw<'a>(rest: &mut &'a str) -> serde_json::Result<&'a RawValue> {
+    let text = rest.trim_ascii_start();
+    let value = <&RawValue>::deserialize(&mut serde_json::Deserializer::from_str(text))?;
+    *rest = &text[value.get().len()..];
+    Ok(value)
+}
+
+impl Serialize for Tree<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let leaf = match self {
+            Self::Array(items) => return items.serialize(serializer),
+            Self::Object(fields) => return fields.serialize(serializer),
+            Self::Leaf(leaf) => leaf,
+        };
+        match leaf.get().as_bytes() {
+            [b'[' | b'{', ..] => Err(S::Error::custom(format_args!(
+                "the value nests more than {MAX_DEPTH} arrays and objects"
+            ))),
+            [b'"', ..] => serde_json::from_str::<String>(leaf.get())
+                .map_err(S::Error::custom)?
+                .serialize(serializer),
+            b"-0" => serializer.serialize_u64(0),
+            _ => match exact_float(leaf.get()) {
+                Some(float) => float.serialize(serializer),
+                None => leaf.serialize(serializer),
+            },
+        }
     }
 }
 
 /// Parses a number with a fraction or an exponent, if an `f64` keeps all its digits.
 fn exact_float(text: &str) -> Option<f64> {
+    if !text.contains(['.', 'e', 'E']) {
+        return None;
+    }
     let digits = |number: &str| {
         let mantissa = number.split(['e', 'E']).next().unwrap_or(number);
         mantissa
@@ -73,7 +125,7 @@ fn exact_float(text: &str) -> Option<f64> {
     };
     let float: f64 = text.parse().ok()?;
     let is_exact = digits(text) == digits(&format!("{float:e}"));
-    (is_exact && text.contains(['.', 'e', 'E'])).then_some(float)
+    is_exact.then_some(float)
 }
 
 impl From<u64> for Json {
@@ -129,9 +181,13 @@ impl Serialize for Json {
 impl<'de> Deserialize<'de> for Json {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Json, D::Error> {
         let value = Box::<RawValue>::deserialize(deserializer)?;
-        Ok(Json(match value.get().parse() {
-            Ok(number) => Repr::Natural(number),
-            Err(_) => Repr::Other(canonical(&value, 0).map_err(D::Error::custom)?),
-        }))
+        if let Ok(number) = value.get().parse() {
+            return Ok(Json(Repr::Natural(number)));
+        }
+        let canonical = Tree::take(&mut value.get(), 0).and_then(|tree| to_raw_value(&tree));
+        let canonical = canonical.map_err(D::Error::custom)?;
+        // The canonical form of `-0` is a natural number.
+        let number = canonical.get().parse();
+        Ok(Json(number.map_or(Repr::Other(canonical), Repr::Natural)))
     }
 }
