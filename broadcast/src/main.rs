@@ -16,8 +16,8 @@ fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
 }
 
 #[handler("broadcast")]
-fn broadcast(state: &mut State, cx: &Context, message: Json) {
-    state.messages.insert(cx, message);
+fn broadcast(state: &mut State, cx: &Context, message: Json) -> Result<(), Error> {
+    state.messages.try_insert(cx, message).map(drop)
 }
 
 #[handler("read", reply = "messages")]

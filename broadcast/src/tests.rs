@@ -70,6 +70,18 @@ fn the_deepest_value_spreads_and_a_deeper_one_is_refused() {
     }
 }
 
+#[test]
+#[ignore = "slow: .ci/full searches"]
+fn slow_a_value_that_no_peer_would_read_is_refused() {
+    let mut cluster = Cluster::<State>::new(2).start();
+    // The request still fits into a line.
+    let message = format!("\"{}\"", "x".repeat((16 << 20) - 100));
+    let message = serde_json::from_str(&message).unwrap();
+    let error = cluster.call("n0", Broadcast { message }).unwrap_err();
+    assert_eq!(error.code(), Error::MALFORMED_REQUEST);
+    assert!(error.text().contains("the limit is 16777031"), "{error}");
+}
+
 /// Kills all nodes at once, repeatedly, while values arrive. Returns the acknowledged values that
 /// are missing at the end.
 fn lost(seed: u64, program: Program, sync: Duration) -> Vec<u64> {

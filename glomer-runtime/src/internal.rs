@@ -2,6 +2,7 @@
 //! version.
 
 pub use crate::core::TraceEvent;
+pub use crate::line_limit::room_for_fields;
 pub use crate::log::self_waking::is_self_waking;
 pub use crate::message::error_fields::with_fields_of_body;
 pub use crate::node::follow::{FollowedStep, FollowedTurn, SourceFunction, WHOLE_STATE};

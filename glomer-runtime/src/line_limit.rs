@@ -2,6 +2,8 @@
 
 use std::env;
 
+use crate::Context;
+
 /// The default limit, in bytes.
 const MAX_LINE: usize = 16 * 1024 * 1024;
 
@@ -19,4 +21,19 @@ pub(crate) fn from_env() -> Result<usize, String> {
 /// Explains why a node refuses a line.
 pub(crate) fn exceeded(limit: usize) -> String {
     format!("longer than {limit} bytes (GLOMER_MAX_LINE raises the limit)")
+}
+
+/// Returns how many bytes the fields of a message of this type may have, so that any node reads it from any
+/// other. Without peers, or with a driver that reads lines of any length, that is `usize::MAX`.
+pub fn room_for_fields(cx: &Context, kind: &'static str) -> usize {
+    /// Maelstrom adds the `id` on the way.
+    const ENVELOPE: &str = r#"{"id":18446744073709551615,"src":"","dest":"","body":{"type":"",}}"#;
+
+    let peer = cx.peers().max_by_key(|peer| peer.len());
+    let (Some(max_line), Some(peer)) = (cx.core.max_line.get(), peer) else {
+        return usize::MAX;
+    };
+    let name = peer.len().max(cx.node_id().len());
+    let kind = cx.core.wire_type(cx.actor.scope, peer, kind);
+    max_line.saturating_sub(ENVELOPE.len() + 2 * name + kind.len())
 }

@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 
 use super::holdings::{Holdings, StreamId};
 use super::intake::Intake;
-use super::news::{Fact, News, Part, WINDOW, fact};
+use super::news::{Fact, Limits, News, Part, WINDOW, fact};
 use super::order::Order;
 use super::peer::Peer;
 use super::storage::Storage;
@@ -34,7 +34,8 @@ use super::timing::{
     DEFAULT_JITTER, DEFAULT_ROUND_TRIP, DEFAULT_TIMEOUT, HELLO_DELAY, STRETCH, Smoothed, Typical,
 };
 use super::wire::AnyWire;
-use glomer_runtime::{Context, Error, Timer};
+use glomer_runtime::internal::room_for_fields;
+use glomer_runtime::{Context, Error, Message, Timer};
 
 /// The number of gathering times without news after which the load counts as low.
 const QUIET: u32 = 4;
@@ -52,6 +53,7 @@ pub(super) struct Engine<T> {
     pub(super) holdings: Holdings<T>,
     pub(super) intake: Intake<T>,
     pub(super) storage: Storage,
+    pub(super) limits: Limits,
     pub(super) peers: BTreeMap<u32, Peer>,
     /// The nodes that did not answer lately.
     pub(super) out_of_reach: BTreeSet<u32>,
@@ -102,8 +104,12 @@ where
 
     /// Starts with the values on the disk, and stores all values there from now on.
     pub(super) fn start_stored(cx: &Context, log: &str) -> Result<Self, Error> {
-        let (storage, holdings, loose) = Storage::load(cx, log, cx.now())?;
+        let (storage, holdings, loose) = Storage::load(cx, log, Self::limits(cx))?;
         Ok(Self::start_with(cx, storage, holdings, loose))
+    }
+
+    fn limits(cx: &Context) -> Limits {
+        Limits::new(room_for_fields(cx, News::<T>::TYPE))
     }
 
     /// Returns whether values are stored on the disk.
@@ -113,6 +119,7 @@ where
 
     /// Sets another type of message.
     pub(super) fn set_wire(&mut self, cx: &Context, wire: Box<AnyWire<T>>) {
+        self.limits = Limits::new(wire.room(cx));
         self.wire = Some(wire);
         self.alarm = None;
         self.work(cx);
@@ -128,6 +135,7 @@ where
             holdings,
             intake: Intake::new(),
             storage,
+            limits: Self::limits(cx),
             peers: BTreeMap::new(),
             out_of_reach: BTreeSet::new(),
             roles_changed: false,
@@ -390,7 +398,7 @@ where
         let stream = &self.holdings.streams()[index];
         let is_local = stream.id.owner == self.order.me() && stream.id.run == self.run;
         let of = (!is_local).then_some(stream.id);
-        Part::pieces(of, start, stream.from(start))
+        Part::pieces(of, start, stream.from(start), self.limits)
     }
 
     fn answer_want(&mut self, from: u32, id: StreamId, start: u64) {
@@ -525,7 +533,7 @@ where
                 self.next_ping = ping.wrapping_add(u32::from(news.ping.is_some()));
             }
             let name = self.order.name(cx, to);
-            for message in news.split() {
+            for message in news.split(self.limits) {
                 match &self.wire {
                     Some(wire) => wire.send(cx, name, message),
                     None => cx.send(name, message),

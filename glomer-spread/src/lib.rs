@@ -64,6 +64,11 @@
 //! - No node may be Byzantine, and `init` must name all of them. To change the node list, restart
 //!   all nodes. They then agree on the values that their disks hold.
 //! - The set holds each value after a round trip through JSON; see [`insert`](Spread::insert).
+//! - A value nests at most 122 arrays and objects.
+//! - The JSON of a value must fit into one line between any two nodes. `GLOMER_MAX_LINE` limits a line,
+//!   by default to 16 MiB, and must be the same on all nodes. A message needs 181 of these bytes, the
+//!   prefix of its part, and twice the longest node name. [`try_insert`](Spread::try_insert) refuses a
+//!   longer value. If a disk already has one, its node keeps the value, sends it to nobody, and logs that.
 //! - The memory grows with the set.
 //!
 //! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for
@@ -251,11 +256,24 @@ where
     ///
     /// # Panics
     ///
-    /// If [`Disk::reload`] fails or changes the value each time, or the value nests more than 122 arrays
-    /// and objects. The set stays unchanged, and the node logs the cause. To give a client the cause,
-    /// insert `Disk::reload(&value)?`.
+    /// If [`try_insert`](Self::try_insert) refuses the value. The set stays unchanged, the node logs the
+    /// cause, and the client gets error 13.
     pub fn insert(&mut self, cx: &Context, value: T) -> bool {
-        let altered = value::altered(&value);
+        self.try_insert(cx, value)
+            .unwrap_or_else(|error| panic!("{}", error.text()))
+    }
+
+    /// Like [`insert`](Self::insert), but returns an error for a value that cannot spread. Use it for
+    /// values that clients choose.
+    ///
+    /// # Errors
+    ///
+    /// After an error, the set is unchanged.
+    ///
+    /// - Error 12 if the value is too long or too deep; see the [limits](crate#limits).
+    /// - Error 14 if [`Disk::reload`] fails, or changes the value each time.
+    pub fn try_insert(&mut self, cx: &Context, value: T) -> Result<bool, Error> {
+        let altered = value::altered(&value, self.started(cx).limits.value)?;
         if altered.is_some() && !std::mem::replace(&mut self.has_altered, true) {
             cx.log(format_args!(
                 "the JSON of a `{}` loads as another value, which the set holds instead; if the \
@@ -265,7 +283,7 @@ where
             ));
         }
         let value = altered.unwrap_or(value);
-        self.change(cx, |engine| engine.insert(cx, value))
+        Ok(self.change(cx, |engine| engine.insert(cx, value)))
     }
 
     /// Handles news from another node. Unless the set is a `#[part]`, call this function in the

@@ -17,8 +17,42 @@ const MESSAGE_FACTS: usize = 500;
 /// The maximum length of a fact, in bytes.
 const FACT_BYTES: usize = 45;
 
+/// The maximum length of a message's fields around its parts or values, without facts and flags.
+const FRAME_BYTES: usize = r#""run":4294967295,"parts":[]"#.len();
+
+/// The maximum length of a part without its values.
+const PART_BYTES: usize =
+    r#"{"of":[4294967295,4294967295],"at":18446744073709551615,"values":[],"to_all":true}"#.len();
+
+/// The maximum length of the flags and the names of the other fields, in bytes.
+const FLAG_BYTES: usize = 200;
+
 /// The maximum number of messages with parts of a stream that answer one request.
 pub(super) const WINDOW: usize = 8;
+
+/// The lengths in bytes that follow from the longest line that nodes read.
+#[derive(Clone, Copy)]
+pub(super) struct Limits {
+    /// The longest value. It travels without facts and flags.
+    pub(super) value: usize,
+    /// The room for facts, parts and values in a message with flags.
+    beside_flags: usize,
+}
+
+impl Limits {
+    /// `fields` is the room for all fields of a message.
+    pub(super) fn new(fields: usize) -> Self {
+        Self {
+            value: fields.saturating_sub(FRAME_BYTES + PART_BYTES),
+            beside_flags: fields.saturating_sub(FRAME_BYTES + FLAG_BYTES),
+        }
+    }
+
+    /// Returns the length up to which facts, parts and values share a message.
+    fn batch(self) -> usize {
+        self.beside_flags.min(MESSAGE_BYTES - ENVELOPE_BYTES)
+    }
+}
 
 /// A message between the [`Spread`](super::Spread)s of two nodes, of the type `spread`.
 ///
@@ -87,7 +121,7 @@ pub(super) struct Part<T> {
     /// Whether the sender sends it to all nodes, so that the receiver need not forward it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub(super) to_all: bool,
-    /// The approximate length in JSON.
+    /// The length of the values in JSON, each with a comma.
     #[serde(skip)]
     pub(super) bytes: usize,
 }
@@ -129,7 +163,7 @@ impl<T> News<T> {
     }
 
     /// Splits the message into messages of limited length.
-    pub(super) fn split(mut self) -> Vec<Self>
+    pub(super) fn split(mut self, limits: Limits) -> Vec<Self>
     where
         T: Serialize,
     {
@@ -138,34 +172,34 @@ impl<T> News<T> {
         let take = std::mem::take(&mut self.take);
         let mut have = std::mem::take(&mut self.have);
         let run = self.run;
+        let max_facts = (limits.batch() / FACT_BYTES).clamp(1, MESSAGE_FACTS);
         // Put the facts into the first messages, because flags such as `all` must follow all facts.
-        while have.len() > MESSAGE_FACTS {
+        while have.len() > max_facts {
             let mut news = Self::new(run);
-            news.have = have.split_off(have.len() - MESSAGE_FACTS);
+            news.have = have.split_off(have.len() - max_facts);
             news.up = self.up;
             all.push(news);
         }
         self.have = have;
-        let max_wants = MESSAGE_FACTS - self.have.len();
+        let max_wants = max_facts - self.have.len();
         while self.want.len() > max_wants {
             let mut news = Self::new(run);
-            let start = self.want.len().saturating_sub(MESSAGE_FACTS).max(max_wants);
+            let start = self.want.len().saturating_sub(max_facts).max(max_wants);
             news.want = self.want.split_off(start);
             all.push(news);
         }
         let mut last = self;
         let facts = FACT_BYTES * (last.have.len() + last.want.len());
-        let mut room = MESSAGE_BYTES.saturating_sub(ENVELOPE_BYTES + facts);
+        let mut room = limits.batch().saturating_sub(facts);
         let mut next = |bytes: usize, last: &mut Self| {
-            let begun = last.holds_anything();
-            if bytes > room && begun {
+            if bytes > room && (last.holds_anything() || bytes > limits.beside_flags) {
                 all.push(std::mem::replace(last, Self::new(run)));
-                room = MESSAGE_BYTES - ENVELOPE_BYTES;
+                room = limits.batch();
             }
             room = room.saturating_sub(bytes);
         };
         for part in parts {
-            next(part.bytes, &mut last);
+            next(PART_BYTES + part.bytes, &mut last);
             last.parts.push(part);
         }
         for value in take {
@@ -183,8 +217,10 @@ impl<T: Clone + Serialize> Part<T> {
         of: Option<StreamId>,
         at: u64,
         values: &'a [T],
+        limits: Limits,
     ) -> impl Iterator<Item = Self> + use<'a, T> {
         let of = of.map(|id| (id.owner, id.run));
+        let max_bytes = limits.batch().saturating_sub(ENVELOPE_BYTES);
         let mut rest = values;
         let mut at = at;
         std::iter::from_fn(move || {
@@ -192,7 +228,7 @@ impl<T: Clone + Serialize> Part<T> {
             let mut count = 0;
             for value in rest {
                 let more = json_len(value) + 1;
-                if count > 0 && bytes + more > MESSAGE_BYTES - 2 * ENVELOPE_BYTES {
+                if count > 0 && bytes + more > max_bytes {
                     break;
                 }
                 bytes += more;
@@ -214,7 +250,7 @@ impl<T: Clone + Serialize> Part<T> {
 }
 
 /// Returns the length of a value in JSON, in bytes, or 0 if it has no JSON form.
-fn json_len<T: Serialize>(value: &T) -> usize {
+pub(super) fn json_len<T: Serialize>(value: &T) -> usize {
     struct Count(usize);
     impl std::io::Write for Count {
         fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
@@ -250,14 +286,14 @@ mod tests {
     fn long_news_are_split_into_messages_of_bounded_length() {
         let values: Vec<String> = (0..5_000).map(|n| format!("value number {n}")).collect();
         let mut news = News::new(5);
-        news.parts = Part::pieces(None, 10, &values).collect();
+        news.parts = Part::pieces(None, 10, &values, Limits::new(usize::MAX)).collect();
         news.parts.push(news.parts[0].clone());
         news.take = values.clone();
         news.have = (0..5_000).map(|n| (u32::MAX, n, u64::MAX)).collect();
         news.want = news.have.clone();
         news.up = true;
         news.all = true;
-        let messages = news.clone().split();
+        let messages = news.clone().split(Limits::new(usize::MAX));
         assert!(messages.len() > 6 + 6);
         for message in &messages {
             let bytes = serde_json::to_string(message).unwrap().len();
@@ -285,9 +321,48 @@ mod tests {
     }
 
     #[test]
+    fn with_the_longest_numbers_no_message_exceeds_the_room_for_its_fields() {
+        const ROOM: usize = 1_000;
+        let limits = Limits::new(ROOM);
+        let id = StreamId {
+            owner: u32::MAX,
+            run: u32::MAX,
+        };
+        let flags = News {
+            all: true,
+            up: true,
+            leave: true,
+            busy: true,
+            ask: true,
+            done: Some(u64::MAX),
+            ping: Some(u32::MAX),
+            pong: Some((u32::MAX, u64::MAX)),
+            ..News::new(u32::MAX)
+        };
+        let mut longest = 0;
+        for (bytes, facts) in (2..=limits.value).flat_map(|bytes| [(bytes, 0), (bytes, bytes % 20)])
+        {
+            let mut news = flags.clone();
+            news.take = vec!["x".repeat(bytes - 2); 3];
+            let parts = Part::pieces(Some(id), u64::MAX - 3, &news.take, limits);
+            news.parts = parts
+                .map(|part| Part {
+                    to_all: true,
+                    ..part
+                })
+                .collect();
+            news.have = vec![fact(id, u64::MAX); facts];
+            news.want = news.have.clone();
+            let lengths = news.split(limits).into_iter().map(|news| json_len(&news));
+            longest = lengths.fold(longest, usize::max);
+        }
+        assert_eq!(longest, ROOM + "{}".len());
+    }
+
+    #[test]
     fn a_value_too_long_for_a_message_goes_alone() {
         let values = ["a".repeat(100_000), "b".into(), "c".repeat(100_000)];
-        let counts: Vec<_> = Part::pieces(None, 0, &values)
+        let counts: Vec<_> = Part::pieces(None, 0, &values, Limits::new(usize::MAX))
             .map(|part| (part.at, part.values.len()))
             .collect();
         assert_eq!(counts, [(0, 1), (1, 1), (2, 1)]);

@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::holdings::{Holdings, StreamId};
+use super::news::{Limits, json_len};
 use super::timing::STORE_DELAY;
 use glomer_runtime::{Context, Error};
 
@@ -34,13 +35,16 @@ pub(super) struct Storage {
 
 impl Storage {
     /// Returns the stored values, and separately those that are in no stream yet.
+    ///
+    /// An earlier version, or one with a higher line limit, may have stored a value that is too long to
+    /// send. The node keeps it to itself.
     pub(super) fn load<T>(
         cx: &Context,
         log: &str,
-        now: Duration,
+        limits: Limits,
     ) -> Result<(Storage, Holdings<T>, Vec<T>), Error>
     where
-        T: Ord + Clone + DeserializeOwned,
+        T: Ord + Clone + Serialize + DeserializeOwned,
     {
         let version = cx.disk().load(&version_key(log))?.unwrap_or(VERSION);
         if version != VERSION {
@@ -50,19 +54,33 @@ impl Storage {
                  or a later one"
             )));
         }
+        let fits = |value: &T| json_len(value) <= limits.value;
         let mut holdings = Holdings::new();
         let mut loose = Vec::new();
-        for (_, (position, values)) in cx.disk().entries::<(Position, Vec<T>)>(log, ..)? {
+        for (_, (position, mut values)) in cx.disk().entries::<(Position, Vec<T>)>(log, ..)? {
             match position {
                 Some((owner, run, at)) => {
                     let index = holdings.index_or_insert(StreamId { owner, run });
-                    holdings.extend(index, at, values, now);
+                    // No peer gets past a value that is too long, so its stream ends before it. The
+                    // later values join another stream.
+                    let has_ended = holdings.streams()[index].len() < at;
+                    let kept = values.iter().take_while(|value| !has_ended && fits(value));
+                    loose.extend(values.split_off(kept.count()));
+                    holdings.extend(index, at, values, cx.now());
                 }
                 None => loose.extend(values),
             }
         }
         // At this point, the set contains only the values in streams.
         loose.retain(|value| holdings.insert(value.clone()));
+        let too_long = loose.extract_if(.., |value| !fits(value)).count();
+        if too_long > 0 {
+            cx.log(format_args!(
+                "this node does not send {too_long} of the values in its log `{log}`, because their JSON \
+                 is longer than {} bytes; to spread them, raise GLOMER_MAX_LINE on all nodes",
+                limits.value
+            ));
+        }
         let storage = Storage {
             log: Some(log.to_owned()),
             ..Storage::default()

@@ -3,10 +3,11 @@
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::time::Duration;
 
+use glomer_runtime::internal::room_for_fields;
 use glomer_runtime::{Context, Message, Timer};
 use serde::Serialize;
 
-use super::news::News;
+use super::news::{News, json_len};
 
 /// A [`Wire`] that can move between threads together with the set.
 pub(super) type AnyWire<T> = dyn Wire<T> + Send + Sync + UnwindSafe + RefUnwindSafe;
@@ -17,6 +18,9 @@ pub(super) trait Wire<T> {
 
     /// Sends a message to this node after a delay.
     fn wake(&self, cx: &Context, delay: Duration, news: News<T>) -> Timer;
+
+    /// Returns how many bytes the fields of news may have in such a message.
+    fn room(&self, cx: &Context) -> usize;
 }
 
 /// Converts news to a message.
@@ -31,5 +35,11 @@ where
 
     fn wake(&self, cx: &Context, delay: Duration, news: News<T>) -> Timer {
         cx.timer(delay, self(news))
+    }
+
+    fn room(&self, cx: &Context) -> usize {
+        let wrapped = json_len(&self(News::new(0)));
+        let wrapper = wrapped.saturating_sub(json_len(&News::<()>::new(0)));
+        room_for_fields(cx, M::TYPE).saturating_sub(wrapper)
     }
 }

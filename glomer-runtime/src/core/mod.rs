@@ -77,6 +77,8 @@ pub(crate) struct Core {
     pub(crate) now: Cell<Duration>,
     pub(crate) rng: Rng,
     pub(crate) output: RefCell<Output>,
+    /// The longest line that the driver reads, in bytes, if it has a limit.
+    pub(crate) max_line: Cell<Option<usize>>,
     /// Whether the node holds messages until their receivers can take them.
     pub(crate) holds: Cell<bool>,
     held: RefCell<HeldMessages>,
@@ -115,6 +117,7 @@ impl Core {
             now: Cell::default(),
             rng: Rng::seeded(seed),
             output: RefCell::default(),
+            max_line: Cell::default(),
             holds: Cell::default(),
             held: RefCell::default(),
             tells_that_it_holds: Cell::default(),

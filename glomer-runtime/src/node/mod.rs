@@ -269,6 +269,11 @@ impl<S: 'static> Node<S> {
         *self.core.storage.borrow_mut() = Storage::Memory(Contents::default());
     }
 
+    /// Tells the node the longest line that its driver reads, and so presumably those of its peers.
+    pub(crate) fn set_max_line(&mut self, bytes: usize) {
+        self.core.max_line.set(Some(bytes));
+    }
+
     /// Sets the log level. Default: [`Level::Warn`].
     pub fn set_log_level(&mut self, level: Level) {
         self.core.log_level.set(level);

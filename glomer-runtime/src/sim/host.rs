@@ -247,6 +247,7 @@ impl Host {
         member.incarnation += 1;
         let mut started = (member.program.make)(seed)?;
         started.set_log_level(self.log_level);
+        started.set_max_line(self.max_line);
         started.share_names(Rc::clone(&self.names));
         started.note_cases(&self.cases);
         started.use_choices(&self.choices);

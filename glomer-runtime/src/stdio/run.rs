@@ -212,6 +212,7 @@ fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Re
         node.hold_messages();
     }
     let max_line = line_limit::from_env()?;
+    node.set_max_line(max_line);
     if io::stdin().is_terminal() {
         stderr.log(
             "glomer: reading messages from the terminal, one JSON object a line; \

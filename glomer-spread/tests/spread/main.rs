@@ -5,6 +5,7 @@ mod disk;
 mod faults;
 mod healing;
 mod inexact;
+mod long_values;
 mod node_list;
 mod panics;
 mod part;
