@@ -7,6 +7,7 @@
 mod clock;
 mod collect;
 mod custom;
+mod dates;
 mod entry;
 mod etcd;
 mod free_text;

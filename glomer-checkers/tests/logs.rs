@@ -440,3 +440,105 @@ fn a_log_may_have_a_frame() {
         assert_registers(&format!("```json\n{log}```\n"), expected);
     }
 }
+
+/// Returns a table of a write and a later read, with these four times.
+fn sheet([start, end, later_start, later_end]: [&str; 4]) -> String {
+    format!(
+        "client;op;key;value;status;start;end\n\
+         b;read;x;1;ok;{later_start};{later_end}\n\
+         a;write;x;1;ok;{start};{end}\n"
+    )
+}
+
+#[test]
+fn dates_are_read_in_the_order_that_their_column_shows() {
+    let times_of = |cells| times(&read(&sheet(cells)).unwrap().history);
+    let expected = times_of([
+        "2026-03-31 23:59:00",
+        "2026-03-31 23:59:58",
+        "2026-04-01 00:00:03",
+        "2026-04-01 12:01:00",
+    ]);
+    for cells in [
+        "3/31/2026 23:59;3/31/2026 23:59:58;4/1/2026 0:00:03;4/1/2026 12:01",
+        "31/03/2026 23:59;31/03/2026 23:59:58;01/04/2026 00:00:03;01/04/2026 12:01",
+        "31.03.2026 23:59;31.03.2026 23:59:58,0;01.04.2026 00:00:03;01.04.2026 12:01",
+        "31-3-2026 23:59;31-3-2026 23:59:58;2026-04-01 00:00:03;1-4-2026 12:01",
+        "3/31/26 11:59 PM;3/31/26 11:59:58 PM;4/1/26 12:00:03 AM;4/1/26 12:01 PM",
+        "3/31/2026, 11:59 pm;3/31/2026, 11:59:58\u{202f}PM;4/1/2026, 12:00:03 AM;4/1/2026, 12:01 PM",
+    ] {
+        let cells: Vec<&str> = cells.split(';').collect();
+        assert_eq!(
+            times_of(cells[..].try_into().unwrap()),
+            expected,
+            "{cells:?}"
+        );
+    }
+    // Both orders agree.
+    let cells = [
+        "4/4/2026 1:00",
+        "4/4/2026 1:01",
+        "4/4/2026 1:02",
+        "4/4/2026 1:03",
+    ];
+    assert_registers(&sheet(cells), Validity::True);
+}
+
+#[test]
+fn a_column_of_unreadable_times_is_named_with_a_form_that_works() {
+    let ambiguous = "the dates in `start`";
+    for (first, second, cause) in [
+        ("3/4/2026 10:00", "3/5/2026 10:00", ambiguous),
+        ("3/14/2026 10:00", "15/3/2026 10:00", ambiguous),
+        ("14/3/26 10:00", "15/3/26 10:00", ambiguous),
+        (
+            "Mar 14 10:00",
+            "Mar 14 10:01",
+            "`start` has \"Mar 14 10:01\"",
+        ),
+    ] {
+        let log = sheet([first, first, second, second]);
+        let named = Reader::new().field("start=start").unwrap();
+        for reader in [Reader::new(), named.field("end=end").unwrap()] {
+            let error = reader.read(&log).unwrap_err().to_string();
+            assert!(error.contains(cause), "{error}");
+            assert!(error.contains("yyyy-mm-dd hh:mm:ss"), "{error}");
+            assert!(!error.contains("jq -c"), "jq cannot read a table: {error}");
+        }
+    }
+}
+
+#[test]
+fn other_times_come_before_the_dates_of_a_spreadsheet() {
+    let log = "client,op,value,start_ms,took_ms,end\n\
+               a,write,1,0,5,3/14/2026 10:00\n\
+               b,read,1,10,4,3/14/2026 10:00\n";
+    let expected = [0, 5, 10, 14].map(|ms| ms * SECOND / 1000);
+    assert_eq!(times(&read(log).unwrap().history), expected);
+}
+
+#[test]
+fn dates_order_separate_starts_and_ends() {
+    let log = |day: u8| {
+        format!(
+            "client,type,f,value,time\n\
+             b,invoke,read,,3/{day}/2026 10:03\nb,ok,read,1,3/{day}/2026 10:04\n\
+             a,invoke,write,1,3/{day}/2026 10:01\na,ok,write,1,3/{day}/2026 10:02\n"
+        )
+    };
+    assert_registers(&log(14), Validity::True);
+    let warnings = read(&log(4)).unwrap().warnings;
+    assert!(
+        warnings.concat().contains("the dates in `time`"),
+        "{warnings:?}"
+    );
+
+    let jepsens = log(14).replace("client", "process");
+    let error = read(&jepsens).unwrap_err().to_string();
+    assert!(error.contains("`--field time=time`"), "{error}");
+    let recording = Reader::new().field("time=time").unwrap().read(&jepsens);
+    assert_eq!(
+        validity("lin-kv", &recording.unwrap().history),
+        Validity::True
+    );
+}

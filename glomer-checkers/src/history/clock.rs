@@ -114,7 +114,7 @@ impl Clock {
 }
 
 /// Reads a timestamp such as `2026-12-23T02:11:44.123Z`, and returns the nanoseconds since 1970.
-fn timestamp(text: &str) -> Option<i64> {
+pub(super) fn timestamp(text: &str) -> Option<i64> {
     let stamp = text.parse().ok().or_else(|| loose_timestamp(text))?;
     Timestamp::as_nanosecond(stamp).try_into().ok()
 }
@@ -125,9 +125,16 @@ fn loose_timestamp(text: &str) -> Option<Timestamp> {
     let text = format!(
         "{} {}",
         date.replace('/', "-"),
-        time.trim().replace(',', ".")
+        // JavaScript and Java write a narrow space before AM and PM.
+        time.trim().replace(',', ".").replace('\u{202f}', " ")
     );
-    let (parsed, length) = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M"]
+    let formats = [
+        "%Y-%m-%d %I:%M:%S%.f %p",
+        "%Y-%m-%d %I:%M %p",
+        "%Y-%m-%d %H:%M:%S%.f",
+        "%Y-%m-%d %H:%M",
+    ];
+    let (parsed, length) = formats
         .into_iter()
         .find_map(|format| BrokenDownTime::parse_prefix(format, &text).ok())?;
     // Digits beyond nanoseconds may come first. Go writes the name of the zone after its offset.

@@ -4,6 +4,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Excerpt;
 
 use super::clock::Clock;
+use super::dates;
 pub(super) use glomer_checkers_core::history::{Op, OpType, Process};
 pub(super) use glomer_checkers_core::internal::entries::*;
 
@@ -43,7 +44,14 @@ pub(super) fn read(
             }
             "time" => {
                 found.time = true;
-                op.time = clock.read(value).ok_or_else(|| wrong("a time"))?;
+                op.time = clock.read(value).ok_or_else(|| {
+                    wrong(if dates::is_date(value) {
+                        "a time such as 2026-12-24 10:00:01; to read the dates of a spreadsheet, add \
+                         `--field time=time`"
+                    } else {
+                        "a time"
+                    })
+                })?;
             }
             "type" => {
                 kind = Some(

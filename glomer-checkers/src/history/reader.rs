@@ -69,6 +69,7 @@ const LOG_HEAD: usize = 10_000;
 /// # Times
 ///
 /// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. Default zone: UTC.
+/// - A date such as `3/14/2026 10:00:01` is read if its column shows which number is the day.
 /// - A name may have the unit: `call_ns`, `startMs`, `duration_us`. A duration may have its own: `"1.5ms"`.
 /// - The command recognises the unit of times since 1970. Other starts and ends count as having the same unit.
 /// - If the times of separate starts and ends go back, the command sorts them, with a warning.

@@ -40,17 +40,21 @@ pub(super) fn advice(mapping: &Mapping<'_>) -> String {
              operation such as read, write, cas or delete, or fault to leave such entries out."
         );
     }
+    let unread = match some_of(mapping.unread().iter().map(|column| &column.name)) {
+        keys if keys.is_empty() => keys,
+        keys => format!("These keys are not read: {keys}. Add those that matter. "),
+    };
+    // The filter below reads JSON.
+    if mapping.is_table {
+        return format!("{text}{FORM}\n{unread}Begin with the filter for a table on that page.");
+    }
     let filter = filter(mapping, &functions).replace('\'', r"'\''");
     // jq skips a line on which a filter fails. `catch` prints a string instead, which the strict form refuses.
-    text += &format!(
-        "{FORM}\nBegin with this filter. Replace each {TODO} by a key such as .name, by a constant, or by null:\n  \
-         jq -c 'try ({filter}) catch .' FILE | glomer check --strict -\n"
-    );
-    let unread = some_of(mapping.unread().iter().map(|column| &column.name));
-    if !unread.is_empty() {
-        text += &format!("These keys are not read: {unread}. Add those that matter. ");
-    }
-    text + "For integers above 2^53, use jaq, because jq 1.6 rounds them."
+    format!(
+        "{text}{FORM}\nBegin with this filter. Replace each {TODO} by a key such as .name, by a constant, or by null:\n  \
+         jq -c 'try ({filter}) catch .' FILE | glomer check --strict -\n\
+         {unread}For integers above 2^53, use jaq, because jq 1.6 rounds them."
+    )
 }
 
 fn filter(mapping: &Mapping<'_>, functions: &BTreeMap<&String, String>) -> String {

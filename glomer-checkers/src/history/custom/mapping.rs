@@ -46,6 +46,8 @@ pub(super) struct Mapping<'a> {
     pub(super) form: Form,
     /// In a table, null is the only way to omit a field.
     pub(super) is_table: bool,
+    /// Whether a column with the dates of a spreadsheet may become a field without the user's word.
+    takes_dates: bool,
     columns: Vec<&'a Column>,
     /// A log may have several fields for outcomes and errors.
     fields: Vec<(Field, &'a Column)>,
@@ -67,12 +69,20 @@ impl<'a> Mapping<'a> {
             survey,
             form: Form::Ends,
             is_table,
+            takes_dates: false,
             columns: survey.columns(),
             fields: Vec::new(),
             units: Vec::new(),
         };
         let taken = mapping.take_named();
+        let named_fields = mapping.fields.clone();
         mapping.find_form();
+        // The dates of a spreadsheet are coarse and have no zone, so all other times come first.
+        if mapping.lacks_times() {
+            mapping.fields = named_fields;
+            mapping.takes_dates = true;
+            mapping.find_form();
+        }
         for field in [Field::F, Field::Process, Field::Key] {
             mapping.find_one(field);
         }
@@ -155,7 +165,7 @@ impl<'a> Mapping<'a> {
 
     /// Returns whether the log shows the unit of its times.
     pub(super) fn has_unit(&self) -> bool {
-        let has_stamps = |field| self.all(field).any(|column| column.times.has_stamps);
+        let has_stamps = |field| self.all(field).any(|column| column.times.has_dates());
         let mut units = self.units.iter();
         units.all(|(field, _, is_shown)| {
             *is_shown || has_stamps(*field) || *field == Field::Duration
@@ -430,6 +440,43 @@ impl<'a> Mapping<'a> {
         }
     }
 
+    fn lacks_times(&self) -> bool {
+        match self.form {
+            Form::Whole => false,
+            Form::StartsAndEnds => !self.has(Field::Time),
+            Form::Ends => true,
+        }
+    }
+
+    /// If the log lacks times, but a column has the name of one, says why that column is not read.
+    pub(super) fn unread_times(&self) -> Option<String> {
+        let fields: &[Field] = match self.form {
+            Form::Whole => &[],
+            Form::StartsAndEnds => &[Field::Time],
+            Form::Ends => &[Field::Start, Field::End, Field::Time],
+        };
+        fields
+            .iter()
+            .filter(|field| self.lacks(**field))
+            .find_map(|&field| {
+                let mut columns = self.candidates(field);
+                columns.retain(|column| !self.fits(field, column));
+                let column = columns.first()?;
+                let times = &column.times;
+                Some(times.refusal(&column.name, times.example.as_ref()?))
+            })
+    }
+
+    /// Returns whether the log has only ends, although its operations need starts.
+    pub(super) fn lacks_starts(&self) -> bool {
+        self.form == Form::Ends && !self.are_transactions()
+    }
+
+    fn are_transactions(&self) -> bool {
+        let values = self.column(Field::Value);
+        values.is_some_and(|column| column.count > 0 && column.transactions == column.count)
+    }
+
     /// Counts which of the start, the end and the duration are known.
     fn times(&self) -> usize {
         let times = [Field::Start, Field::End, Field::Duration];
@@ -528,7 +575,14 @@ impl<'a> Mapping<'a> {
             Field::Process | Field::Id | Field::Key => column.count > 0 && column.maps == 0,
             // No operation may have ended.
             Field::End if column.count == 0 => Field::Result.rank(column.key()).is_none(),
-            Field::Start | Field::End | Field::Time => 2 * column.times.count > column.count,
+            Field::Start | Field::End | Field::Time => {
+                let dates = if self.takes_dates {
+                    column.times.dates.readable()
+                } else {
+                    0
+                };
+                2 * (column.times.count + dates) > column.count
+            }
             Field::Duration => {
                 column.times.count > 0
                     || column.count_words(|word| duration_with_unit(word).is_some()) > 0
@@ -595,16 +649,13 @@ impl<'a> Mapping<'a> {
 
     fn require_fields(&self) -> Result<(), HistoryError> {
         let keys = self.survey.keys();
-        let values = self.column(Field::Value);
-        let are_transactions =
-            values.is_some_and(|column| column.count > 0 && column.transactions == column.count);
-        if !self.has(Field::F) && !are_transactions {
+        if !self.has(Field::F) && !self.are_transactions() {
             return Err(self.survey.error(&format!(
                 "has no :f, the operation, such as read or write. If a key has just that word, add \
                  `--field f=KEY`: the keys are {keys}"
             )));
         }
-        if self.form != Form::Ends || are_transactions {
+        if !self.lacks_starts() {
             return Ok(());
         }
         let time = self.column(Field::Time).or_else(|| self.best(Field::Time));
@@ -638,7 +689,7 @@ impl<'a> Mapping<'a> {
             .filter(|(field, _)| field.is_time() && *field != Field::Duration);
         let moments: Vec<(Field, &Column)> = moments.copied().collect();
         let ranges: Vec<&TimeRange> = moments.iter().map(|(_, column)| &column.times).collect();
-        let has_stamps = ranges.iter().any(|range| range.has_stamps);
+        let has_stamps = ranges.iter().any(|range| range.has_dates());
         let shown = moments
             .iter()
             .find_map(|(field, column)| stated(*field, column));

@@ -62,6 +62,11 @@ pub(super) fn read(
     let named = enums.rename(named);
     let survey = if enums.is_empty() { survey } else { &flat };
     let (mapping, complete) = Mapping::find(survey, &named, !source.is_json() && !source.is_edn());
+    if mapping.lacks_starts()
+        && let Some(refusal) = mapping.unread_times()
+    {
+        return Err(HistoryError::Json(refusal));
+    }
     complete.map_err(|error| with_advice(&error, &mapping))?;
     let mut operations = Operations::new(&mapping);
     let pushed = each(&mut |location, entry| operations.push(location, entry));

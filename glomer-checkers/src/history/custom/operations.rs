@@ -261,14 +261,12 @@ impl<'a> Operations<'a> {
 
     /// Returns a time or a duration of an entry. Returns `None` if it is missing or means "never".
     fn moment(&self, field: Field, entry: &Edn) -> Result<Option<Moment>, String> {
-        let Some(value) = self
-            .mapping
-            .get(field, entry)
-            .filter(|value| !is_never(value))
-        else {
+        let mut columns = self.mapping.all(field);
+        let cell = columns.find_map(|column| Some((column, column.value_in(entry)?)));
+        let Some((column, value)) = cell.filter(|(_, value)| !is_never(value)) else {
             return Ok(None);
         };
-        let time = match Time::from_edn(value) {
+        let time = match Time::from_edn(value).or_else(|| column.times.dates.read(value)) {
             // A negative number means "never", and may overflow in a large unit.
             Some(Time::Whole(..0)) if field == Field::End => Time::from_edn(value).map(|time| {
                 time.nanoseconds(self.mapping.unit(field))
@@ -278,8 +276,13 @@ impl<'a> Operations<'a> {
             None if field == Field::Duration => value.name().and_then(duration_with_unit),
             None => None,
         };
-        let time =
-            time.ok_or_else(|| format!("has the {} {value}, which is not a time", field.name()))?;
+        let time = time.ok_or_else(|| match field {
+            Field::Duration => format!("has the duration {value}, which is not a time"),
+            _ => format!(
+                "cannot be read: {}",
+                column.times.refusal(&column.name, value)
+            ),
+        })?;
         let unit = self.mapping.shown_unit(field);
         let text = match unit {
             Some(unit) if field == Field::Duration && Time::from_edn(value).is_some() => {
@@ -342,6 +345,9 @@ impl<'a> Operations<'a> {
         let is_by_client = self.clients.len() > 1 && changes.count() < self.clients.len();
         if mapping.form == Form::StartsAndEnds {
             warnings.extend(self.pair()?);
+            let unread = mapping.unread_times();
+            warnings
+                .extend(unread.map(|why| format!("the order of the file counts, because {why}")));
         }
         let arguments = split_arguments(&mut self.whole, mapping, |end| {
             self.outcomes.has_result(end)

@@ -1,14 +1,20 @@
 //! Finds the unit of the times of a log, and the values that mean "never ended".
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::Excerpt;
 
 use crate::history::clock::{SECOND, Time};
+use crate::history::dates::Dates;
 
 /// The seconds since 1970 that count as a date: 2001 to 2096.
 const DATES: std::ops::Range<f64> = 1.0e9..4.0e9;
 /// The longest log whose numbers count as dates, in seconds. Nanoseconds from 1.2 s to 1.3 s would
 /// be three years.
 const LONGEST: f64 = 30.0 * 86_400.0;
+
+/// The way out for times that the reader cannot read.
+const READABLE_FORM: &str = "Write times as numbers, or as 2026-12-24 10:00:01. In a spreadsheet, give the \
+                             column the format `yyyy-mm-dd hh:mm:ss`, and save the file again";
 
 const UNITS: [i64; 4] = [SECOND, 1_000_000, 1_000, 1];
 
@@ -21,6 +27,10 @@ pub(super) struct TimeRange {
     pub(super) has_fractions: bool,
     /// The least and the greatest positive number.
     numbers: Option<(f64, f64)>,
+    /// These are not part of `count`.
+    pub(super) dates: Dates,
+    /// The first string with a digit that is not a time by itself.
+    pub(super) example: Option<Edn>,
 }
 
 impl TimeRange {
@@ -30,6 +40,11 @@ impl TimeRange {
             return;
         }
         let Some(time) = Time::from_edn(value) else {
+            self.dates.add(value);
+            let has_digit = |text: &str| text.contains(|c: char| c.is_ascii_digit());
+            if self.example.is_none() && value.name().is_some_and(has_digit) {
+                self.example = Some(value.clone());
+            }
             return;
         };
         self.count += 1;
@@ -57,6 +72,23 @@ impl TimeRange {
             self.numbers
         } else {
             None
+        }
+    }
+
+    /// Returns whether the column has timestamps or readable dates.
+    pub(super) fn has_dates(&self) -> bool {
+        self.has_stamps || self.dates.readable() > 0
+    }
+
+    /// Says why a value of the column with this name is not a time, and what to do.
+    pub(super) fn refusal(&self, name: &str, value: &Edn) -> String {
+        let value = Excerpt(value);
+        if self.dates.is_ambiguous() {
+            format!(
+                "the dates in `{name}`, such as {value}, do not show which number is the day. {READABLE_FORM}"
+            )
+        } else {
+            format!("`{name}` has {value}, which is not a time. {READABLE_FORM}")
         }
     }
 
