@@ -10,6 +10,8 @@ mod attributes;
 mod contents;
 mod names;
 mod reach;
+#[cfg(test)]
+mod tests;
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashSet};
@@ -204,7 +206,6 @@ impl DurableDisk {
                 step,
                 displaced,
                 places_folder: placed.any(|item| matches!(item, Item::Folder)),
-                is_split: false,
             }),
             None => self.note_unknown(UNSEEN_FILE),
         }

@@ -62,6 +62,11 @@ impl Tree {
         paths.split_off(1)
     }
 
+    /// Returns all that has a path.
+    fn items(&self) -> BTreeSet<Id> {
+        self.paths().into_iter().map(|(_, id)| id).collect()
+    }
+
     fn set(&mut self, entry: Entry, target: Option<Id>) {
         match target {
             Some(id) => self.0.insert(entry, id),
@@ -84,8 +89,6 @@ pub(super) struct Change {
     /// What has lost its name, and got no new one.
     pub(super) displaced: Option<Id>,
     pub(super) places_folder: bool,
-    /// Whether this is the rest of a rename, after a sync has taken care of the new name.
-    pub(super) is_split: bool,
 }
 
 impl Change {
@@ -104,9 +107,9 @@ impl Change {
         let placed = self.placed();
         self.entries
             .retain(|(entry, _)| !reach.entries.contains(entry));
+        // The rest of a rename only removes the old name.
         if placed.is_some() && self.placed().is_none() {
             self.displaced = placed;
-            self.is_split = true;
         }
         for (_, target) in &mut self.entries {
             target.take_if(|id| reach.items.contains(id));
@@ -174,19 +177,21 @@ impl Names {
         self.unsynced.len()
     }
 
-    /// Makes the oldest changes durable.
+    /// Makes at least this many of the oldest changes durable.
+    ///
+    /// Syncs have taken changes out of the list, so a prefix may leave a durable file without a path until a later
+    /// change. No file system loses a file in that way, so the prefix then grows.
     pub(super) fn sync_first(&mut self, count: usize) {
-        let mut moved = Vec::new();
-        for change in self.unsynced.drain(..count) {
-            self.durable.apply(&change);
-            if change.is_split {
-                moved.extend(change.displaced.map(Need::Item));
+        let lasting = &self.durable.items() & &self.current.items();
+        let mut applied = 0;
+        for change in &self.unsynced {
+            if applied >= count && lasting.is_subset(&self.durable.items()) {
+                break;
             }
+            self.durable.apply(change);
+            applied += 1;
         }
-        // A file that has lost its old name needs its new one.
-        if !moved.is_empty() {
-            self.sync(moved);
-        }
+        self.unsynced.drain(..applied);
     }
 
     /// Undoes the unsynced changes, and returns them.
