@@ -509,6 +509,20 @@ fn a_column_of_unreadable_times_is_named_with_a_form_that_works() {
 }
 
 #[test]
+fn the_dates_with_one_separator_do_not_decide_those_with_another() {
+    let log = |slashed| {
+        sheet([
+            "14.03.2026 1:00",
+            "14.03.2026 1:01",
+            slashed,
+            "02.05.2026 1:00",
+        ])
+    };
+    assert!(read(&log("4/1/2026 1:00")).is_err());
+    assert_registers(&log("4/13/2026 1:00"), Validity::True);
+}
+
+#[test]
 fn other_times_come_before_the_dates_of_a_spreadsheet() {
     let log = "client,op,value,start_ms,took_ms,end\n\
                a,write,1,0,5,3/14/2026 10:00\n\

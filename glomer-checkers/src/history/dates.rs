@@ -2,7 +2,7 @@
 //! numbers is the day.
 
 use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
 use jiff::civil::Date;
@@ -18,22 +18,26 @@ const ORDERS: [Order; 3] = [[2, 0, 1], [2, 1, 0], [0, 1, 2]];
 #[derive(Debug, Default)]
 pub(super) struct Dates {
     count: usize,
-    days: BTreeSet<[i16; 3]>,
-    /// Caches [`order`](Self::order) once the column is complete.
-    order: OnceCell<Option<Order>>,
+    /// The dates by their separator. A merged log may have `14.03.2026` beside `4/1/2026`, with another order.
+    days: BTreeMap<char, BTreeSet<[i16; 3]>>,
+    /// Caches [`orders`](Self::orders) once the column is complete.
+    orders: OnceCell<Option<BTreeMap<char, Order>>>,
 }
 
 impl Dates {
     pub(super) fn add(&mut self, value: &Edn) {
-        if let Some((numbers, _)) = split(value) {
+        if let Some(cell) = split(value) {
             self.count += 1;
-            self.days.insert(numbers);
+            self.days
+                .entry(cell.separator)
+                .or_default()
+                .insert(cell.numbers);
         }
     }
 
     /// Returns the number of dates that [`read`](Self::read) can read.
     pub(super) fn readable(&self) -> usize {
-        self.order().map_or(0, |_| self.count)
+        self.orders().map_or(0, |_| self.count)
     }
 
     pub(super) fn is_ambiguous(&self) -> bool {
@@ -42,22 +46,29 @@ impl Dates {
 
     /// Reads a date of this column.
     pub(super) fn read(&self, value: &Edn) -> Option<Time> {
-        let (numbers, time) = split(value)?;
-        let date = date(numbers, self.order()?)?;
-        timestamp(&format!("{date} {time}")).map(Time::Stamp)
+        let cell = split(value)?;
+        let date = date(cell.numbers, *self.orders()?.get(&cell.separator)?)?;
+        timestamp(&format!("{date} {}", cell.time)).map(Time::Stamp)
     }
 
-    /// Returns an order that reads all dates, unless another one reads them differently.
-    fn order(&self) -> Option<Order> {
-        *self.order.get_or_init(|| {
-            let mut readings = ORDERS.into_iter().filter_map(|order| {
-                let dates = self.days.iter().map(|numbers| date(*numbers, order));
-                Some((order, dates.collect::<Option<Vec<Date>>>()?))
-            });
-            let (order, dates) = readings.next()?;
-            readings.all(|(_, other)| other == dates).then_some(order)
-        })
+    /// Returns the order for each separator, if each has one.
+    fn orders(&self) -> Option<&BTreeMap<char, Order>> {
+        let orders = self
+            .days
+            .iter()
+            .map(|(separator, days)| Some((*separator, order(days)?)));
+        self.orders.get_or_init(|| orders.collect()).as_ref()
     }
+}
+
+/// Returns an order that reads all these dates, unless another one reads them differently.
+fn order(days: &BTreeSet<[i16; 3]>) -> Option<Order> {
+    let mut readings = ORDERS.into_iter().filter_map(|order| {
+        let dates = days.iter().map(|numbers| date(*numbers, order));
+        Some((order, dates.collect::<Option<Vec<Date>>>()?))
+    });
+    let (order, dates) = readings.next()?;
+    readings.all(|(_, other)| other == dates).then_some(order)
 }
 
 /// Returns whether a value has the form of a date with a time of day.
@@ -65,12 +76,23 @@ pub(super) fn is_date(value: &Edn) -> bool {
     split(value).is_some()
 }
 
-/// Returns the three numbers of a date, and the time of day after them.
-fn split(value: &Edn) -> Option<([i16; 3], &str)> {
+/// The three numbers of a date, and the time of day after them.
+struct Cell<'a> {
+    numbers: [i16; 3],
+    separator: char,
+    time: &'a str,
+}
+
+fn split(value: &Edn) -> Option<Cell<'_>> {
     let (day, time) = value.name()?.trim().split_once(' ')?;
-    let mut numbers = day.trim_end_matches(',').splitn(3, ['/', '.', '-']);
+    let separator = day.chars().find(|sign| ['/', '.', '-'].contains(sign))?;
+    let mut numbers = day.trim_end_matches(',').splitn(3, separator);
     let mut next = || numbers.next()?.parse().ok();
-    Some(([next()?, next()?, next()?], time))
+    Some(Cell {
+        numbers: [next()?, next()?, next()?],
+        separator,
+        time,
+    })
 }
 
 fn date(numbers: [i16; 3], order: Order) -> Option<Date> {

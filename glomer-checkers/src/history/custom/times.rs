@@ -85,7 +85,7 @@ impl TimeRange {
         let value = Excerpt(value);
         if self.dates.is_ambiguous() {
             format!(
-                "the dates in `{name}`, such as {value}, do not show which number is the day. {READABLE_FORM}"
+                "the dates in `{name}`, such as {value}, fit several orders of day, month and year, or none. {READABLE_FORM}"
             )
         } else {
             format!("`{name}` has {value}, which is not a time. {READABLE_FORM}")
