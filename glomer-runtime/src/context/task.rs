@@ -110,6 +110,9 @@ impl Context {
     /// `cx.spawn_with(state, …)`, the attribute fills it in. For another `Shared`, or in a helper function or a
     /// closure, write `cx.spawn_with::<State>(state, …)`.
     ///
+    /// With `::<State>`, `state` may also be a reference to one of the standard library's guards, or to a `Box`, `Rc` or `Arc`
+    /// of a type with `#[handlers]`. Dereference any other pointer yourself, as in `&*pointer`.
+    ///
     /// # Panics
     ///
     /// Unless `state` is a `Shared`, the task panics if `S` is neither the node's state type nor that of a

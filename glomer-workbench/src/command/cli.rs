@@ -23,9 +23,9 @@ Examples:
   cd my-node
   glomer challenge 3c --clock virtual
 
-  # Search for a bug in any program, and shrink the first failure
+  # Search up to 100 seeds for a bug in any program, and shrink it
   glomer test -w broadcast --bin ./node --clock virtual \\
-      --nemesis partition --until-failure";
+      --nemesis partition --until-failure --runs 100";
 
 /// Puts the examples between the summary and the usage.
 const HELP: &str = "{about-with-newline}\n{before-help}{usage-heading} {usage}\n\n{all-args}";
