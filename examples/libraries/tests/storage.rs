@@ -64,7 +64,10 @@ fn lmdb() {
 
 #[test]
 fn okaywal() {
-    assert_fails("okaywal", "durable");
+    // A power loss leaves a new segment without its header, and so does a kill right after its creation.
+    let (code, text) = search("okaywal", "durable");
+    let (_, why) = text.split_once("Why: ").expect(&text);
+    assert!(code == Some(255) && why.contains("okaywal/wal-"), "{text}");
 }
 
 #[test]
@@ -74,11 +77,11 @@ fn persy() {
 
 #[test]
 fn sled() {
-    // The first failure is the finding `unfinished_snapshot`, which needs no power loss.
+    // The seeds decide which of the two findings comes first.
     let (code, text) = search("sled", "durable");
     let (_, why) = text.split_once("Why: ").expect(&text);
-    assert!(
-        code == Some(255) && why.contains("while it restarted") && why.contains(".generating"),
-        "{text}"
-    );
+    let is_lost_flush = code == Some(1) && why.contains("had not synced its write to `sled/db`");
+    let is_unfinished_snapshot =
+        code == Some(255) && why.contains("while it restarted") && why.contains(".generating");
+    assert!(is_lost_flush || is_unfinished_snapshot, "{text}");
 }
