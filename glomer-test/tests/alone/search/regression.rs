@@ -164,7 +164,7 @@ fn a_failing_test_says_how_many_of_its_variants_fail() {
     );
 
     let text = failure(broadcast().schedule_file(lost()), ms(600));
-    assert!(!text.contains("variants"), "{text}");
+    assert!(!text.contains("of this schedule"), "{text}");
 }
 
 #[test]
