@@ -276,7 +276,7 @@ const OUTCOMES: &[(&str, &[&str])] = &[
     ("synced removal", &[""]),
     ("rename", &["a=old b=x", "a=x"]),
     ("sync of a renamed file", &["a=x"]),
-    ("sync of a renamed folder", &["e/a=old"]),
+    ("sync of a renamed folder", &["a=old e/a=old", "e/a=old"]),
     ("sync of a relinked file", &["b=old"]),
     ("rename of an unsynced file", &["a=", "a=x"]),
     ("rename between folders", &["d/a=old"]),
