@@ -16,8 +16,9 @@ const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/disks");
 /// With this seed, a power loss keeps nothing that is not durable. Stored schedules of version 7 rely on that draw.
 const KEEPS_NOTHING: u64 = 3;
 
-/// The paths that exist before each sequence.
+/// The paths that exist before each sequence, and the length of these files.
 const START: [&str; 3] = ["a", "d", "d/b"];
+const START_PAGES: usize = 2;
 
 /// Each file with a letter for each page, and each folder with `None`.
 type Disk = BTreeMap<String, Option<String>>;
@@ -93,7 +94,10 @@ impl Record {
     /// Returns whether a real loss is an intermediate state of a path. The model reaches such a state by keeping some
     /// of the changes that it has dropped here.
     fn is_intermediate(&self, fact: &Fact, model: &Disk) -> bool {
+        let is_truncated = self.calls().iter().any(|call| call[0] == "truncate");
         match fact {
+            // The file has grown, and is back at its first length.
+            Fact::Length(_, START_PAGES) if is_truncated => true,
             Fact::Exists(path) | Fact::Length(path, _) => {
                 let has_left = self.calls().iter().any(|call| {
                     ["rename", "rename-folder", "remove"].contains(&call[0]) && call[1] == path
