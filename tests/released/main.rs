@@ -169,40 +169,47 @@ fn create_workspace(&Release { commit, packages }: &Release, workspace: &Path) {
     .unwrap();
 }
 
-#[test]
-fn released_programs_build() {
-    for_each_release(&["check", "--offline", "--quiet", "--all-targets"]);
+/// Defines two tests for each release, so that a failure of one release hides no other.
+macro_rules! test_releases {
+    ($($test:ident: $release:ident,)*) => {
+        mod released_programs_build {
+            $(#[test] fn $test() { super::check(&super::$release) })*
+        }
+        mod released_programs_work {
+            $(#[test] fn $test() { super::run_tests(&super::$release) })*
+        }
+    };
 }
 
-#[test]
-fn released_programs_work() {
+test_releases! {
+    at_7f13285: AT_7F13285,
+    at_1705490: AT_1705490,
+    at_daa55856: AT_DAA55856,
+    at_8bc24369: AT_8BC24369,
+    at_a9fa16f6: AT_A9FA16F6,
+    at_42c1969f: AT_42C1969F,
+    at_330496a6: AT_330496A6,
+    at_13db897c: AT_13DB897C,
+}
+
+fn check(release: &Release) {
+    run_cargo(release, &["check", "--offline", "--quiet", "--all-targets"]);
+}
+
+fn run_tests(release: &Release) {
     // Their searches need the optimised simulator.
     let mut args = vec!["test", "--profile", "test-all"];
     args.extend(["--offline", "--quiet", "--no-fail-fast", "--"]);
     args.extend(WORDS.into_iter().flat_map(|test| ["--skip", test]));
-    for_each_release(&args);
-}
-
-fn for_each_release(args: &[&str]) {
-    // One after the other, because their programs have the same names.
-    static WORKSPACE: Mutex<()> = Mutex::new(());
-    let _alone = WORKSPACE.lock().unwrap_or_else(PoisonError::into_inner);
-    for release in [
-        AT_7F13285,
-        AT_1705490,
-        AT_DAA55856,
-        AT_8BC24369,
-        AT_A9FA16F6,
-        AT_42C1969F,
-        AT_330496A6,
-        AT_13DB897C,
-    ] {
-        run_cargo(&release, args);
-    }
+    run_cargo(release, &args);
 }
 
 /// Runs Cargo in a workspace with the programs of a release.
 fn run_cargo(release: &Release, args: &[&str]) {
+    // One release after the other, because their programs have the same names.
+    static WORKSPACE: Mutex<()> = Mutex::new(());
+    let _alone = WORKSPACE.lock().unwrap_or_else(PoisonError::into_inner);
+
     let commit = release.commit;
     if !succeeds(git(&["cat-file", "-e", commit]).stderr(Stdio::null())) {
         let missing = format!(
