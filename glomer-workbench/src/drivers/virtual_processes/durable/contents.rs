@@ -131,7 +131,7 @@ impl Contents {
         self.allocated = self.allocated.max(written_end.next_multiple_of(PAGE));
 
         if changed.iter().all(is_covered) {
-            self.sync(path, copies)?;
+            self.update_copy(&file, &copy)?;
         } else {
             if let Some(Resized { shortest, last, .. }) = self.resized.take() {
                 copy.set_len(shortest.min(old_length))?;
@@ -147,12 +147,16 @@ impl Contents {
     pub(super) fn sync(&mut self, path: &Path, copies: &Path) -> io::Result<()> {
         let file = open(path)?;
         let copy = self.open_copy(copies)?;
+        self.update_copy(&file, &copy)
+    }
+
+    fn update_copy(&mut self, file: &File, copy: &File) -> io::Result<()> {
         let about = file.metadata()?;
         let length = about.len();
         let mut changed = self.changed();
         // A file's other name may be outside the folder, where the tracer does not look.
         if length <= SMALL_FILE || about.nlink() > 1 {
-            changed.extend(data_in(&file, WHOLE)?);
+            changed.extend(data_in(file, WHOLE)?);
         }
         let before = copy.metadata()?.len();
         let mut kept = self
@@ -166,9 +170,9 @@ impl Contents {
             copy.set_len(kept)?;
         }
         for range in changed {
-            copy_all(&file, &copy, range.start..range.end.min(kept).min(length))?;
+            copy_all(file, copy, range.start..range.end.min(kept).min(length))?;
         }
-        copy_data(&file, &copy, kept..length)?;
+        copy_data(file, copy, kept..length)?;
         copy.set_len(length)?;
         self.written.clear();
         self.resized = None;

@@ -282,10 +282,10 @@ impl DurableDisk {
         let Some(id) = self.find(path) else {
             return Ok(());
         };
-        let needed_journal = self.sync_item(path, id, scope.range.clone().unwrap_or(WHOLE))?;
+        let keeps_names = self.sync_item(path, id, scope.range.clone().unwrap_or(WHOLE))?;
         if !matches!(self.items.get(&id), Some(Item::File(_))) {
             self.names.sync_folder(id);
-        } else if needed_journal || !scope.is_data_only {
+        } else if keeps_names || !scope.is_data_only {
             self.names.sync_names_of(id);
         }
         Ok(())
