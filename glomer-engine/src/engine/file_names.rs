@@ -24,19 +24,19 @@ impl FileNames {
         if self.once.len() == MAX_NAMES {
             self.once.clear();
         }
-        let name = without_digits(path);
+        let name = series_name(path);
         let is_fixed = is_first_start || !self.once.insert(name.clone());
         is_fixed && self.fixed.len() < MAX_NAMES && self.fixed.insert(name)
     }
 
     pub(super) fn is_fixed(&self, path: &str) -> bool {
-        path == "." || self.fixed.contains(&without_digits(path))
+        path == "." || self.fixed.contains(&series_name(path))
     }
 }
 
 /// Replaces each run of digits by one zero, so that the numbered files of a series have one name. Random names keep
 /// their letters, and still differ.
-fn without_digits(path: &str) -> String {
+fn series_name(path: &str) -> String {
     let zeroed = path
         .chars()
         .map(|letter| if letter.is_ascii_digit() { '0' } else { letter });

@@ -205,27 +205,8 @@ impl Rounds {
             };
             let strike = self.draw_victims(&*kill, plan);
             let restart = self.add_crash(plan, now, kill.clone(), strike.clone());
-            if !kill.drops_unsynced()
-                && self.cuts.is_empty()
-                && let Some(power_loss) = self
-                    .kills
-                    .iter()
-                    .find(|kill| kill.drops_unsynced())
-                    .cloned()
-                && self.rng.chance(CUTS_POWER_AFTER_KILL)
-            {
-                // The first step is the reply to a read, or a write that is not synced yet.
-                let victims = strike.effects.iter().filter_map(Effect::victim);
-                let effects = victims
-                    .map(Effect::PowerLoss)
-                    .chain([Effect::AfterSteps(1)]);
-                let effects = effects.collect();
-                self.add_crash(
-                    plan,
-                    restart + INSTANT,
-                    power_loss,
-                    Strike { effects, ..strike },
-                );
+            if !kill.drops_unsynced() && self.cuts.is_empty() {
+                self.maybe_add_power_loss(plan, restart, strike);
             }
         }
         let lacked_write = self.waiting_since.replace(now).is_some();
@@ -239,6 +220,23 @@ impl Rounds {
         let interval = plan.nemesis_interval.max(SHORTEST_INTERVAL);
         self.end = now + INSTANT + interval.mul_f64(2.0 * stretch * self.rng.unit());
         self.sent.iter_mut().for_each(|count| *count /= 2);
+    }
+
+    /// Sometimes lets the victims of a kill lose power right after their restart.
+    fn maybe_add_power_loss(&mut self, plan: &Plan, restart: Duration, kill: Strike) {
+        let power_loss = self.kills.iter().find(|fault| fault.drops_unsynced());
+        if let Some(power_loss) = power_loss.cloned()
+            && self.rng.chance(CUTS_POWER_AFTER_KILL)
+        {
+            // The first step is the reply to a read, or a write that is not synced yet.
+            let victims = kill.effects.iter().filter_map(Effect::victim);
+            let effects = victims
+                .map(Effect::PowerLoss)
+                .chain([Effect::AfterSteps(1)])
+                .collect();
+            let strike = Strike { effects, ..kill };
+            self.add_crash(plan, restart + INSTANT, power_loss, strike);
+        }
     }
 
     /// Adds a crash to the round, and returns the time of its restart.

@@ -61,7 +61,7 @@ impl StepKind {
 
     pub(crate) fn new(verb: Verb, object: &str) -> StepKind {
         let object = if verb.is_on_file() {
-            without_numbers(object)
+            star_pattern(object)
         } else {
             object.to_owned()
         };
@@ -78,7 +78,7 @@ impl StepKind {
         };
         self.verb == verb
             && (self.object == object
-                || self.is_on_file() && (self.object == without_numbers(object) || has_shape()))
+                || self.is_on_file() && (self.object == star_pattern(object) || has_shape()))
     }
 
     /// Returns whether the kind needs version 9 of the schedule.
@@ -110,7 +110,7 @@ pub(crate) fn shape(path: &str) -> String {
 
 /// Replaces each word from its first digit on by `*`, so that all segments of a log are alike, even if their numbers
 /// are hexadecimal.
-fn without_numbers(path: &str) -> String {
+fn star_pattern(path: &str) -> String {
     let mut pattern = String::new();
     let mut rest = path;
     while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
