@@ -19,6 +19,14 @@ pub(crate) fn glomer(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
+/// Runs a search, and counts its invalid runs.
+pub(crate) fn count_invalid(sandbox: &Sandbox, options: &str, how: &str) -> usize {
+    let command = format!("test {options} --json --bin ./node.py -- {how}");
+    let (_, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
+    let runs = text.lines().flat_map(serde_json::from_str::<Value>);
+    runs.filter(|results| results["valid?"] == false).count()
+}
+
 pub(crate) fn sandbox(node: &str) -> Sandbox {
     let sandbox = Sandbox::new();
     sandbox.script(node);

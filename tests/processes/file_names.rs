@@ -6,7 +6,7 @@ use glomer_test_machine::has_tracer;
 use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
-use crate::crashes::{STORES, crash, glomer, replay, sandbox};
+use crate::crashes::{STORES, count_invalid, crash, glomer, replay, sandbox};
 
 const REPLAY: &str = "--schedule run.json --clock virtual --no-shrink";
 
@@ -147,11 +147,7 @@ fn slow_random_names_change_the_rate_of_no_bug_much() {
         return;
     }
     let search = "-w g-set --node-count 1 --time-limit 5 --clock virtual --nemesis kill --no-shrink --seed 0 --runs 40";
-    let failures = |name: &str| {
-        let (_, text) = glomer(&removes_first(name, 20), search, "renames");
-        let (counts, _) = text.split_once(" invalid, ").expect(&text);
-        counts.rsplit(' ').next().unwrap().parse::<u32>().unwrap()
-    };
+    let failures = |name: &str| count_invalid(&removes_first(name, 20), search, "renames");
     let fixed = failures("'new'");
     assert!(fixed >= 15, "{fixed}");
     for name in [

@@ -6,7 +6,7 @@ use std::fs;
 use glomer_test_machine::has_tracer;
 use serde_json::{Value, json};
 
-use crate::crashes::{STORES, crash, glomer, replay, sandbox};
+use crate::crashes::{STORES, count_invalid, crash, glomer, replay, sandbox};
 
 const WAL: &str = include_str!("../nodes/wal.py");
 const SEARCH: &str =
@@ -258,13 +258,7 @@ fn slow_a_search_finds_a_read_of_a_record_that_is_not_durable() {
     if !has_tracer() {
         return;
     }
-    let sandbox = sandbox(WAL);
-    let (code, text) = glomer(
-        &sandbox,
-        &format!("{SEARCH} --runs 100 --no-shrink"),
-        "shows-unsynced",
-    );
-    let (counts, _) = text.split_once(" invalid, ").expect(&text);
-    let failures: u32 = counts.rsplit(' ').next().unwrap().parse().unwrap();
-    assert!(code == Some(1) && failures >= 4, "{text}");
+    let search = format!("{SEARCH} --runs 100 --no-shrink");
+    let failures = count_invalid(&sandbox(WAL), &search, "shows-unsynced");
+    assert!(failures >= 4, "{failures}");
 }
