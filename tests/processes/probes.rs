@@ -7,6 +7,7 @@ use glomer_tests::sandbox::Sandbox;
 const UNSTEADY: &str = env!("CARGO_BIN_EXE_unsteady");
 const WRAPPER: &str = env!("CARGO_BIN_EXE_wrapper");
 const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
+const PLANTED: &str = env!("CARGO_BIN_EXE_planted");
 
 const SETS: &str = "test -w broadcast --node-count 2 --time-limit 3 --rate 10 --no-shrink";
 const REGISTERS: &str =
@@ -223,6 +224,17 @@ fn a_raft_that_cannot_elect_at_a_latency_is_not_invalid() {
         &[SOLUTION, "lin_kv"],
         2,
         "succeeded at a latency of 400 ms",
+    );
+}
+
+#[test]
+fn a_function_gets_its_probes_although_some_nodes_are_stuck_in_their_final_reads() {
+    // The followers of this correct Raft refuse all requests, and the latency prevents an election.
+    check(
+        "test -w g-set --node-count 3 --time-limit 2 --latency 400 --no-shrink",
+        &[PLANTED, "raft-acknowledges-early", "mended"],
+        2,
+        "It works on a healed network",
     );
 }
 

@@ -104,7 +104,11 @@ impl Engine {
             Step::Reread | Step::ReadBack => (node..count)
                 .step_by(nodes)
                 .any(|thread| self.workload.unseen(thread).is_some()),
-            Step::Probe | Step::SecondWrite | Step::Control | Step::ProbeAgain => true,
+            Step::Probe => {
+                let name = &self.plan.setting.nodes[self.cast.node_index(node)];
+                self.epilogue.stuck.iter().all(|stuck| stuck.node != *name)
+            }
+            Step::SecondWrite | Step::Control | Step::ProbeAgain => true,
             Step::Failover { lost, .. } => self.cast.node_index(node) != lost,
             Step::LastWrite { writer, .. } => self.cast.node_index(node) == writer,
             Step::AwaitReplies | Step::Settle | Step::PowerOff | Step::PowerOn => false,

@@ -17,8 +17,10 @@
 //! - The run's history and figures are closed first. Later operations go to the epilogue's history,
 //!   although the checker sees both and may still find a safety violation.
 //! - No probe writes before step 1 is over, because a write may repair what the run lost.
-//! - A stuck node ends the run after the current step, because the others may depend on it.
+//! - A stuck node ends the run after the current step, because the others may depend on it. But if a
+//!   function has never succeeded, the others still perform their probes, which show whether it works.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use glomer_checkers_core::history::OpType;
@@ -139,6 +141,23 @@ impl Engine {
         self.plan.has_probes() && !self.is_refuted()
     }
 
+    /// Returns whether a function has never succeeded, and some node that is not stuck can still try it.
+    fn can_probe_unserved_function(&self) -> bool {
+        let ops = || {
+            let later = self.epilogue.history.client_ops();
+            self.history.client_ops().chain(later)
+        };
+        let served = ops().filter(|op| op.kind == OpType::Ok);
+        let served: BTreeSet<&str> = served.map(|op| &*op.f).collect();
+        self.needs_probes()
+            && self.epilogue.stuck.len() < self.nodes_with_clients()
+            && ops().any(|op| !served.contains(&*op.f))
+    }
+
+    fn nodes_with_clients(&self) -> usize {
+        self.threads.count().min(self.cast.client_nodes().len())
+    }
+
     fn needs_second_write(&self) -> bool {
         (0..self.threads.count()).any(|thread| self.workload.has_second_write(thread))
     }
@@ -199,6 +218,9 @@ impl Engine {
             Step::Control => self.blame_lost_node(),
             _ => {}
         }
+        if is_stuck && step == Step::Reread && self.can_probe_unserved_function() {
+            return self.begin_step(now, Step::Probe);
+        }
         if !is_stuck
             && !self.is_refuted()
             && let Some(next) = self.step_after(step)
@@ -245,7 +267,7 @@ impl Engine {
 
     /// Returns the first step of the crash of all nodes, if the run has one.
     fn last_write(&self) -> Option<Step> {
-        let nodes_with_clients = self.threads.count().min(self.cast.client_nodes().len());
+        let nodes_with_clients = self.nodes_with_clients();
         let crash = self.final_crash()?;
         self.checks_probes().then(|| Step::LastWrite {
             crash,
