@@ -33,6 +33,11 @@ fn schedule_of(name: &str) -> PathBuf {
     folder.join(format!("{name}.json"))
 }
 
+fn recorded_seed(name: &str) -> u64 {
+    let json = fs::read_to_string(schedule_of(name)).unwrap();
+    Schedule::from_json(&json).unwrap().seed
+}
+
 /// A regression test also tries variants of its run, so it survives a change that shifts the timing of nodes.
 fn regression(name: &str, test: Test) -> Test {
     test.regression(schedule_of(name)).shrink(Duration::ZERO)
@@ -41,7 +46,13 @@ fn regression(name: &str, test: Test) -> Test {
 #[test]
 fn each_planted_bug_fails_its_schedule() {
     for (name, test) in bugs() {
-        let tests = regression(name, test).run_programs(node(name, false));
+        let test = regression(name, test);
+        // With its variants, a failing test would continue for up to 10 s, to count those that fail.
+        let exact = test.clone().seeds([recorded_seed(name)]);
+        let mut tests = exact.run_programs(node(name, false));
+        if tests.count(Validity::False) == 0 {
+            tests = test.run_programs(node(name, false));
+        }
         assert!(tests.count(Validity::False) > 0, "{name}: {tests}");
     }
 }
@@ -50,8 +61,7 @@ fn each_planted_bug_fails_its_schedule() {
 fn the_correct_nodes_pass_these_schedules() {
     for (name, test) in bugs() {
         let test = regression(name, test);
-        let recorded = Schedule::from_json(&fs::read_to_string(schedule_of(name)).unwrap());
-        let seeds = (0..VARIANTS).chain([recorded.unwrap().seed]);
+        let seeds = (0..VARIANTS).chain([recorded_seed(name)]);
         let tests = test.seeds(seeds).run_programs(node(name, true));
         assert_eq!(tests.count(Validity::False), 0, "{name}: {tests}");
         assert!(tests.count(Validity::True) > 0, "{name}: {tests}");
