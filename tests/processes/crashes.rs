@@ -19,12 +19,13 @@ pub(crate) fn glomer(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// Runs a search, and counts its invalid runs.
-pub(crate) fn count_invalid(sandbox: &Sandbox, options: &str, how: &str) -> usize {
+/// Runs a search. Returns its exit code, and the number of invalid runs.
+pub(crate) fn count_invalid(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32>, usize) {
     let command = format!("test {options} --json --bin ./node.py -- {how}");
-    let (_, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
     let runs = text.lines().flat_map(serde_json::from_str::<Value>);
-    runs.filter(|results| results["valid?"] == false).count()
+    let invalid = runs.filter(|results| results["valid?"] == false);
+    (code, invalid.count())
 }
 
 pub(crate) fn sandbox(node: &str) -> Sandbox {

@@ -147,7 +147,7 @@ fn slow_random_names_change_the_rate_of_no_bug_much() {
         return;
     }
     let search = "-w g-set --node-count 1 --time-limit 5 --clock virtual --nemesis kill --no-shrink --seed 0 --runs 40";
-    let failures = |name: &str| count_invalid(&removes_first(name, 20), search, "renames");
+    let failures = |name: &str| count_invalid(&removes_first(name, 20), search, "renames").1;
     let fixed = failures("'new'");
     assert!(fixed >= 15, "{fixed}");
     for name in [

@@ -259,6 +259,6 @@ fn slow_a_search_finds_a_read_of_a_record_that_is_not_durable() {
         return;
     }
     let search = format!("{SEARCH} --runs 100 --no-shrink");
-    let failures = count_invalid(&sandbox(WAL), &search, "shows-unsynced");
-    assert!(failures >= 4, "{failures}");
+    let (code, failures) = count_invalid(&sandbox(WAL), &search, "shows-unsynced");
+    assert!(code == Some(1) && failures >= 4, "{code:?}, {failures}");
 }
