@@ -147,6 +147,12 @@ fn an_endless_log_is_cut_while_the_node_writes() {
 }
 
 #[test]
+fn showing_an_endless_log_neither_fills_the_disk_nor_causes_timeouts() {
+    let options = "--time-limit 10 --log-stderr";
+    run("log-thread", REAL, options, 0, "Everything looks good!");
+}
+
+#[test]
 fn a_log_of_empty_lines_is_bounded() {
     run("empty-lines", PROTOCOL, "--node-count 1", 0, "looks good");
 }

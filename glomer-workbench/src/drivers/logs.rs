@@ -69,6 +69,18 @@ impl NodeLog {
         let result = self.file.as_mut().map_or(Ok(()), LogFile::truncate);
         result.map_err(with_path(&self.path))
     }
+
+    /// Appends the next bytes to `unfinished`. After a truncation, `gap_note` replaces the unfinished line.
+    fn read_on(&mut self, gap_note: &str) {
+        if let Some(file) = &self.file
+            && let Ok((bytes, has_gap)) = file.read_on(&mut self.shown, FOLLOWED)
+        {
+            if has_gap {
+                self.unfinished = gap_note.into();
+            }
+            self.unfinished.extend(bytes);
+        }
+    }
 }
 
 impl NodeLogs {
@@ -184,39 +196,20 @@ impl NodeLogs {
         }))
     }
 
-    /// Passes the new lines since the last call to `show`, each with the name of its node.
-    pub(super) fn follow(&mut self, mut show: impl FnMut(String)) {
-        for log in &mut self.logs {
-            let read = log
-                .file
-                .as_ref()
-                .map(|file| file.read_on(&mut log.shown, FOLLOWED));
-            let Some(Ok((bytes, has_gap))) = read else {
-                continue;
-            };
-            if has_gap {
-                log.unfinished =
-                    b"glomer: lines are left out here, because the log was truncated\n".into();
-            }
-            log.unfinished.extend(bytes);
-            take_lines(&log.node, &mut log.unfinished)
-                .into_iter()
-                .for_each(&mut show);
-        }
+    /// Returns a node's new lines since the last call, each with the node's name.
+    pub(super) fn follow(&mut self, node: usize) -> Vec<String> {
+        let log = &mut self.logs[node];
+        log.read_on("glomer: lines are left out here, because the log was truncated\n");
+        take_lines(&log.node, &mut log.unfinished)
     }
 
-    /// Searches the new lines for a warning about a task that keeps waking itself, and returns it
-    /// with the name of its node. [`follow`](Self::follow) does not see these lines any more.
-    pub(super) fn find_self_waking(&mut self) -> Option<String> {
-        self.logs.iter_mut().find_map(|log| {
-            let (bytes, has_gap) = log.file.as_ref()?.read_on(&mut log.shown, FOLLOWED).ok()?;
-            if has_gap {
-                log.unfinished.clear();
-            }
-            log.unfinished.extend(bytes);
-            let warning = take_self_waking(&mut log.unfinished)?;
-            Some(format!("{}: {warning}", log.node))
-        })
+    /// Searches a node's new lines for a warning about a task that keeps waking itself, and returns it
+    /// with the node's name. [`follow`](Self::follow) does not see these lines any more.
+    pub(super) fn find_self_waking(&mut self, node: usize) -> Option<String> {
+        let log = &mut self.logs[node];
+        log.read_on("");
+        let warning = take_self_waking(&mut log.unfinished)?;
+        Some(format!("{}: {warning}", log.node))
     }
 
     /// Opens the file for the standard error of a node that starts.

@@ -8,6 +8,7 @@ pub mod disks;
 pub(crate) mod folders;
 mod last_lines;
 mod log_file;
+mod log_follower;
 pub mod logs;
 mod nodes;
 mod open_files;

@@ -18,6 +18,7 @@ use nix::sys::signal::Signal;
 
 use super::alarm::Alarm;
 use super::disks::Disks;
+use super::log_follower::LogFollower;
 use super::logs::{NodeLogs, WATCH_INTERVAL};
 use super::open_files::{OpenFiles, PER_NODE};
 use super::process::{self, Launch, NodeProcess, ReadState, describe};
@@ -66,8 +67,7 @@ pub fn run(
         lateness: Histogram::new(3).expect("three digits are a precision"),
         buffer: Vec::new(),
         engine: Engine::new(plan),
-        log_stderr,
-        has_shown_self_waking: false,
+        follower: LogFollower::new(nodes.len(), log_stderr),
         logs,
         disks,
         spool,
@@ -96,8 +96,7 @@ struct ProcessDriver<'a> {
     logs: NodeLogs,
     disks: Disks,
     spool: Spool,
-    log_stderr: bool,
-    has_shown_self_waking: bool,
+    follower: LogFollower,
     progress: &'a mut Progress,
 }
 
@@ -127,9 +126,11 @@ impl ProcessDriver<'_> {
             let now = Instant::now();
             if shown.is_none_or(|shown| now - shown >= Progress::INTERVAL) {
                 shown = Some(now);
-                self.show();
+                self.follower.begin_pass();
+                self.show_status();
                 self.progress.follow(&self.engine);
             }
+            self.follower.proceed(&mut self.logs, self.progress);
             if now - looked >= LOOK_INTERVAL || !closed.is_empty() {
                 looked = now;
                 self.check_processes(&mut closed);
@@ -139,7 +140,7 @@ impl ProcessDriver<'_> {
                 continue;
             }
 
-            let timeout = if readable.is_empty() {
+            let timeout = if readable.is_empty() && !self.follower.is_busy() {
                 self.timeout(!closed.is_empty())
             } else {
                 Duration::ZERO
@@ -295,15 +296,7 @@ impl ProcessDriver<'_> {
         }
     }
 
-    fn show(&mut self) {
-        if self.log_stderr {
-            self.logs.follow(|line| self.progress.print_always(&line));
-        } else if !self.has_shown_self_waking
-            && let Some(warning) = self.logs.find_self_waking()
-        {
-            self.has_shown_self_waking = true;
-            self.progress.print_always(&warning);
-        }
+    fn show_status(&mut self) {
         if self.progress.is_live() {
             let status = self.engine.status(self.clock.elapsed());
             self.progress.show(&status);
@@ -347,7 +340,8 @@ impl ProcessDriver<'_> {
             process.signal(Signal::SIGKILL);
         }
         self.processes.clear();
-        self.show();
+        self.show_status();
+        self.follower.finish(&mut self.logs, self.progress);
         let timing = Timing::Real {
             lateness: self.lateness,
         };

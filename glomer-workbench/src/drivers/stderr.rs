@@ -37,7 +37,9 @@ fn drain_complete_lines(text: &mut Vec<u8>) -> Vec<u8> {
     } else {
         end
     };
-    text.drain(..end).collect()
+    // Without optimisation, `drain` and `collect` copy byte by byte, while nodes fill the disk.
+    let rest = text.split_off(end);
+    std::mem::replace(text, rest)
 }
 
 /// Drains the complete lines from a buffer, and returns their first warning about a task that keeps

@@ -629,7 +629,9 @@ impl ProcessNodes<'_> {
             return;
         };
         if self.control.log_stderr {
-            self.logs.follow(|line| progress.print_always(&line));
+            for line in (0..self.slots.len()).flat_map(|node| self.logs.follow(node)) {
+                progress.print_always(&line);
+            }
         }
         if progress.is_live() {
             progress.show(&engine.status(now));
