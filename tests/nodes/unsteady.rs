@@ -50,7 +50,10 @@ async fn generate(state: &Shared<State>, cx: &Context) -> u64 {
 fn topology(_: &State) {}
 
 #[handler("broadcast")]
-async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) {
+async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) -> Result<(), Error> {
+    if does("refuses-broadcasts") {
+        return Err(Error::temporarily_unavailable("later"));
+    }
     let is_first = state.with(|state| state.values.insert(message) && state.values.len() == 1);
     if does("stalls-once") && is_first {
         cx.sleep(Duration::from_secs(6)).await;
@@ -61,6 +64,7 @@ async fn broadcast(state: &Shared<State>, cx: &Context, message: u64) {
     if does("gossips-after-the-run") && cx.now() > Duration::from_secs(10) {
         state.with(|state| spread(state, cx));
     }
+    Ok(())
 }
 
 #[every("1s")]

@@ -239,6 +239,18 @@ fn a_function_gets_its_probes_although_some_nodes_are_stuck_in_their_final_reads
 }
 
 #[test]
+fn a_function_that_also_fails_its_probes_is_invalid_beside_a_stuck_node() {
+    let program = [
+        WRAPPER,
+        "n1",
+        "stuck:1:node:11",
+        UNSTEADY,
+        "refuses-broadcasts",
+    ];
+    check(SETS, &program, 1, "n0 is stuck on `broadcast`");
+}
+
+#[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_final_polls_suit_a_node_that_fetches_each_message() {
     let command: &str =
