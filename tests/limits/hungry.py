@@ -32,6 +32,13 @@ def on_request(reply):
         for_ever(2, ("x" * 99 + "\n") * 10_000)
     elif way == "log-thread" and is_first:
         threading.Thread(target=for_ever, args=(2, ("x" * 99 + "\n") * 10_000), daemon=True).start()
+    elif way.startswith("burst-") and is_first:
+        log, size = "".join(f"{MB[20:]}\nglomer error: {number}\n" for number in range(200)).encode(), int(way[6:])
+        for start in range(0, len(log), size):
+            os.write(2, log[start : start + size])
+    elif way == "last-words":
+        sys.stderr.write("".join(f"{number:0100}\n" for number in range(50_000)) + "unfinished")
+        sys.exit(1)
     elif way == "empty-lines" and is_first:
         sys.stderr.write("\n" * 30_000_000)
     elif way.startswith("turn-") and is_first and me == "n1":

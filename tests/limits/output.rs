@@ -3,6 +3,7 @@
 #![cfg(target_os = "linux")]
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -17,8 +18,8 @@ const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/limits/hungry.py");
 const MEMORY: u64 = 500;
 const DISK: u64 = 1_000;
 
-/// Caps for a workbench that exceeds its bounds: 1 GB of data, 1 GB for a file, and 10 minutes.
-const CAPS: &str = "ulimit -d 1000000 && ulimit -f 2000000";
+/// Caps for a workbench that exceeds its bounds: 1 GB of data, and 10 minutes.
+const CAPS: &str = "ulimit -d 1000000";
 const TIME: Duration = Duration::from_secs(600);
 
 /// The three drivers: the options of the command, and the argument of the node.
@@ -27,19 +28,18 @@ const REAL: Driver = ("--clock real", "");
 const TRACED: Driver = ("--clock virtual", "");
 const PROTOCOL: Driver = ("--clock virtual", "clock");
 
-/// Returns the size of the files in a folder, in bytes.
+/// Returns the disk space of the files in a folder, in bytes. The hole in a long log takes none.
 fn size(folder: &Path) -> u64 {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     let sizes = entries.map(|entry| match entry.metadata() {
         Ok(metadata) if metadata.is_dir() => size(&entry.path()),
-        other => other.map_or(0, |metadata| metadata.len()),
+        other => other.map_or(0, |metadata| 512 * metadata.blocks()),
     });
     sizes.sum()
 }
 
 /// Returns the size of the open files of a process that have no name, in bytes.
 fn nameless(process: u32) -> u64 {
-    use std::os::unix::fs::MetadataExt;
     let files = fs::read_dir(format!("/proc/{process}/fd"))
         .into_iter()
         .flatten();
@@ -150,6 +150,32 @@ fn an_endless_log_is_cut_while_the_node_writes() {
 fn showing_an_endless_log_neither_fills_the_disk_nor_causes_timeouts() {
     let options = "--time-limit 10 --log-stderr";
     run("log-thread", REAL, options, 0, "Everything looks good!");
+}
+
+#[test]
+fn no_write_is_lost_while_its_log_is_truncated() {
+    for way in ["burst-4000", "burst-200000000"] {
+        for driver in [REAL, TRACED, PROTOCOL] {
+            let options = "--node-count 1 --time-limit 3";
+            let dir = run(way, driver, options, 0, "reported 200 errors");
+            let log = fs::read_to_string(dir.path().join("store/latest/node-logs/n0.log")).unwrap();
+            assert!(log.len() < 32 << 20 && !log.contains('\0'));
+            assert!(log.ends_with("glomer error: 199\n"));
+        }
+    }
+}
+
+#[test]
+fn log_stderr_shows_each_last_line_of_a_node_once() {
+    for driver in [REAL, TRACED, PROTOCOL] {
+        let options = "--node-count 1 --no-shrink --log-stderr";
+        let dir = run("last-words", driver, options, 255, "\nn0: unfinished\n");
+        let printed = fs::read_to_string(dir.path().join("printed")).unwrap();
+        let numbers = printed
+            .lines()
+            .filter_map(|line| line.strip_prefix("n0: ")?.parse::<u32>().ok());
+        assert!(numbers.eq(0..50_000));
+    }
 }
 
 #[test]

@@ -54,6 +54,11 @@ impl LogFile {
         Ok(self.file.metadata()?.len())
     }
 
+    /// Returns the length of the head and the tail, which is about what the file takes on the disk.
+    pub(super) fn kept(&self) -> io::Result<u64> {
+        Ok(self.written()? - self.missing())
+    }
+
     /// Returns the number of bytes that the node has written.
     pub(super) fn written(&self) -> io::Result<u64> {
         Ok(self.tail_position + self.length()?.saturating_sub(self.tail_offset))
@@ -94,8 +99,39 @@ impl LogFile {
     }
 
     /// Keeps a quarter of the limit at each end of a log that has exceeded the limit. The result
-    /// does not depend on earlier truncations. Bytes that the node writes meanwhile are lost.
+    /// does not depend on earlier truncations. Bytes that the node writes meanwhile may be lost.
     pub(super) fn truncate(&mut self) -> io::Result<()> {
+        self.advance_tail()?;
+        if self.missing() == 0 {
+            return Ok(());
+        }
+
+        let note = format!(
+            "\nglomer: {} bytes are omitted here, except for their first errors and warnings, because the \
+             log exceeds {} bytes\n",
+            self.missing(),
+            self.limit
+        );
+        let mut rest = [&self.spared.concat(), &self.panic, note.as_bytes()].concat();
+        let tail = self.read(self.tail_offset, self.limit)?;
+        self.tail_offset = self.head + rest.len() as u64;
+        rest.extend(tail);
+        self.file.write_all_at(&rest, self.head)?;
+        self.file.set_len(self.head + rest.len() as u64)
+    }
+
+    /// Frees the disk space of the middle while the node may be writing. The end of the file stays in place,
+    /// so no write is lost. A later [`truncate`](Self::truncate) closes the hole.
+    pub(super) fn free_middle(&mut self) -> io::Result<()> {
+        self.advance_tail()?;
+        // The search for reports needs the line break before the tail.
+        let length = (self.tail_offset - self.head).saturating_sub(1);
+        // Not every file system has holes.
+        punch_hole(&self.file, self.head, length).or_else(|_| self.truncate())
+    }
+
+    /// Shortens the tail to a quarter of the limit, without changing the file.
+    fn advance_tail(&mut self) -> io::Result<()> {
         let length = self.length()?;
         let quarter = self.limit / 4;
         if self.missing() == 0 {
@@ -112,17 +148,8 @@ impl LogFile {
         let start = start + memchr(b'\n', &self.read(start - 1, LINE)?).unwrap_or(0) as u64;
         self.spare_reports(start)?;
         self.tail_position += start - self.tail_offset;
-        let note = format!(
-            "\nglomer: {} bytes are omitted here, except for their first errors and warnings, because the \
-             log exceeds {} bytes\n",
-            self.missing(),
-            self.limit
-        );
-        let mut rest = [&self.spared.concat(), &self.panic, note.as_bytes()].concat();
-        self.tail_offset = self.head + rest.len() as u64;
-        rest.extend(self.read(start, quarter)?);
-        self.file.write_all_at(&rest, self.head)?;
-        self.file.set_len(self.head + rest.len() as u64)
+        self.tail_offset = start;
+        Ok(())
     }
 
     /// Collects the errors and warnings that begin between the last truncation and this offset.
@@ -153,6 +180,19 @@ impl LogFile {
     }
 }
 
+#[cfg(target_os = "linux")]
+fn punch_hole(file: &File, offset: u64, length: u64) -> io::Result<()> {
+    use rustix::fs::{FallocateFlags, fallocate};
+
+    let flags = FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE;
+    Ok(fallocate(file, flags, offset, length)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn punch_hole(_file: &File, _offset: u64, _length: u64) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 #[cfg(test)]
 mod tests {
     use std::io::Write;
@@ -161,9 +201,9 @@ mod tests {
 
     const LIMIT: u64 = 64 << 10;
 
-    /// Returns a log of 100,000 lines that was truncated after each `period` of them, and at its
+    /// Returns a log of 100,000 lines that was shortened after each `period` of them, and truncated at its
     /// end.
-    fn truncated_log(period: usize) -> String {
+    fn truncated_log(period: usize, shorten: fn(&mut LogFile) -> io::Result<()>) -> String {
         let mut node = tempfile::Builder::new().append(true).tempfile().unwrap();
         let mut log = LogFile::open(node.path(), LIMIT).unwrap();
         let line = |number: usize| match number % 1_000 {
@@ -176,8 +216,9 @@ mod tests {
         let lines: Vec<String> = (0..100_000).map(line).collect();
         for some in lines.chunks(period) {
             node.write_all(some.concat().as_bytes()).unwrap();
-            log.truncate().unwrap();
+            shorten(&mut log).unwrap();
         }
+        log.truncate().unwrap();
         let written = log.written().unwrap();
         assert_eq!(written, lines.concat().len() as u64);
         let last = log.read_on(&mut (written - 6), 9).unwrap();
@@ -188,7 +229,7 @@ mod tests {
 
     #[test]
     fn a_log_keeps_its_ends_and_its_errors_whenever_it_is_truncated() {
-        let log = truncated_log(100_000);
+        let log = truncated_log(100_000, LogFile::truncate);
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);
@@ -199,7 +240,9 @@ mod tests {
         );
         assert_eq!(log.matches("bytes are omitted here").count(), 1);
         for period in [7_001, 33_333, 99_999] {
-            assert!(truncated_log(period) == log, "{period}");
+            for shorten in [LogFile::truncate, LogFile::free_middle] {
+                assert!(truncated_log(period, shorten) == log, "{period}");
+            }
         }
     }
 }

@@ -4,6 +4,7 @@
 //! messages nor truncate the logs.
 
 use std::collections::VecDeque;
+use std::io;
 use std::time::{Duration, Instant};
 
 use super::logs::NodeLogs;
@@ -56,12 +57,16 @@ impl LogFollower {
         }
     }
 
-    /// Makes a last pass over all logs, once the nodes have ended.
-    pub(super) fn finish(mut self, logs: &mut NodeLogs, progress: &Progress) {
+    /// Shows what is left, once the nodes have exited.
+    pub(super) fn finish(mut self, logs: &mut NodeLogs, progress: &Progress) -> io::Result<()> {
         self.next_node = 0;
         while self.is_busy() {
             self.proceed(logs, progress);
         }
+        if self.shows_all_lines {
+            logs.show_rest(|line| progress.print_always(line))?;
+        }
+        Ok(())
     }
 
     fn read_next_log(&mut self, logs: &mut NodeLogs) {

@@ -60,26 +60,31 @@ struct NodeLog {
 }
 
 impl NodeLog {
-    fn exceeds(&self, bytes: u64) -> bool {
-        let length = self.file.as_ref().and_then(|file| file.length().ok());
-        length.is_some_and(|length| length > bytes)
+    fn keeps_more_than(&self, bytes: u64) -> bool {
+        let kept = self.file.as_ref().and_then(|file| file.kept().ok());
+        kept.is_some_and(|kept| kept > bytes)
     }
 
-    fn truncate(&mut self) -> io::Result<()> {
-        let result = self.file.as_mut().map_or(Ok(()), LogFile::truncate);
+    fn free_middle(&mut self) -> io::Result<()> {
+        let result = self.file.as_mut().map_or(Ok(()), LogFile::free_middle);
         result.map_err(with_path(&self.path))
     }
 
+    fn follow(&mut self) -> io::Result<Vec<String>> {
+        self.read_on("glomer: lines are left out here, because the log was truncated\n")?;
+        Ok(take_lines(&self.node, &mut self.unfinished))
+    }
+
     /// Appends the next bytes to `unfinished`. After a truncation, `gap_note` replaces the unfinished line.
-    fn read_on(&mut self, gap_note: &str) {
-        if let Some(file) = &self.file
-            && let Ok((bytes, has_gap)) = file.read_on(&mut self.shown, FOLLOWED)
-        {
+    fn read_on(&mut self, gap_note: &str) -> io::Result<()> {
+        if let Some(file) = &self.file {
+            let (bytes, has_gap) = file.read_on(&mut self.shown, FOLLOWED)?;
             if has_gap {
                 self.unfinished = gap_note.into();
             }
             self.unfinished.extend(bytes);
         }
+        Ok(())
     }
 }
 
@@ -121,16 +126,15 @@ impl NodeLogs {
 
     /// Truncates the log of a node between its turns, if the log exceeds the limit.
     pub(super) fn limit(&mut self, node: usize) -> io::Result<()> {
-        let log = &mut self.logs[node];
-        if log.exceeds(self.limit) {
-            log.truncate()
-        } else {
-            Ok(())
+        let NodeLog { file, path, .. } = &mut self.logs[node];
+        match file {
+            Some(file) if file.length()? > self.limit => file.truncate().map_err(with_path(path)),
+            _ => Ok(()),
         }
     }
 
-    /// Truncates the logs that exceed twice the limit while their nodes run. Pauses the `running`
-    /// processes meanwhile, because together they can write faster than this thread truncates.
+    /// Frees the middle of the logs that exceed twice the limit while their nodes run. Pauses the `running`
+    /// processes meanwhile, because together they can write faster than this thread searches for reports.
     pub(super) fn watch<'a>(
         &mut self,
         running: impl IntoIterator<Item = &'a NodeProcess>,
@@ -140,7 +144,7 @@ impl NodeLogs {
             return Ok(());
         }
         self.watched = Instant::now();
-        let is_long = |log: &NodeLog| log.exceeds(2 * self.limit);
+        let is_long = |log: &NodeLog| log.keeps_more_than(2 * self.limit);
         if !self.logs.iter().any(is_long) {
             return Ok(());
         }
@@ -152,7 +156,7 @@ impl NodeLogs {
             .logs
             .iter_mut()
             .filter(|log| is_long(log))
-            .try_for_each(NodeLog::truncate);
+            .try_for_each(NodeLog::free_middle);
         running
             .iter()
             .for_each(|process| process.signal(Signal::SIGCONT));
@@ -196,18 +200,38 @@ impl NodeLogs {
         }))
     }
 
-    /// Returns a node's new lines since the last call, each with the node's name.
+    /// Returns a node's next lines, up to [`FOLLOWED`] bytes, each with the node's name.
     pub(super) fn follow(&mut self, node: usize) -> Vec<String> {
-        let log = &mut self.logs[node];
-        log.read_on("glomer: lines are left out here, because the log was truncated\n");
-        take_lines(&log.node, &mut log.unfinished)
+        // The next call tries again, and `show_rest` reports a lasting error.
+        self.logs[node].follow().unwrap_or_default()
+    }
+
+    /// Passes to `show` all that [`follow`](Self::follow) has not returned, once the nodes have exited.
+    ///
+    /// # Errors
+    /// If a log cannot be read.
+    pub(super) fn show_rest(&mut self, mut show: impl FnMut(&str)) -> io::Result<()> {
+        for log in &mut self.logs {
+            let Some(file) = &log.file else { continue };
+            // A fixed count ends the loop even if a process has outlived its node, and still writes.
+            for _ in 0..file.kept()?.div_ceil(FOLLOWED) {
+                for line in log.follow().map_err(with_path(&log.path))? {
+                    show(&line);
+                }
+            }
+            if !log.unfinished.is_empty() {
+                log.unfinished.push(b'\n');
+                show(&take_lines(&log.node, &mut log.unfinished).concat());
+            }
+        }
+        Ok(())
     }
 
     /// Searches a node's new lines for a warning about a task that keeps waking itself, and returns it
     /// with the node's name. [`follow`](Self::follow) does not see these lines any more.
     pub(super) fn find_self_waking(&mut self, node: usize) -> Option<String> {
         let log = &mut self.logs[node];
-        log.read_on("");
+        log.read_on("").ok()?;
         let warning = take_self_waking(&mut log.unfinished)?;
         Some(format!("{}: {warning}", log.node))
     }

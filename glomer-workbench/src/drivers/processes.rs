@@ -341,11 +341,12 @@ impl ProcessDriver<'_> {
         }
         self.processes.clear();
         self.show_status();
-        self.follower.finish(&mut self.logs, self.progress);
         let timing = Timing::Real {
             lateness: self.lateness,
         };
-        if let Some(warning) = self.logs.finish(self.engine.origin().unwrap_or_default())? {
+        let truncation = self.logs.finish(self.engine.origin().unwrap_or_default())?;
+        self.follower.finish(&mut self.logs, self.progress)?;
+        if let Some(warning) = truncation {
             self.progress.print_always(&warning);
             self.engine.warn(warning);
         }

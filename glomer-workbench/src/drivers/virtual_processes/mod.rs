@@ -192,7 +192,13 @@ fn run_as(
     };
     let origin = engine.origin().unwrap_or_default();
     let of_crashes = nodes.crashes.warning().map(str::to_owned);
-    for warning in nodes.logs.finish(origin)?.into_iter().chain(of_crashes) {
+    let truncation = nodes.logs.finish(origin)?;
+    if nodes.control.log_stderr
+        && let Some(progress) = &nodes.control.progress
+    {
+        nodes.logs.show_rest(|line| progress.print_always(line))?;
+    }
+    for warning in truncation.into_iter().chain(of_crashes) {
         nodes.warn(&warning);
         engine.warn(warning);
     }
