@@ -200,6 +200,15 @@ impl Program {
         self.0.proceed(limit)
     }
 
+    /// Stops the thread that still works after [`proceed`](Program::proceed), until the next `proceed`.
+    /// The program does not notice that.
+    ///
+    /// # Errors
+    /// Returns an error if the program can no longer be controlled.
+    pub fn suspend(&mut self) -> Result<(), Error> {
+        self.0.suspend()
+    }
+
     /// Returns how long the program has worked in this turn, in processor time. The time begins with
     /// the first call in the turn.
     ///

@@ -42,6 +42,10 @@ impl Tracer {
         match self.0 {}
     }
 
+    pub(crate) fn suspend(&mut self) -> Result<(), Error> {
+        match self.0 {}
+    }
+
     pub(crate) fn worked(&mut self) -> Duration {
         match self.0 {}
     }

@@ -32,6 +32,25 @@ fn next_step(program: &mut Program) -> Option<Step> {
 }
 
 #[test]
+fn suspending_a_program_changes_none_of_its_steps() {
+    let [usual, suspended] = [false, true].map(|suspends| {
+        let (mut program, folder) = start("suspended", &[], 1);
+        program.watch(&folder).unwrap();
+        program.begin(Duration::ZERO, b"");
+        let steps = std::iter::from_fn(|| {
+            let step = next_step(&mut program);
+            if suspends {
+                program.suspend().unwrap();
+            }
+            step
+        });
+        steps.collect::<Vec<Step>>()
+    });
+    assert!(!usual.is_empty());
+    assert_eq!(suspended, usual);
+}
+
+#[test]
 fn each_call_is_its_step() {
     let (mut program, folder) = start("each-step", &[], 1);
     program.watch(&folder).unwrap();

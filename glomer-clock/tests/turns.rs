@@ -201,6 +201,22 @@ fn a_program_that_never_rests_is_an_error_and_can_be_watched() {
     assert!(matches!(never, Err(Error::NeverRests { .. })), "{never:?}");
 }
 
+#[test]
+fn a_suspended_program_stands_still_and_then_continues() {
+    let script = format!("read pid rest </proc/self/stat; echo $pid; read go; {COUNTS}");
+    let mut program = Program::spawn(shell(&script), 1).unwrap();
+    let pid = String::from_utf8(program.turn(Duration::ZERO, b"").unwrap().output).unwrap();
+    program.suspend().unwrap();
+    program.begin(Duration::ZERO, b"\n");
+    while program.worked() < Duration::from_millis(200) {
+        assert_eq!(program.proceed(Duration::ZERO).unwrap(), None);
+        program.suspend().unwrap();
+        program.suspend().unwrap();
+        let status = fs::read_to_string(format!("/proc/{}/status", pid.trim())).unwrap();
+        assert!(status.contains("(tracing stop)"), "{status}");
+    }
+}
+
 /// The environment variable that selects the process to kill.
 const VICTIM: &str = "GLOMER_CLOCK_VICTIM";
 

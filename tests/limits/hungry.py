@@ -36,6 +36,13 @@ def on_request(reply):
         log, size = "".join(f"{MB[20:]}\nglomer error: {number}\n" for number in range(200)).encode(), int(way[6:])
         for start in range(0, len(log), size):
             os.write(2, log[start : start + size])
+    elif way == "parallel-bursts" and is_first:
+        log = "".join(f"{MB[20:]}\nglomer error: {number}\n" for number in range(175, 200)).encode()
+        threads = [threading.Thread(target=os.write, args=(2, log)) for _ in range(8)]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
     elif way == "last-words":
         sys.stderr.write("".join(f"{number:0100}\n" for number in range(50_000)) + "unfinished")
         sys.exit(1)

@@ -10,6 +10,7 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use glomer_test_machine::deny_holes;
 use tempfile::TempDir;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/limits/hungry.py");
@@ -154,7 +155,21 @@ fn showing_an_endless_log_neither_fills_the_disk_nor_causes_timeouts() {
 
 #[test]
 fn no_write_is_lost_while_its_log_is_truncated() {
-    for way in ["burst-4000", "burst-200000000"] {
+    assert_bursts_keep_their_errors();
+}
+
+#[test]
+fn no_write_is_lost_on_a_file_system_without_holes() {
+    // The denial lasts as long as its thread.
+    let denied = thread::spawn(|| {
+        deny_holes();
+        assert_bursts_keep_their_errors();
+    });
+    denied.join().unwrap();
+}
+
+fn assert_bursts_keep_their_errors() {
+    for way in ["burst-4000", "burst-200000000", "parallel-bursts"] {
         for driver in [REAL, TRACED, PROTOCOL] {
             let options = "--node-count 1 --time-limit 3";
             let dir = run(way, driver, options, 0, "reported 200 errors");

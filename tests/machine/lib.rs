@@ -108,13 +108,22 @@ pub fn with_clock_protocol(node: &str) -> String {
 /// Denies `ptrace` to this thread and to the processes that it starts, as a container may.
 pub fn deny_tracer() {
     #[cfg(target_os = "linux")]
-    {
-        use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
+    deny(libc::SYS_ptrace, libc::EPERM);
+}
 
-        let allow = SeccompAction::Allow;
-        let deny = SeccompAction::Errno(libc::EPERM as u32);
-        let here = env::consts::ARCH.try_into().unwrap();
-        let filter = SeccompFilter::new([(libc::SYS_ptrace, vec![])].into(), allow, deny, here);
-        apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
-    }
+/// Makes file systems seem to have no holes, for this thread and the processes that it starts.
+#[cfg(target_os = "linux")]
+pub fn deny_holes() {
+    deny(libc::SYS_fallocate, libc::EOPNOTSUPP);
+}
+
+#[cfg(target_os = "linux")]
+fn deny(call: i64, errno: i32) {
+    use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, apply_filter};
+
+    let allow = SeccompAction::Allow;
+    let deny = SeccompAction::Errno(errno as u32);
+    let here = env::consts::ARCH.try_into().unwrap();
+    let filter = SeccompFilter::new([(call, vec![])].into(), allow, deny, here);
+    apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
 }

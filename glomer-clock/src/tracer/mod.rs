@@ -171,6 +171,20 @@ impl Tracer {
         }))
     }
 
+    /// Waits for the next stop, which the watch forces if necessary, and leaves it to `proceed`.
+    pub(crate) fn suspend(&mut self) -> Result<(), Error> {
+        if self.exit.is_some() || self.is_stopped_at_step() || self.due_late_stop().is_some() {
+            return Ok(());
+        }
+        let Some(&Task { tid, process, .. }) = self.tasks.iter().find(|task| task.runs()) else {
+            return Ok(());
+        };
+        self.beat.begin_wait(tid);
+        let stopped = self.group(process).map_or(Ok(()), stops::peek_in_group);
+        self.beat.clear_wait();
+        stopped.map_err(|error| Error::Lost { error })
+    }
+
     pub(crate) fn waiting_input(&self) -> usize {
         self.input.waiting()
     }
@@ -250,15 +264,20 @@ impl Tracer {
         ignore_killed(resumed)
     }
 
-    /// Waits until a thread stops or ends, and handles the event.
-    fn event(&mut self) -> io::Result<()> {
-        // A blocked thread may have stopped to end before the tracer knew about its end.
+    /// Returns the index of a late stop whose thread counts as running. A blocked thread may have
+    /// stopped to end before the tracer knew about its end.
+    fn due_late_stop(&self) -> Option<usize> {
         let runs = |late: &(Pid, Stop)| {
             self.tasks
                 .iter()
                 .any(|task| task.tid == late.0 && task.runs())
         };
-        if let Some(index) = self.late.iter().position(runs) {
+        self.late.iter().position(runs)
+    }
+
+    /// Waits until a thread stops or ends, and handles the event.
+    fn event(&mut self) -> io::Result<()> {
+        if let Some(index) = self.due_late_stop() {
             let (tid, stop) = self.late.remove(index);
             return self.handle_stop(tid, stop);
         }

@@ -9,8 +9,11 @@ use std::process::ExitStatus;
 use nix::libc;
 use nix::sys::ptrace;
 use nix::unistd::{Pid, getpgid};
-use rustix::io::Errno;
-use rustix::process::{Signal, WaitOptions, WaitStatus, pidfd_send_signal, waitpgid, waitpid};
+use rustix::io::{Errno, retry_on_intr};
+use rustix::process::{
+    Signal, WaitId, WaitIdOptions, WaitOptions, WaitStatus, pidfd_send_signal, waitid, waitpgid,
+    waitpid,
+};
 
 use super::tasks::Process;
 use super::watch::Heartbeat;
@@ -63,6 +66,21 @@ pub(super) fn wait_in_group(group: Pid) -> io::Result<Option<(Pid, Stop)>> {
             Err(Errno::CHILD) => return Ok(None),
             Err(error) => return Err(error.into()),
         }
+    }
+}
+
+/// Like [`wait_in_group`], but leaves the stop for the next wait.
+pub(super) fn peek_in_group(group: Pid) -> io::Result<()> {
+    let Some(group) = rustix::process::Pid::from_raw(group.as_raw()) else {
+        return Ok(());
+    };
+    // The stops of traced threads need no option.
+    let options = WaitIdOptions::from_bits_retain(OURS.bits())
+        | WaitIdOptions::EXITED
+        | WaitIdOptions::NOWAIT;
+    match retry_on_intr(|| waitid(WaitId::Pgid(Some(group)), options)) {
+        Ok(_) | Err(Errno::CHILD) => Ok(()),
+        Err(error) => Err(error.into()),
     }
 }
 

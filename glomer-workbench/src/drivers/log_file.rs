@@ -6,6 +6,8 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
+use std::thread;
+use std::time::Duration;
 
 use memchr::{memchr, memmem, memrchr, memrchr_iter};
 
@@ -17,6 +19,10 @@ const REPORTS: [&str; 2] = ["\nglomer error: ", "\nglomer warn: "];
 const LINE: u64 = 4 << 10;
 /// Number of bytes that are read at once.
 pub(super) const PIECE: u64 = 256 << 10;
+/// How long a queued write may take to begin.
+const QUEUED_WRITE_DELAY: Duration = Duration::from_millis(10);
+/// Ends the wait for a process that cannot be paused, and keeps writing.
+const MAX_WAITS: usize = 16;
 
 /// A log. Once truncated, it consists of its head, the spared lines, a note, and its tail.
 ///
@@ -120,14 +126,31 @@ impl LogFile {
         self.file.set_len(self.head + rest.len() as u64)
     }
 
-    /// Frees the disk space of the middle while the node may be writing. The end of the file stays in place,
-    /// so no write is lost. A later [`truncate`](Self::truncate) closes the hole.
+    /// Frees the disk space of the middle, after the node was told to pause. A hole leaves the end of the file
+    /// in place, so no write is lost. A later [`truncate`](Self::truncate) closes the hole.
     pub(super) fn free_middle(&mut self) -> io::Result<()> {
         self.advance_tail()?;
         // The search for reports needs the line break before the tail.
         let length = (self.tail_offset - self.head).saturating_sub(1);
-        // Not every file system has holes.
-        punch_hole(&self.file, self.head, length).or_else(|_| self.truncate())
+        punch_hole(&self.file, self.head, length).or_else(|_| {
+            // Not every file system has holes.
+            self.wait_for_writes()?;
+            self.truncate()
+        })
+    }
+
+    /// Waits for the writes in progress, which `SIGSTOP` does not end. Writes to one file exclude each other,
+    /// so rewriting the first byte waits for the current one. Those of other threads may be queued behind it.
+    fn wait_for_writes(&self) -> io::Result<()> {
+        for _ in 0..MAX_WAITS {
+            let length = self.length()?;
+            thread::sleep(QUEUED_WRITE_DELAY);
+            self.file.write_all_at(&self.read(0, 1)?, 0)?;
+            if self.length()? == length {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Shortens the tail to a quarter of the limit, without changing the file.

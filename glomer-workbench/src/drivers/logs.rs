@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use glomer_clock::Program;
 use glomer_engine::internal::drivers::node_errors::NodeErrors;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::unhandled::UnhandledErrors;
@@ -60,9 +61,9 @@ struct NodeLog {
 }
 
 impl NodeLog {
-    fn keeps_more_than(&self, bytes: u64) -> bool {
-        let kept = self.file.as_ref().and_then(|file| file.kept().ok());
-        kept.is_some_and(|kept| kept > bytes)
+    fn is_long(&self) -> bool {
+        let is_long = |file: &LogFile| file.kept().is_ok_and(|kept| kept > 2 * file.limit);
+        self.file.as_ref().is_some_and(is_long)
     }
 
     fn free_middle(&mut self) -> io::Result<()> {
@@ -139,29 +140,45 @@ impl NodeLogs {
         &mut self,
         running: impl IntoIterator<Item = &'a NodeProcess>,
     ) -> io::Result<()> {
-        let intervals = self.logs.len().div_ceil(NODES_PER_INTERVAL) as u32;
-        if self.watched.elapsed() < WATCH_INTERVAL * intervals {
-            return Ok(());
-        }
-        self.watched = Instant::now();
-        let is_long = |log: &NodeLog| log.keeps_more_than(2 * self.limit);
-        if !self.logs.iter().any(is_long) {
+        if !self.poll_long_logs() {
             return Ok(());
         }
         let running: Vec<&NodeProcess> = running.into_iter().collect();
         running
             .iter()
             .for_each(|process| process.signal(Signal::SIGSTOP));
-        let result = self
-            .logs
-            .iter_mut()
-            .filter(|log| is_long(log))
-            .try_for_each(NodeLog::free_middle);
+        let result = self.free_long_logs();
         running
             .iter()
             .for_each(|process| process.signal(Signal::SIGCONT));
-        self.watched = Instant::now();
         result
+    }
+
+    /// Like [`watch`](Self::watch), during the turn of a traced program.
+    pub(super) fn watch_traced(&mut self, program: &mut Program) -> io::Result<()> {
+        if !self.poll_long_logs() {
+            return Ok(());
+        }
+        program.suspend()?;
+        self.free_long_logs()
+    }
+
+    /// Returns whether a log is too long. Between the intervals, it does not look, and returns `false`.
+    fn poll_long_logs(&mut self) -> bool {
+        let intervals = self.logs.len().div_ceil(NODES_PER_INTERVAL) as u32;
+        if self.watched.elapsed() < WATCH_INTERVAL * intervals {
+            return false;
+        }
+        self.watched = Instant::now();
+        self.logs.iter().any(NodeLog::is_long)
+    }
+
+    fn free_long_logs(&mut self) -> io::Result<()> {
+        for log in self.logs.iter_mut().filter(|log| log.is_long()) {
+            log.free_middle()?;
+        }
+        self.watched = Instant::now();
+        Ok(())
     }
 
     /// Truncates long logs once their nodes have exited, and writes the times, measured from

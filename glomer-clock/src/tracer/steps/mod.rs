@@ -92,6 +92,13 @@ impl Tracer {
         }
     }
 
+    /// Returns whether the thread of the last step has yet to continue. It still counts as running.
+    pub(super) fn is_stopped_at_step(&self) -> bool {
+        self.steps
+            .as_ref()
+            .is_some_and(|steps| steps.stopped.is_some())
+    }
+
     /// Lets the thread of the last step continue in a new turn, with the time of that turn.
     pub(super) fn reschedule_after_step(&mut self) {
         if let Some(tid) = self.steps.as_mut().and_then(|steps| steps.stopped.take()) {

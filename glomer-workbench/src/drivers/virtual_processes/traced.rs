@@ -133,7 +133,7 @@ impl Traced {
             spins,
             ..
         } = loop {
-            logs.watch([])?;
+            logs.watch_traced(&mut self.program)?;
             let proceeded = self.program.proceed(WATCH_INTERVAL);
             if let Some(step) = self.program.take_step() {
                 crashes.follow(node, &step, &self.program.sync_scope(), outlet)?;

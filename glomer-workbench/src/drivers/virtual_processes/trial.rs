@@ -58,7 +58,7 @@ impl Trial<'_> {
         loop {
             match program.proceed(LOOK_INTERVAL) {
                 Ok(Some(Turn { output, exit, .. })) => return Ok(Ok(Response { output, exit })),
-                Ok(None) if program.worked() < TURN_LIMIT => logs.watch([])?,
+                Ok(None) if program.worked() < TURN_LIMIT => logs.watch_traced(&mut program)?,
                 // If a program does not rest, the run reports that later, with the name of the node.
                 Ok(None) | Err(_) => return Ok(Ok(Response::default())),
             }
