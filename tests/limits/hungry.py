@@ -36,6 +36,13 @@ def on_request(reply):
         log, size = "".join(f"{MB[20:]}\nglomer error: {number}\n" for number in range(200)).encode(), int(way[6:])
         for start in range(0, len(log), size):
             os.write(2, log[start : start + size])
+    elif way == "long-burst" and is_first:
+        # It outlasts the wait for writes in progress, and its writes are too small to stop a traced node.
+        line = b"x" * 3999 + b"\n"
+        for number in range(20_000):
+            for _ in range(10):
+                os.write(2, line)
+            os.write(2, f"glomer error: {number}\n".encode())
     elif way == "parallel-bursts" and is_first:
         log = "".join(f"{MB[20:]}\nglomer error: {number}\n" for number in range(175, 200)).encode()
         threads = [threading.Thread(target=os.write, args=(2, log)) for _ in range(8)]

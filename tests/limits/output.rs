@@ -164,6 +164,11 @@ fn no_write_is_lost_on_a_file_system_without_holes() {
     let denied = thread::spawn(|| {
         deny_holes();
         assert_bursts_keep_their_errors();
+
+        let options = "--node-count 1 --time-limit 3";
+        let dir = run("long-burst", TRACED, options, 0, "its middle is omitted");
+        let log = fs::read_to_string(dir.path().join("store/latest/node-logs/n0.log")).unwrap();
+        assert_eq!(log.matches("\nglomer error: ").count(), 20_000);
     });
     denied.join().unwrap();
 }
