@@ -92,6 +92,11 @@ const AT_13DB897C: Release = Release {
     packages: AT_330496A6.packages,
 };
 
+const AT_09618692: Release = Release {
+    commit: "09618692",
+    packages: AT_330496A6.packages,
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -190,6 +195,7 @@ test_releases! {
     at_42c1969f: AT_42C1969F,
     at_330496a6: AT_330496A6,
     at_13db897c: AT_13DB897C,
+    at_09618692: AT_09618692,
 }
 
 fn check(release: &Release) {

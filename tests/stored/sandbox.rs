@@ -118,7 +118,7 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 8] = [
+pub(super) const WHOLE: [&str; 9] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
@@ -127,6 +127,7 @@ pub(super) const WHOLE: [&str; 8] = [
     "42c1969f/whole",
     "330496a6/whole",
     "13db897c/whole",
+    "09618692/whole",
 ];
 
 /// Returns the text between two others.
