@@ -98,6 +98,38 @@ fn mistakes_leave_the_function_and_its_message() {
     check("mistakes");
 }
 
+/// rustc does not expand such blocks, but an editor does.
+#[test]
+fn an_unfinished_block_keeps_no_attribute_and_has_at_most_one_error() {
+    let method = quote!(
+        #[handler("read")]
+        fn read(&self) {}
+    );
+    for (block, errors, has_message) in [
+        (quote!(impl State< { #method }), 1, false),
+        (quote!(impl State { fn #method }), 0, true),
+        (
+            quote!(impl State { #[every("1s")] fn tick(&self, cx: ) {} #method }),
+            1,
+            true,
+        ),
+        (
+            quote!(impl State { #[every("1s")] fn tick(&self) { self. let } #method }),
+            0,
+            true,
+        ),
+    ] {
+        let code = expansion::handlers(TokenStream::new(), block).to_string();
+        assert!(
+            !code.contains("[handler") && !code.contains("[every"),
+            "{code}"
+        );
+        assert!(code.contains("fn read"), "{code}");
+        assert_eq!(code.matches("compile_error").count(), errors, "{code}");
+        assert_eq!(code.contains("struct Read"), has_message, "{code}");
+    }
+}
+
 /// Each section of the documentation shows code and, after a marker, its expansion.
 #[test]
 fn the_documentation_shows_the_expansions_of_its_examples() {

@@ -1,14 +1,15 @@
 //! Expands `#[handlers]`: the annotated functions of an `impl` become the table of its type.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
+use quote::quote;
+use syn::Meta;
 use syn::spanned::Spanned;
-use syn::{ImplItem, ItemImpl, Meta};
 
+use super::block::{Block, Piece};
 use super::errors::Errors;
 use super::expand::{self, MessageItems};
 use super::model::{Callee, Every, Handler, Owner};
-use super::parse::{self, Arguments, Attribute};
+use super::parse::{self, Arguments, Attribute, Function};
 use super::{options, part_context, read, task_state, types};
 
 /// The generated code of the functions of an `impl`.
@@ -69,7 +70,7 @@ impl MethodAttribute {
 /// Expands `#[handlers(arguments)] item`.
 pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let mut errors = Errors::default();
-    let Ok(mut block) = syn::parse2::<ItemImpl>(item.clone()) else {
+    let Some(mut block) = Block::split(item.clone()) else {
         errors.at_span(
             proc_macro2::Span::call_site(),
             "`#[handlers]` goes on an `impl`, such as `impl State { … }`; a free function takes \
@@ -79,19 +80,24 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
         return quote!(#item #errors);
     };
     let (runtime, is_sealed) = read_options(arguments, &mut errors);
+    let head = match block.head() {
+        Ok(head) => head,
+        Err(error) => return without_handlers(block, &runtime, &error),
+    };
+
     let owner = Owner {
         runtime,
-        ty: (*block.self_ty).clone(),
-        generics: block.generics.clone(),
+        ty: (*head.self_ty).clone(),
+        generics: head.generics.clone(),
     };
-    if let Some((name, _)) = &block.trait_ {
+    if let Some((name, _)) = &head.trait_ {
         errors.at(
             name,
             "`#[handlers]` goes on the type's own `impl`: move the handlers there, and call the \
              trait's methods from them",
         );
     }
-    for lifetime in block.generics.lifetimes() {
+    for lifetime in head.generics.lifetimes() {
         errors.at(
             lifetime,
             "a node owns its state: use a type without lifetimes",
@@ -99,12 +105,22 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
     }
     let can_be_part = errors.is_empty();
     let mut items = Items::default();
-    for item in &mut block.items {
-        items.add(item, &owner, &mut errors);
-        if let ImplItem::Fn(method) = item {
-            part_context::insert(method, &owner.runtime);
+    for piece in &mut block.pieces {
+        match piece {
+            Piece::Method(method) => {
+                items.add(method, &owner, &mut errors);
+                part_context::insert(method, &owner.runtime);
+            }
+            Piece::Attributes { attrs, rest } => {
+                if let Some(attribute) = MethodAttribute::take(attrs, &owner.runtime) {
+                    // This fails, and reports why.
+                    parse::function(attribute.kind, rest.clone(), &mut errors);
+                }
+            }
+            Piece::Token(_) => {}
         }
     }
+
     let Items {
         public,
         private,
@@ -126,6 +142,19 @@ pub(crate) fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream
         };
         #errors
     }
+}
+
+/// Emits a block whose type is unreadable. Each attribute that stayed would ask for `#[handlers]`.
+fn without_handlers(mut block: Block, runtime: &TokenStream, error: &syn::Error) -> TokenStream {
+    for piece in &mut block.pieces {
+        match piece {
+            Piece::Method(method) => MethodAttribute::take(&mut method.attrs, runtime),
+            Piece::Attributes { attrs, .. } => MethodAttribute::take(attrs, runtime),
+            Piece::Token(_) => None,
+        };
+    }
+    let error = error.to_compile_error();
+    quote!(#block #error)
 }
 
 /// Returns the path of the runtime, and whether the part is sealed.
@@ -153,9 +182,8 @@ fn read_options(arguments: TokenStream, errors: &mut Errors) -> (TokenStream, bo
 }
 
 impl Items {
-    /// Adds an item of the `impl` if it has `#[handler]` or `#[every]`, and removes that attribute.
-    fn add(&mut self, item: &mut ImplItem, owner: &Owner, errors: &mut Errors) {
-        let ImplItem::Fn(method) = item else { return };
+    /// Adds a method if it has `#[handler]` or `#[every]`, and removes that attribute.
+    fn add(&mut self, method: &mut Function, owner: &Owner, errors: &mut Errors) {
         let Some(attribute) = MethodAttribute::take(&mut method.attrs, &owner.runtime) else {
             return;
         };
@@ -164,34 +192,24 @@ impl Items {
             Meta::List(list) => list.tokens.clone(),
             _ => TokenStream::new(),
         };
-        let Some(mut function) = parse::function(kind, method.to_token_stream(), errors) else {
-            return;
-        };
-        function.position = meta.path().span();
-        // In the tokens of `method`, each brace spans the whole body. An editor would show the generated
-        // code for every name in there.
-        function.end = method.block.brace_token.span.close();
+        parse::check(method, errors);
+        method.position = meta.path().span();
         match kind {
             Attribute::Handler => {
-                let mut handler = read::handler(arguments, &mut function, Some(owner), errors);
+                let mut handler = read::handler(arguments, method, Some(owner), errors);
                 handler.callee.gates.extend(gate);
                 self.add_handler(&handler);
             }
             Attribute::Every => {
-                if let Some(mut every) = read::every(arguments, &mut function, Some(owner), errors)
-                {
+                if let Some(mut every) = read::every(arguments, method, Some(owner), errors) {
                     every.callee.gates.extend(gate);
                     self.add_every(&every);
                 }
             }
         }
-        // `function.body` also has the inner attributes, which a `Block` cannot parse.
-        let block = &method.block;
-        if let Some(body) = task_state::annotate(&function.sig, &syn::parse_quote!(#block)) {
-            method.block = syn::parse_quote!(#body);
+        if let Some(body) = task_state::annotate(&method.sig, &method.body) {
+            method.body = body;
         }
-        method.attrs = function.attrs;
-        method.sig = function.sig;
     }
 
     fn add_handler(&mut self, handler: &Handler) {

@@ -2,11 +2,12 @@
 //!
 //! `parse` splits the tokens. `options`, `parameters` and `reply` check them, and `read`
 //! creates the `model` from that. `expand` generates the code, with `generic` for messages with type
-//! parameters. `methods` does all this for an `impl`, and `parts` is the derive.
+//! parameters. `methods` does all this for an `impl`, which `block` splits, and `parts` is the derive.
 //!
 //! All errors are reported together. The function stays in place, and so does the message struct
 //! if possible, so that one error does not cause others elsewhere.
 
+mod block;
 mod duration;
 mod errors;
 mod expand;

@@ -1,9 +1,9 @@
 //! Parses the arguments of an attribute, and the function below it.
 
-use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt};
 use syn::parse::{Parse, ParseStream};
-use syn::{FnArg, GenericParam, Pat, Path, Safety, Signature, Token, Type, Visibility};
+use syn::{FnArg, GenericParam, Pat, Path, Safety, Signature, Type, Visibility};
 
 use super::errors::Errors;
 use super::types;
@@ -33,14 +33,14 @@ impl Arguments {
             named: Vec::new(),
         };
         for part in split_at_commas(tokens) {
-            let part: Vec<TokenTree> = part.into_iter().collect();
-            match &part[..] {
+            let tokens: Vec<TokenTree> = unwrap_fragment(part.clone()).into_iter().collect();
+            match &tokens[..] {
                 [] => {}
                 [TokenTree::Ident(name), equals, value @ ..] if is_punct(equals, '=') => {
                     let value = value.iter().cloned().collect();
                     arguments.named.push((name.clone(), value));
                 }
-                _ => arguments.positional.push(part.iter().cloned().collect()),
+                _ => arguments.positional.push(part),
             }
         }
         arguments
@@ -52,6 +52,24 @@ pub(crate) fn split_at_commas(tokens: TokenStream) -> Vec<TokenStream> {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let parts = tokens.split(|token| is_punct(token, ','));
     parts.map(|part| part.iter().cloned().collect()).collect()
+}
+
+/// Removes the invisible groups that `macro_rules!` puts around a fragment such as `$body:block`.
+pub(crate) fn unwrap_fragment(tokens: TokenStream) -> TokenStream {
+    let mut trees = tokens.clone().into_iter();
+    match (trees.next(), trees.next()) {
+        (Some(TokenTree::Group(group)), None) if group.delimiter() == Delimiter::None => {
+            unwrap_fragment(group.stream())
+        }
+        _ => tokens,
+    }
+}
+
+/// Returns a group with other contents, at the same position.
+pub(crate) fn with_stream(group: &Group, stream: TokenStream) -> Group {
+    let mut new = Group::new(group.delimiter(), stream);
+    new.set_span(group.span());
+    new
 }
 
 pub(crate) fn is_punct(token: &TokenTree, wanted: char) -> bool {
@@ -100,10 +118,11 @@ impl Parse for Function {
         let attrs = input.call(syn::Attribute::parse_outer)?;
         let vis = input.parse()?;
         let sig = input.parse()?;
-        if input.peek(Token![;]) {
+        if !input.peek(syn::token::Brace) {
             return Err(input.error("the runtime calls this function: give it a body"));
         }
-        let body: Group = input.parse()?;
+        let body: TokenTree = input.parse()?;
+        let body: Group = syn::parse2(unwrap_fragment(body.into()))?;
         Ok(Function {
             attrs,
             vis,
@@ -147,6 +166,12 @@ pub(crate) fn function(
         return None;
     }
     let mut function: Function = syn::parse2(item).map_err(|error| errors.push(error)).ok()?;
+    check(&mut function, errors);
+    Some(function)
+}
+
+/// Reports what the runtime cannot call, and removes the attributes that would cause further errors.
+pub(crate) fn check(function: &mut Function, errors: &mut Errors) {
     for again in function
         .attrs
         .extract_if(.., |attribute| ours(attribute.path(), None).is_some())
@@ -197,7 +222,6 @@ pub(crate) fn function(
             );
         }
     }
-    Some(function)
 }
 
 /// Returns which attribute of this crate has this path. `runtime` is another path of the runtime.
@@ -222,7 +246,7 @@ pub(crate) fn ours(path: &Path, runtime: Option<&TokenStream>) -> Option<Attribu
 /// Returns the keyword of an item that is not a function, such as `struct`.
 ///
 /// Returns `None` if the item looks like a function.
-fn not_a_function(item: &TokenStream) -> Option<TokenTree> {
+pub(crate) fn not_a_function(item: &TokenStream) -> Option<TokenTree> {
     let head: Vec<TokenTree> = item
         .clone()
         .into_iter()

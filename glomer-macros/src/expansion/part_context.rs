@@ -1,14 +1,14 @@
 //! Makes each method in an `impl` with `#[handlers]` use the context of its own part.
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote};
-use syn::{FnArg, ImplItemFn, ReceiverKind, Type};
+use quote::quote;
+use syn::{FnArg, ReceiverKind, Type};
 
-use super::parse::reference_parameter;
+use super::parse::{Function, reference_parameter, with_stream};
 use super::{parameters, types};
 
 /// Begins a method that takes the state and a `&Context` with `let cx = cx.of(self);`.
-pub(crate) fn insert(method: &mut ImplItemFn, runtime: &TokenStream) {
+pub(crate) fn insert(method: &mut Function, runtime: &TokenStream) {
     let inputs = &method.sig.inputs;
     let Some(state) = inputs.iter().find_map(state) else {
         return;
@@ -20,17 +20,22 @@ pub(crate) fn insert(method: &mut ImplItemFn, runtime: &TokenStream) {
     else {
         return;
     };
-    if method.sig.constness.is_some() || !parameters::mentions(method.block.to_token_stream(), cx) {
+    if method.sig.constness.is_some() || !parameters::mentions(method.body.stream(), cx) {
         return;
     }
-    let statement = syn::parse_quote! {
+
+    // The body keeps its own braces. In new ones, the compiler would report a typo at its end twice.
+    let inner = &method.body;
+    let body = quote! {
         #[allow(unused)]
         let #cx = {
             use #runtime::__private::{OtherParameter as _, Parameter};
             Parameter(#cx).#state
         };
+        #[allow(unused_braces)]
+        #inner
     };
-    method.block.stmts.insert(0, statement);
+    method.body = with_stream(&method.body, body);
 }
 
 /// Returns the call that finds the context, if the parameter is the state.

@@ -6,7 +6,7 @@ use proc_macro2::{Delimiter, Group, Ident, TokenStream, TokenTree};
 use quote::quote;
 use syn::{Signature, Type};
 
-use super::parse::{is_punct, reference_parameter, split_at_commas};
+use super::parse::{is_punct, reference_parameter, split_at_commas, with_stream};
 use super::types;
 
 /// Returns a function's body with `cx.spawn_with::<State>(state, …)` for each `cx.spawn_with(state, …)`,
@@ -36,7 +36,7 @@ impl Parameters<'_> {
                     let ty = self.ty;
                     tokens.extend(quote!(::<#ty>));
                     is_changed = true;
-                } else if group.delimiter() == Delimiter::Brace
+                } else if matches!(group.delimiter(), Delimiter::Brace | Delimiter::None)
                     && let Some(annotated) = self.annotate(group)
                 {
                     *group = annotated;
@@ -46,11 +46,7 @@ impl Parameters<'_> {
             tokens.push(token);
         }
 
-        is_changed.then(|| {
-            let mut annotated = Group::new(block.delimiter(), TokenStream::from_iter(tokens));
-            annotated.set_span(block.span());
-            annotated
-        })
+        is_changed.then(|| with_stream(block, TokenStream::from_iter(tokens)))
     }
 
     fn is_call(&self, before: &[TokenTree], arguments: &Group) -> bool {
