@@ -74,11 +74,11 @@ pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
     let (handler_const, submit) = if register {
         let state = state_type(&handler.callee);
         let fields = handler_fields(handler, model);
-        let checks = [state_check(&handler.callee), alias_check(&handler.reply)];
-        let checks = checks.iter().flatten();
+        let state_check = state_check(&handler.callee);
+        let alias_check = alias_check(&handler.reply);
         (
             quote!(const HANDLER: &__private::Handler<#state> = &__private::Handler { #fields };),
-            submit(quote!(__private::Registration::handler(HANDLER) #(#checks)*)),
+            submit(quote!(__private::Registration::handler(HANDLER) #state_check #alias_check)),
         )
     } else {
         (TokenStream::new(), TokenStream::new())
@@ -108,10 +108,13 @@ pub(crate) fn submit(registration: TokenStream) -> TokenStream {
     }
 }
 
-/// Makes the compiler check that the state type is not an alias of a type of the runtime.
-fn state_check(callee: &Callee) -> Option<TokenStream> {
-    let ty = callee.state.as_ref()?;
-    Some(quote!(.check(__private::as_state!(#ty))))
+/// Makes the compiler check that the state type is not an alias of a type of the runtime, or notes that
+/// the function names no state.
+fn state_check(callee: &Callee) -> TokenStream {
+    match &callee.state {
+        Some(ty) => quote!(.check(__private::as_state!(#ty))),
+        None => quote!(.without_state_parameter()),
+    }
 }
 
 /// Makes the compiler find out how to show the state as text.

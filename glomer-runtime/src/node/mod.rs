@@ -628,7 +628,7 @@ impl<S: 'static> Node<S> {
             return;
         }
         let strays = self.registry.strays();
-        for other in strays.filter(|other| other.without_state().is_none()) {
+        for other in strays.filter(|other| !other.is_stateless()) {
             self.core.log(Level::Warn, || {
                 format!(
                     "{other}, but this node has the state type `{}`",
@@ -657,7 +657,8 @@ impl<S: 'static> Node<S> {
         let warning = |function| {
             format!(
                 "{function} never runs, because it has no state parameter; add the parameter \
-                 `_: &{state}` before all others, or `_: &Shared<{state}>` in an `async fn`"
+                 `_: &{state}` before all others, or `_: &Shared<{state}>` in an `async fn`; \
+                 if it is for another node, whose state is `()`, add `_: &()` or `_: &Shared<()>`"
             )
         };
         stateless.map(warning).collect()

@@ -16,6 +16,8 @@ pub struct Registration {
     pub(super) name: &'static str,
     pub(super) location: Location,
     pub(super) last_line: u32,
+    /// Whether the state type is `()` only because the function has no parameter for it.
+    lacks_state_parameter: bool,
     pub(super) state: fn() -> StateType,
 }
 
@@ -46,6 +48,7 @@ impl Registration {
             name: handler.name,
             location: handler.location,
             last_line: handler.end.line,
+            lacks_state_parameter: false,
             state: StateType::of::<S>,
         }
     }
@@ -60,6 +63,13 @@ impl Registration {
         }
     }
 
+    /// Notes that the function has no state parameter, which its author may have forgotten.
+    #[must_use]
+    pub const fn without_state_parameter(mut self) -> Self {
+        self.lacks_state_parameter = true;
+        self
+    }
+
     /// Registers a periodic function.
     pub const fn every<S: 'static>(every: &'static Every<S>) -> Self {
         Self {
@@ -68,16 +78,22 @@ impl Registration {
             name: every.name,
             location: every.location,
             last_line: every.end.line,
+            lacks_state_parameter: false,
             state: StateType::of::<S>,
         }
     }
 }
 
 impl Registration {
+    /// Returns whether the function is for nodes with the state `()`.
+    pub(crate) fn is_stateless(&self) -> bool {
+        (self.state)().id == TypeId::of::<()>()
+    }
+
     /// Returns the name and the position of a function that has no state parameter.
     pub(crate) fn without_state(&self) -> Option<String> {
-        let is_stateless = (self.state)().id == TypeId::of::<()>();
-        is_stateless.then(|| format!("`{}` at {}", self.name, self.location))
+        self.lacks_state_parameter
+            .then(|| format!("`{}` at {}", self.name, self.location))
     }
 }
 

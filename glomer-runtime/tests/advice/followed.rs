@@ -113,3 +113,9 @@ fn spawn_work(state: &Shared<State>, cx: &Context) {
 fn spawn_through(pointer: Rc<State>, cx: &Context) {
     cx.spawn_with::<State>(&*pointer, async |_, _| {});
 }
+
+#[handler("declared")]
+fn declared_handler(_: &()) {}
+
+#[handler("declared_waiting")]
+async fn declared_waiting(_: &Shared<()>) {}

@@ -80,3 +80,16 @@ fn the_advised_state_parameter_fits_async_functions_and_generic_types() {
     let advice = "`_: &Shared<(Vec<Entry>, Option<String>)>` in an `async fn`";
     assert!(log.contains(advice), "{log}");
 }
+
+#[handler("undeclared")]
+fn undeclared() {}
+
+#[test]
+fn an_explicit_unit_state_ends_the_warning() {
+    let node = &mut Node::<(Vec<Entry>, Option<String>)>::new(0).unwrap();
+    node.warn_of_other_states();
+    let log = super::support::log(node);
+    assert!(!log.contains("`declared_"), "{log}");
+    let warning = log.lines().find(|line| line.contains("`undeclared`"));
+    assert!(warning.expect(&log).contains("`_: &()`"), "{log}");
+}
