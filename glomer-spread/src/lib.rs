@@ -74,6 +74,7 @@
 //! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for
 //! clusters of 5 to 5,000 nodes.
 
+mod canonical;
 mod duties;
 mod engine;
 mod holdings;

@@ -38,3 +38,22 @@ fn depth_does_not_multiply_the_work() {
         assert!(deep < 2 * flat, "{deep} and {flat} bytes");
     }
 }
+
+#[test]
+fn no_shape_takes_more_than_twenty_times_its_text() {
+    let arrays = "[".repeat(100) + &"]".repeat(100);
+    let objects = r#"{"":"#.repeat(100) + "0" + &"}".repeat(100);
+    let items = ["0", "[0]", "{}", r#"{"a":0}"#, "1e15", &arrays, &objects];
+    let lists = items.map(|item| format!("[{}]", vec![item; 30_000 / (item.len() + 1)].join(",")));
+    let fields: Vec<_> = (0..4_000).map(|key| format!(r#""{key:03x}":0"#)).collect();
+    for text in lists
+        .into_iter()
+        .chain([format!("{{{}}}", fields.join(","))])
+    {
+        let bytes = allocation_counter::measure(|| drop(parse(&text))).bytes_max;
+        assert!(
+            bytes <= 20 * text.len() as u64,
+            "{bytes} bytes for {text:.20}…"
+        );
+    }
+}
