@@ -182,6 +182,7 @@ impl InProcessNode<'_> {
     fn start(&mut self) -> Result<()> {
         let mut node = (self.start)(RandomState::new().hash_one(0))?;
         node.set_log_level(self.level);
+        node.set_max_line(self.carrier.max_line());
         node.warn_of_other_states();
         node.set_waker(self.waker.clone().into());
         if let Some(folder) = self.carrier.disk() {

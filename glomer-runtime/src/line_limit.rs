@@ -9,12 +9,23 @@ const MAX_LINE: usize = 16 * 1024 * 1024;
 
 /// Returns the limit in bytes, which `GLOMER_MAX_LINE` may set.
 pub(crate) fn from_env() -> Result<usize, String> {
-    let Some(text) = env::var_os("GLOMER_MAX_LINE") else {
-        return Ok(MAX_LINE);
+    Ok(bytes_in("GLOMER_MAX_LINE")?.unwrap_or(MAX_LINE))
+}
+
+/// Returns the longest line that the network carries, if its carrier has set `GLOMER_MAX_SEND`.
+///
+/// This is no limit for the input: a node must read a longer request to answer it with an error.
+pub(crate) fn of_network() -> Result<Option<usize>, String> {
+    bytes_in("GLOMER_MAX_SEND")
+}
+
+fn bytes_in(variable: &str) -> Result<Option<usize>, String> {
+    let Some(text) = env::var_os(variable) else {
+        return Ok(None);
     };
     let text = text.to_string_lossy();
-    text.parse().map_err(|_| {
-        format!("GLOMER_MAX_LINE: `{text}` is not a number of bytes; write one such as {MAX_LINE}")
+    text.parse().map(Some).map_err(|_| {
+        format!("{variable}: `{text}` is not a number of bytes; write one such as {MAX_LINE}")
     })
 }
 

@@ -77,7 +77,7 @@ impl Storage {
         if too_long > 0 {
             cx.log(format_args!(
                 "this node does not send {too_long} of the values in its log `{log}`, because their JSON \
-                 is longer than {} bytes; to spread them, raise GLOMER_MAX_LINE on all nodes",
+                 is longer than {} bytes; to spread them, raise GLOMER_MAX_LINE on all nodes, or over NATS, `max_payload`",
                 limits.value
             ));
         }

@@ -36,7 +36,7 @@ fn reload<T: Serialize + DeserializeOwned>(value: &T, max_bytes: usize) -> Resul
     if bytes > max_bytes {
         return Err(Error::malformed_request(format!(
             "the value has {bytes} bytes in the JSON that nodes exchange, and the limit is {max_bytes}; \
-             split it, or raise GLOMER_MAX_LINE on all nodes"
+             split it, or raise GLOMER_MAX_LINE on all nodes, or over NATS, `max_payload`"
         )));
     }
     let loaded = Disk::reload(value)?;

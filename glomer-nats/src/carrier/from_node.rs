@@ -21,6 +21,11 @@ const HEADER: usize = 64;
 const KNOWN: usize = 1024;
 
 impl Carrier {
+    /// Returns the longest line that the server carries to another node, in bytes.
+    pub(crate) fn max_line(&self) -> usize {
+        self.max_payload.saturating_sub(HEADER)
+    }
+
     /// Handles a line of the node.
     pub(crate) fn send(&mut self, now: Duration, line: Bytes) {
         let envelope = match Envelope::read(&line) {
@@ -63,7 +68,7 @@ impl Carrier {
                 return self.refuse_line(now, &line, &why);
             }
         };
-        if line.len() + HEADER > self.max_payload {
+        if line.len() > self.max_line() {
             let text = self.too_long("a line", line.len(), HEADER);
             return self.drop_long_line(now, &line, &text);
         }

@@ -219,6 +219,7 @@ impl Node {
             &self.program,
             id,
             self.carrier.disk(),
+            self.carrier.max_line(),
             self.carrier.diagnostics().clone(),
         )?);
         self.started = Instant::now();

@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::lines::Lines;
+use super::lines::{LONGEST, Lines};
 use super::program::Program;
 use crate::Result;
 use crate::carrier::testing::SharedDiagnostics;
@@ -50,6 +50,7 @@ impl Process {
         program: &Program,
         id: &str,
         disk: Option<&Path>,
+        max_line: usize,
         diagnostics: SharedDiagnostics,
     ) -> Result<Self> {
         let [name, args @ ..] = &*program.program else {
@@ -63,6 +64,7 @@ impl Process {
             .args(args)
             // NATS accepts messages to all nodes, also to those that do not run yet.
             .env("GLOMER_PEERS", "ready")
+            .env("GLOMER_MAX_SEND", max_line.min(LONGEST).to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

@@ -1,15 +1,16 @@
-//! Tests the services when the server has no space left, and when a key is purged.
+//! Tests the services when the server has no space left and when a key is purged, and values near `max_payload`.
 
 use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use async_nats::jetstream;
-use glomer_nats_support::{Running, Server};
+use glomer_nats_support::{Running, Server, example, until};
 use serde_json::json;
 use tempfile::NamedTempFile;
 use tokio::task::JoinSet;
 
+use crate::cluster::{TestClient, carriers};
 use crate::services::{Instances, ask};
 
 /// Starts a server with this configuration, besides the usual options.
@@ -101,4 +102,27 @@ async fn the_configuration_of_the_deployment_allows_values_of_1_mib() {
         let answer = ask(&client, service, &read).await.unwrap();
         assert_eq!(answer["value"], value, "{service}");
     }
+}
+
+#[test]
+fn broadcast_refuses_each_value_that_the_server_would_not_carry() {
+    const MAX_PAYLOAD: usize = 8_192;
+    let Some((server, _file)) = configured(&format!("max_payload: {MAX_PAYLOAD}")) else {
+        return;
+    };
+    let program = example("broadcast-node");
+    let _nodes = carriers(&server, &["n1", "n2"], &[program.to_str().unwrap()]);
+    let client = TestClient::new(&server);
+    let request = |bytes: usize| json!({"type": "broadcast", "message": "x".repeat(bytes - 2)});
+
+    // With its envelope, the last request is longer than `max_payload`.
+    let longest = MAX_PAYLOAD - 64 - 185;
+    for bytes in [longest + 1, MAX_PAYLOAD - 40] {
+        assert_eq!(client.call("n1", &request(bytes))["code"], 12, "{bytes}");
+    }
+    assert_eq!(client.call("n1", &request(longest))["type"], "broadcast_ok");
+    until("delivered", || {
+        client.call("n2", &json!({"type": "read"}))["messages"]
+            == json!([request(longest)["message"]])
+    });
 }

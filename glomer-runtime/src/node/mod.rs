@@ -269,8 +269,9 @@ impl<S: 'static> Node<S> {
         *self.core.storage.borrow_mut() = Storage::Memory(Contents::default());
     }
 
-    /// Tells the node the longest line that its driver reads, and so presumably those of its peers.
-    pub(crate) fn set_max_line(&mut self, bytes: usize) {
+    /// Tells the node the longest line that reaches its peers, in bytes.
+    #[doc(hidden)]
+    pub fn set_max_line(&mut self, bytes: usize) {
         self.core.max_line.set(Some(bytes));
     }
 

@@ -39,6 +39,7 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 /// | `GLOMER_DISK` | The folder for the [disk](crate::Context::disk) of the node. Needs the feature `disk` of this crate. | no disk |
 /// | `GLOMER_LOG` | The [log level](crate::log::Level) on standard error. | `warn` |
 /// | `GLOMER_MAX_LINE` | The longest line that the node reads, in bytes. It rejects longer lines with an error on standard error. | 16 MiB |
+/// | `GLOMER_MAX_SEND` | The longest line that the network carries, in bytes. `glomer-nats` sets it. | no limit |
 /// | `GLOMER_PEERS` | `ready` if all nodes can receive messages from the start, as under `glomer test` and `glomer-nats`. | see below |
 ///
 /// Maelstrom registers its nodes one by one, and stops reading the output of a node that sends to
@@ -212,7 +213,7 @@ fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Re
         node.hold_messages();
     }
     let max_line = line_limit::from_env()?;
-    node.set_max_line(max_line);
+    node.set_max_line(max_line.min(line_limit::of_network()?.unwrap_or(max_line)));
     if io::stdin().is_terminal() {
         stderr.log(
             "glomer: reading messages from the terminal, one JSON object a line; \
