@@ -60,6 +60,7 @@ pub fn body<M: Message + Serialize>(message: &M) -> Result<String, Error> {
         kind: M::TYPE,
         msg_id: None,
         check_tag: &|| tag::check(message, M::TYPE),
+        on_replace: &|_| {},
     };
     write::message(&mut line, &Src::new(""), "", header, None, message)
         .map_err(|error| wrong::<M>(&error))?;

@@ -25,6 +25,7 @@ mod part_twins;
 mod parts;
 mod periodic;
 mod refusals;
+mod replaced_header;
 mod replies;
 mod sim_changes;
 mod sim_check;

@@ -461,8 +461,8 @@ impl Reader<'_> {
             self.errors.at(
                 ident,
                 format!(
-                    "the runtime itself writes and reads `{name}`: give the field another name, or \
-                     take the whole body, `Body(body): Body<…>`"
+                    "the runtime itself writes and reads `{name}`: give your field another name; \
+                     `Body(body): Body<…>` can read the runtime's value, but cannot send another"
                 ),
             );
         } else if is_wire_name && without_underscore != name {

@@ -195,7 +195,7 @@ impl Context {
     pub fn send<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) {
         let dest = dest.as_ref();
         let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
-        if let Err(error) = self.core.send(dest, &kind, &message, None) {
+        if let Err(error) = self.core.send(&self.request, dest, &kind, &message, None) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
     }
@@ -266,7 +266,7 @@ impl Context {
         let kind = self
             .core
             .wire_type(self.actor.scope, self.node_id(), M::TYPE);
-        match self.core.send_later(delay, &kind, &message) {
+        match self.core.send_later(&self.request, delay, &kind, &message) {
             Ok(key) => Timer::new(self.core.timers.released.clone(), key),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
@@ -380,7 +380,10 @@ impl Context {
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         let dest = dest.as_ref();
         let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
-        match self.core.call(dest, &kind, &message, DEFAULT_TIMEOUT) {
+        match self
+            .core
+            .call(&self.request, dest, &kind, &message, DEFAULT_TIMEOUT)
+        {
             Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }

@@ -14,6 +14,7 @@ mod life;
 mod origin;
 mod output;
 mod records;
+mod replaced;
 mod request;
 mod rpcs;
 mod scopes;
@@ -26,6 +27,7 @@ mod unsealed;
 
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::rc::Rc;
 use std::time::Duration;
@@ -77,7 +79,7 @@ pub(crate) struct Core {
     pub(crate) now: Cell<Duration>,
     pub(crate) rng: Rng,
     pub(crate) output: RefCell<Output>,
-    /// The longest line that the driver reads, in bytes, if it has a limit.
+    /// The longest line that reaches a peer, in bytes, if the driver knows a limit.
     pub(crate) max_line: Cell<Option<usize>>,
     /// Whether the node holds messages until their receivers can take them.
     pub(crate) holds: Cell<bool>,
@@ -99,6 +101,8 @@ pub(crate) struct Core {
     pub(crate) lacks_disk: Cell<bool>,
     pub(crate) log_level: Cell<Level>,
     records: Records,
+    /// The types of messages whose header has replaced a value of the user.
+    warned_of_replaced: RefCell<BTreeSet<String>>,
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
@@ -132,6 +136,7 @@ impl Core {
             lacks_disk: Cell::default(),
             log_level: Cell::default(),
             records: Records::default(),
+            warned_of_replaced: RefCell::default(),
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
@@ -252,6 +257,7 @@ impl Core {
     /// Appends a message to the output.
     pub(crate) fn send(
         &self,
+        request: &RequestHeader,
         dest: &str,
         kind: &str,
         message: &(impl Message + Serialize),
@@ -262,6 +268,7 @@ impl Core {
             kind,
             msg_id,
             check_tag,
+            on_replace: &|own| self.warn_of_replaced(own, request, kind, msg_id),
         };
         self.write(dest, [kind, ""], header, None, message)
     }
@@ -269,6 +276,7 @@ impl Core {
     /// Delivers a message to the node itself after `delay`.
     pub(crate) fn send_later(
         &self,
+        request: &RequestHeader,
         delay: Duration,
         kind: &str,
         message: &(impl Message + Serialize),
@@ -278,6 +286,7 @@ impl Core {
             kind,
             msg_id: None,
             check_tag,
+            on_replace: &|own| self.warn_of_replaced(own, request, kind, None),
         };
         let me = self.node_id();
         let mut line = Vec::new();
@@ -401,13 +410,14 @@ impl Core {
     /// Sends a request and returns its `msg_id`.
     pub(crate) fn call(
         &self,
+        request: &RequestHeader,
         dest: &str,
         kind: &str,
         message: &(impl Message + Serialize),
         timeout: Duration,
     ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
-        self.send(dest, kind, message, Some(msg_id))?;
+        self.send(request, dest, kind, message, Some(msg_id))?;
         self.trace.add(|| TraceEvent::Called(msg_id));
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);

@@ -31,6 +31,8 @@ pub(crate) struct Scope {
     /// Kept for compatibility: a conflicting write within these lines panics even if the part is
     /// unsealed.
     pub(crate) functions: FunctionLines,
+    /// The types of the messages that it handles, without the prefix.
+    pub(crate) messages: Vec<&'static str>,
 }
 
 /// For whom a context sends and writes.
@@ -53,6 +55,15 @@ impl Actor {
 pub(crate) struct Scopes(pub(crate) Vec<Scope>);
 
 impl Scopes {
+    /// Returns whether the node handles a type of message. A mock has no scopes, and may stand for any node.
+    pub(crate) fn may_handle(&self, kind: &str) -> bool {
+        let handles = |scope: &Scope| {
+            let kind = kind.strip_prefix(&scope.prefix);
+            kind.is_some_and(|kind| scope.messages.contains(&kind))
+        };
+        self.0.is_empty() || self.0.iter().any(handles)
+    }
+
     #[inline]
     pub(crate) fn has_parts(&self) -> bool {
         self.0.len() > 1

@@ -115,12 +115,15 @@ impl<M: Message> Message for &M {
 /// A body without fields outside of the header is also `None`, `()` and a struct without fields.
 /// The runtime writes them in the same way.
 ///
-/// When a node sends a `T`, the runtime omits its fields with these names and writes its own. A
-/// reply with such a field is an error, since its value would be lost. The exceptions are whole
+/// When a node sends a `T`, the runtime omits its fields with these names and writes its own. If that
+/// replaces a different value, the node logs a warning, once for each type of message. A forwarded
+/// request gets no warning: it has the `msg_id` of the current request, or a `type` that the node handles.
+///
+/// A reply with such a field is an error, since its value would be lost. The exceptions are whole
 /// bodies: a map that repeats the header of the request or of the reply, as in the example, and a
 /// `RawValue`.
 ///
-/// So an enum with `#[serde(tag = "type")]` always arrives as the variant that has the name of the
+/// An enum with `#[serde(tag = "type")]` always arrives as the variant that has the name of the
 /// message. If the handler cannot read it as that variant, the sender panics. To send several variants to
 /// one handler, choose another tag, such as `#[serde(tag = "kind")]`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use serde::ser::{Error as _, Serialize, SerializeMap, SerializeStruct, Serialize
 use serde_json::Value;
 use serde_json::ser::Formatter;
 
-use super::read::{RawBody, is_header};
+use super::read::{RawBody, Shown, is_header};
 
 /// The beginning of a line, with the sender.
 #[derive(Clone)]
@@ -19,6 +19,9 @@ impl Src {
     }
 }
 
+/// The fields of a message that have names of the header.
+pub(crate) type OwnHeader = [(String, Value)];
+
 /// The header of a body.
 pub(crate) enum Header<'a> {
     /// A message of this type, with a `msg_id` if it expects a reply.
@@ -27,6 +30,8 @@ pub(crate) enum Header<'a> {
         msg_id: Option<u64>,
         /// Runs if the fields have another `type`, and may refuse the message.
         check_tag: &'a dyn Fn() -> serde_json::Result<()>,
+        /// Runs if the header replaces fields.
+        on_replace: &'a dyn Fn(&OwnHeader),
     },
     /// The `<kind>_ok` reply to the request `in_reply_to`.
     Ok {
@@ -167,17 +172,26 @@ fn append<T: Serialize + ?Sized>(
     };
     fields.serialize(output)?;
     if is_raw {
-        rewrite(out, start)?;
+        rewrite(out, start, &mut omitted)?;
     }
     if let Some(name) = &omitted.lost
         && !omitted.is_whole_body
     {
         return Err(taken(name));
     }
-    if omitted.has_other_type
-        && let Header::Message { check_tag, .. } = header
+    if let Header::Message {
+        kind,
+        check_tag,
+        on_replace,
+        ..
+    } = header
+        && !omitted.own.is_empty()
     {
-        check_tag()?;
+        let mut own = omitted.own.iter();
+        if !is_raw && own.any(|(name, value)| name == "type" && value != kind) {
+            check_tag()?;
+        }
+        on_replace(&omitted.own);
     }
     match &out[start..] {
         b"{}" | b"null" => out.truncate(start),
@@ -200,10 +214,19 @@ pub(super) fn unit_variant(value: &impl Serialize) -> Option<String> {
 
 /// Writes the raw value from `start` on again, without its header.
 #[cold]
-fn rewrite(out: &mut Vec<u8>, start: usize) -> serde_json::Result<()> {
+fn rewrite(out: &mut Vec<u8>, start: usize, omitted: &mut Omitted<'_>) -> serde_json::Result<()> {
     let text = out.split_off(start);
     let text = str::from_utf8(&text).map_err(serde_json::Error::custom)?;
     let body = RawBody::new(text).map_err(|_| no_object(text.as_bytes()))?;
+    // A raw reply may have any header.
+    if omitted.request.is_none() {
+        for field in body
+            .fields(Shown::All)
+            .filter(|field| is_header(&field.name))
+        {
+            omitted.add(&field.name, field.value.as_bytes());
+        }
+    }
     out.extend(body.headless()?);
     Ok(())
 }
@@ -217,10 +240,8 @@ struct Omitted<'h> {
     is_whole_body: bool,
     /// The first key whose value is not in the header of the request or of the reply.
     lost: Option<String>,
-    /// The type of the message, unless it is a reply.
-    kind: Option<&'h str>,
-    /// Whether the fields have another `type` than that.
-    has_other_type: bool,
+    /// The omitted fields, unless the map is a reply.
+    own: Vec<(String, Value)>,
 }
 
 impl<'h> Omitted<'h> {
@@ -235,17 +256,14 @@ impl<'h> Omitted<'h> {
             request,
             is_whole_body: false,
             lost: None,
-            kind: match *header {
-                Header::Message { kind, .. } => Some(kind),
-                _ => None,
-            },
-            has_other_type: false,
+            own: Vec::new(),
         }
     }
 
     fn add(&mut self, name: &str, json: &[u8]) {
         let Some((kind, msg_id)) = self.request else {
-            self.has_other_type |= name == "type" && serde_json::from_slice(json).ok() != self.kind;
+            let value = serde_json::from_slice(json).unwrap_or_default();
+            self.own.push((name.to_owned(), value));
             return;
         };
         let is_repeated = if name == "type" {

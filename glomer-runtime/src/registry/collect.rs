@@ -160,6 +160,7 @@ impl Registry {
         for function in functions {
             let lines = function.location.line..=function.last_line;
             scopes[index].functions.add(function.location.file, lines);
+            scopes[index].messages.extend(function.message);
             self.add_function(scopes, function, index)?;
         }
         Ok(())
@@ -357,6 +358,7 @@ fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: Strin
         pointers: Vec::new(),
         is_sealed: false,
         functions: FunctionLines::default(),
+        messages: Vec::new(),
     }
 }
 

@@ -52,6 +52,7 @@ impl Caller {
             kind: M::TYPE,
             msg_id: Some(self.next_msg_id),
             check_tag: &|| tag::check(message, M::TYPE),
+            on_replace: &|_| {},
         };
         let src = Src::new(&self.name);
         if let Err(error) = write::message(&mut line, &src, node, header, None, message) {
