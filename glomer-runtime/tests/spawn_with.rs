@@ -181,6 +181,39 @@ fn a_state_that_is_itself_a_pointer_is_inferred() {
     assert_eq!(cluster.state("n0", |sum| *sum.lock().unwrap()), 1);
 }
 
+#[handler("cure_box")]
+fn cure_box(state: &mut Box<Sum>, cx: &Context) {
+    cx.spawn_with::<Box<Sum>>(state, async |state, _| state.with(|sum| sum.0 += 1));
+}
+
+#[handler("cure_cow")]
+fn cure_cow(state: &mut Cow<'static, Plain>, cx: &Context) {
+    cx.spawn_with::<Cow<'static, Plain>>(state, async |state, _| {
+        state.with(|plain| plain.to_mut().0 += 1)
+    });
+}
+
+#[handler("cure_pointer")]
+fn cure_pointer(state: &Plain, cx: &Context) {
+    let boxed = Box::new(state.clone());
+    cx.spawn_with::<Plain>(&*boxed, async |state, _| state.with(|plain| plain.0 += 1));
+}
+
+#[test]
+fn the_cures_of_the_page_on_upgrading_work() {
+    let mut cluster = Cluster::<Box<Sum>>::new(1).start();
+    cluster.call("n0", CureBox {}).unwrap();
+    assert_eq!(cluster.state("n0", |state| state.0), 1);
+
+    let mut cluster = Cluster::<Cow<'static, Plain>>::new(1).start();
+    cluster.call("n0", CureCow {}).unwrap();
+    assert_eq!(cluster.state("n0", |state| state.0), 1);
+
+    let mut cluster = Cluster::<Plain>::new(1).start();
+    cluster.call("n0", CurePointer {}).unwrap();
+    assert_eq!(cluster.state("n0", |state| state.0), 1);
+}
+
 #[test]
 fn an_async_method_passes_its_shared_state() {
     let mut cluster = Cluster::<Sum>::new(1).start();
