@@ -12,12 +12,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [released, nats, libraries, disks, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, benches, how_to, readme]
+        job: [released, nats, libraries, disks, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, oldest_rust, benches, how_to, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     env:
-      # `no_tracer` runs `tests/ui`, as ci.yml does.
-      RUSTUP_TOOLCHAIN: ${{ matrix.job == 'no_tracer' && '1.95' || 'stable' }}
+      RUSTUP_TOOLCHAIN: stable
     steps:
       - uses: actions/checkout@v6
         with:
@@ -44,8 +43,7 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 60
     env:
-      # This job runs `tests/ui`, too.
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: stable
     steps:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal

@@ -45,17 +45,21 @@ fn held(cluster: &Cluster<Notes>, node: &str) -> BTreeSet<Json> {
 
 /// Runs a test in a process with a low line limit, since values of 16 MiB take seconds.
 fn with_short_lines(test: fn()) {
+    // The process also succeeds if no test has the name.
+    const DONE: &str = "the test with short lines has run";
     let limit = MAX_LINE.to_string();
     if env::var("GLOMER_MAX_LINE").as_ref() == Ok(&limit) {
-        return test();
+        test();
+        return println!("{DONE}");
     }
     let output = Command::new(env::current_exe().unwrap())
         .args(["--exact", std::thread::current().name().unwrap()])
+        .arg("--show-output")
         .env("GLOMER_MAX_LINE", limit)
         .output()
         .unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    assert!(text.contains("ok. 1 passed"), "{text}");
+    assert!(output.status.success() && text.contains(DONE), "{text}");
 }
 
 /// Checks that the nodes come to rest, and that none has refused a line.
