@@ -130,6 +130,16 @@ fn an_unfinished_block_keeps_no_attribute_and_has_at_most_one_error() {
     }
 }
 
+/// To complete, rust-analyzer compares the expansion with one that has a name at the cursor.
+#[test]
+fn a_name_at_the_cursor_changes_nothing_else() {
+    let [without, with] = [quote!(), quote!(cursor)].map(|name| {
+        let block = quote!(impl State { fn tell(&self, cx: &Context) { self.#name cx.log(1); } });
+        expansion::handlers(TokenStream::new(), block).to_string()
+    });
+    assert_eq!(with.replace("cursor ", ""), without);
+}
+
 /// Each section of the documentation shows code and, after a marker, its expansion.
 #[test]
 fn the_documentation_shows_the_expansions_of_its_examples() {

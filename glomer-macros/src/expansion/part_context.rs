@@ -20,7 +20,11 @@ pub(crate) fn insert(method: &mut Function, runtime: &TokenStream) {
     else {
         return;
     };
-    if method.sig.constness.is_some() || !parameters::mentions(method.body.stream(), cx) {
+    // `self.cx` counts, too: it may be an unfinished `self.` above a line that begins with `cx`. rust-analyzer
+    // completes there only if a name after the dot does not change the expansion.
+    let is_used = parameters::mentions(method.body.stream(), cx)
+        || types::uses(method.body.stream(), &cx.to_string());
+    if method.sig.constness.is_some() || !is_used {
         return;
     }
 
