@@ -102,6 +102,7 @@ pub struct Reason {
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
     is_whole: bool,
+    is_of_convergence: bool,
     source: Source,
 }
 
@@ -168,6 +169,7 @@ impl Reason {
             missing: None,
             is_accepted_by_maelstrom: false,
             is_whole: false,
+            is_of_convergence: false,
             source: Source(Location::caller()),
         }
     }

@@ -185,6 +185,12 @@ impl Program {
         self.0.begin(now, input);
     }
 
+    /// Gives a loop that polls a turn at each multiple of [`GRID`], instead of longer pauses. That takes far more
+    /// real time, and lets the loop make about 2,000 iterations a second.
+    pub fn poll_at_full_speed(&mut self) {
+        self.0.poll_at_full_speed();
+    }
+
     /// Sets the wall clock ahead of the turns' time by this many milliseconds, or behind it. Call this between
     /// turns. Monotonic clocks are not affected, and a wait that has begun keeps its duration.
     pub fn set_wall_clock_offset(&mut self, millis: i64) {

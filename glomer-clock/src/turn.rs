@@ -22,4 +22,6 @@ pub struct Turn {
     pub exit: Option<ExitStatus>,
     /// Whether a thread waits in a loop that never blocks, and that at most reads the clock. Turns then take far longer.
     pub spins: bool,
+    /// Whether a thread that polls has a pause, and so runs more slowly than in real time.
+    pub pauses_poller: bool,
 }

@@ -34,6 +34,10 @@ impl Tracer {
         match self.0 {}
     }
 
+    pub(crate) fn poll_at_full_speed(&mut self) {
+        match self.0 {}
+    }
+
     pub(crate) fn set_wall_clock_offset(&mut self, _: i64) {
         match self.0 {}
     }

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant, SystemTime};
 use crate::case::{Case, Way};
 use crate::sandbox::Sandbox;
 use crate::tally::{Check, EXPECTED_FAILURES, Tally};
-use crate::{SEARCH, law, nats, replicas, symmetry};
+use crate::{SEARCH, law, nats, replicas, shortcuts, symmetry};
 
 /// The seeds that together draw each option, and give each check something to examine.
 pub(crate) const FIXED_SEEDS: Range<u64> = 0..250;
@@ -191,8 +191,12 @@ pub(crate) fn run(scope: Scope) {
     };
     let work = || {
         for case in std::iter::from_fn(next).map(Case::draw) {
-            let in_process = [replicas::check(case.seed), symmetry::check(case.seed)];
-            for (words, tally) in in_process.into_iter().flatten() {
+            let own_draws = [
+                replicas::check(case.seed),
+                symmetry::check(case.seed),
+                shortcuts::check(case.seed),
+            ];
+            for (words, tally) in own_draws.into_iter().flatten() {
                 totals
                     .lock()
                     .unwrap()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 17] = [
+const LAWS: [&str; 19] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -20,6 +20,8 @@ const LAWS: [&str; 17] = [
     "Two bugs give two kinds of failures.",
     "A run tests what the cluster claims to survive.",
     "Renaming the nodes changes no verdict of a symmetric node.",
+    "Random names of files change no bug's rate much.",
+    "Shortcuts change no verdict of a correct node.",
 ];
 
 macro_rules! checks {
@@ -60,6 +62,7 @@ checks! {
     14: TwoBugsAreTwoKinds;
     15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss;
     16: NamesKeepVerdict;
+    18: DelayKeepsVerdict PauseKeepsVerdict;
 }
 
 impl Check {

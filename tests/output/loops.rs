@@ -205,7 +205,8 @@ fn a_loop_whose_messages_differ_is_named_and_delayed_too() {
     let (_, why) = text.split_once("\nWhy: ").expect(&text);
     for part in [
         "it has sent `pass` to n",
-        " Glomer delayed all but the first ",
+        " Glomer delayed a message loop ",
+        "`--clock real`",
     ] {
         assert!(why.contains(part), "{text}");
     }

@@ -7,6 +7,7 @@ mod bugs;
 mod crashes;
 mod layout;
 mod loops;
+mod shortcuts;
 mod speed;
 
 use std::os::unix::fs::symlink;

@@ -495,6 +495,7 @@ fn why<Op, Output>(
     let whose = node.unwrap_or("a final read");
     let who = node.unwrap_or("The read");
     let reason = Reason::new(format!("the sum of {whose} is {by} too {way}"))
+        .of_convergence()
         .of_kind(kind)
         .because(
             format!("{who} returned {read} at {at} (operation {index})."),

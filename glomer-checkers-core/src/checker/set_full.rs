@@ -449,7 +449,9 @@ fn lost_or_never_read<Op, Output, E: Clone + Into<Edn>>(
         .filter(|read| first.is_none_or(|first| first.invoked != *read))
         .and_then(|read| begun_at(history, read));
     let read = begun_at(history, *absent);
-    let mut reason = Reason::new(format!("value {shown} is lost")).of_kind("value # is lost");
+    let mut reason = Reason::new(format!("value {shown} is lost"))
+        .of_kind("value # is lost")
+        .of_convergence();
     if let Some(known) = known {
         reason = reason.says(known).ranked(Prominence::Timeline);
     }

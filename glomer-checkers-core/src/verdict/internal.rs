@@ -56,6 +56,13 @@ pub trait ReasonExt {
     #[must_use]
     fn of_late_value(self) -> Reason;
 
+    /// Says that the reason is a write that the last reads lack. Nodes that are only slow give it, too.
+    #[must_use]
+    fn of_convergence(self) -> Reason;
+
+    /// Returns whether the reason is [such a write](Self::of_convergence).
+    fn is_of_convergence(&self) -> bool;
+
     /// Adds subjects to the last line.
     #[must_use]
     fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
@@ -221,6 +228,15 @@ impl ReasonExt for Reason {
     fn whole(mut self) -> Reason {
         self.is_whole = true;
         self
+    }
+
+    fn of_convergence(mut self) -> Reason {
+        self.is_of_convergence = true;
+        self
+    }
+
+    fn is_of_convergence(&self) -> bool {
+        self.is_of_convergence
     }
 
     fn is_whole(&self) -> bool {

@@ -91,6 +91,8 @@ pub(crate) struct Tracer {
     ahead: i64,
     /// The time of the last turn with input or output.
     active_at: i64,
+    /// Whether threads that poll get long pauses.
+    may_doze: bool,
     /// Selects the thread that runs next.
     order: Rng,
     /// Generates random bytes for the program.
@@ -166,6 +168,7 @@ impl Tracer {
         Ok(Some(Turn {
             spins: self.is_ahead() || waits.any(|wait| matches!(wait.what, For::Loop { .. })),
             output: std::mem::take(&mut self.output.bytes),
+            pauses_poller: self.tasks.iter().any(|task| task.dozes),
             next: self.next(),
             exit: self.exit,
         }))

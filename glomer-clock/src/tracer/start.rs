@@ -123,6 +123,7 @@ impl Tracer {
             due: 0,
             ahead: 0,
             active_at: 0,
+            may_doze: true,
             wall_offset: 0,
             order: Rng::new(!seed),
             bytes,

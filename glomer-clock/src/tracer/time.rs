@@ -79,6 +79,10 @@ impl Tracer {
         }
     }
 
+    pub(crate) fn poll_at_full_speed(&mut self) {
+        self.may_doze = false;
+    }
+
     pub(crate) fn set_wall_clock_offset(&mut self, millis: i64) {
         let offset = millis
             .saturating_mul(1_000_000)
@@ -196,7 +200,7 @@ impl Tracer {
             let wait = task.wait()?;
             // A thread that sleeps again after the turn went ahead has had the next moment already.
             let sleeps_again = matches!(wait.what, For::Time) && wait.turn == self.began;
-            let least = if task.dozes && silence > GRID.as_nanos() as i64 {
+            let least = if self.may_doze && task.dozes && silence > GRID.as_nanos() as i64 {
                 self.began + silence.min(LONGEST_DOZE)
             } else if sleeps_again && self.ahead > self.began {
                 self.ahead + SLACK + 1

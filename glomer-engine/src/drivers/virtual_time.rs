@@ -122,6 +122,11 @@ impl Outlet<'_> {
         self.engine.note_file_step(self.now, node, step);
     }
 
+    /// Notes that the driver has paused a thread that polls, to save real time.
+    pub fn note_paused_poller(&mut self) {
+        self.engine.note_paused_poller();
+    }
+
     /// Returns what takes the sightings of markers, if the run follows any.
     #[inline]
     pub fn lookout(&mut self) -> Option<Lookout<'_>> {
@@ -278,6 +283,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
                 ..Problem::stands_still(names)
             });
         }
+        engine.limit_work(self.turns);
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }

@@ -7,6 +7,7 @@ use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
 use super::loops::Loop;
+use super::shortcuts::Shortcuts;
 
 /// What happened after the main phase, where a run's history and figures end.
 /// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
@@ -50,6 +51,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]
     pub loops: Vec<Loop>,
+    /// The shortcuts of the whole run, which may be why a node is late or stuck.
+    #[serde(skip_serializing_if = "Shortcuts::is_empty")]
+    #[doc(hidden)]
+    pub shortcuts: Shortcuts,
     /// Whether `--eventually` did not run, because the last state of a node is not JSON.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[doc(hidden)]

@@ -111,6 +111,7 @@ impl Engine {
         self.push(now, op.clone());
         if !begins {
             self.faults.retain(|active| *active != name);
+            self.loops.note_end_of_fault();
         } else if !strike.effects.is_empty() && !self.faults.contains(&name) {
             self.faults.push(name.clone());
         }

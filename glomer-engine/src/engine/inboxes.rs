@@ -123,7 +123,13 @@ impl Engine {
     /// Draws when the delay of a message ends. The messages of a link keep their order.
     fn end_of_delay(&mut self, now: Duration, message: &Message, node: usize) -> Duration {
         let src = message.src;
-        let of_loop = self.loops.delay(message.id, node);
+        let is_exact = self
+            .inboxes
+            .delay
+            .as_ref()
+            .is_some_and(|delay| delay.max.is_zero());
+        let may_meet_timer = is_exact && !self.network.latency().mean().is_zero();
+        let of_loop = self.loops.delay(message.id, node, may_meet_timer);
         let sender = match self.clients.owner(src) {
             Some(Owner::Thread(thread)) => Sender::Thread {
                 thread,

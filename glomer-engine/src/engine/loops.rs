@@ -9,7 +9,10 @@
 //!
 //! In virtual time, each message of a loop takes real time, and each further request of a client may start another
 //! one. So past `MAX_MESSAGES`, such nodes handle their chains later, as over a slow link, and the run continues to
-//! its usual verdict. Until then, the run is unchanged, because a delay may keep a long loop from ending in time.
+//! its usual verdict. That is a [shortcut](super::shortcuts): a delay may keep a long loop from ending in time.
+//!
+//! Heartbeats look like a chain if each arrives just when the timer of its receiver is due. So before the engine
+//! calls a chain a loop, it delivers its messages an instant later. A timer does not wait for them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher;
@@ -39,6 +42,11 @@ const MAX_BACKLOG: Duration = Duration::from_millis(20);
 const REPEATS: u64 = 1_000;
 /// Number of messages, equal or not, that the loops of all nodes may send at full speed.
 const MAX_MESSAGES: u64 = 20_000;
+/// After the end of a fault, they may send at least this many more.
+const MIN_ALLOWANCE: u64 = 500;
+/// Number of messages deep within chains, from a node with timeouts, after which such messages arrive an `INSTANT` later.
+const SUSPICIOUS: u64 = REPEATS / 4;
+const INSTANT: Duration = Duration::from_micros(1);
 /// The further delay of each later message.
 const DELAY: Duration = Duration::from_millis(200);
 /// Maximum number of entries in each table of a node. Messages that never repeat must not fill the memory.
@@ -55,8 +63,8 @@ pub struct Loop {
     pub node: String,
     /// The messages, the most frequent type first.
     messages: Vec<Repeated>,
-    /// Whether the loop went past [`MAX_MESSAGES`].
-    is_delayed: bool,
+    /// Whether the loop was delayed when its node missed the deadline.
+    pub is_delayed: bool,
 }
 
 /// The messages of one type to one receiver.
@@ -76,18 +84,6 @@ impl Loop {
         format!(
             "{self}; past {MAX_MESSAGES} such messages, Glomer delays them by {DELAY:?}, so that the run ends"
         )
-    }
-
-    /// Describes the loop of a stuck node. The delay may be what keeps it from ending.
-    pub fn explanation(&self) -> String {
-        if self.is_delayed {
-            format!(
-                "{self}. Glomer delayed all but the first {MAX_MESSAGES} such messages of all nodes. If the loop would \
-                 end by itself, judge it with `--clock real`."
-            )
-        } else {
-            format!("{self}.")
-        }
     }
 }
 
@@ -124,6 +120,10 @@ pub(super) struct Loops {
     causes: FxHashMap<usize, (u32, Duration)>,
     senders: BTreeMap<usize, Sender>,
     had_fault: bool,
+    /// The messages beyond `MAX_MESSAGES` that the ends of faults have allowed, and the number of these ends.
+    allowance: u64,
+    allowances: u32,
+    has_suspect: bool,
     has_found_loop: bool,
     has_delayed: bool,
 }
@@ -135,6 +135,8 @@ struct Sender {
     blocked: BTreeSet<String>,
     /// The number of its messages that circle.
     sent: u64,
+    /// The number of its messages from `READ_DEPTH` on.
+    read: u64,
     /// The number of each message, by the hash of its receiver and content.
     counts: FxHashMap<u64, u64>,
     /// The messages that circle, by receiver and type.
@@ -167,8 +169,10 @@ impl Loops {
     }
 
     pub(super) fn note_success(&mut self, node: usize, function: &str) {
-        if let Some(sender) = self.senders.get_mut(&node) {
-            sender.blocked.remove(function);
+        if let Some(sender) = self.senders.get_mut(&node)
+            && sender.blocked.remove(function)
+        {
+            self.allowances = 0;
         }
     }
 
@@ -176,10 +180,24 @@ impl Loops {
         self.had_fault = true;
     }
 
-    /// Lets loops run at full speed again. A loop that only waited for the end of a fault can then finish in time.
+    /// Ends the delay, because a loop may only have waited for this moment. While the clients keep timing out,
+    /// each end allows half as many messages, so that many faults do not multiply the cost of an endless loop.
+    pub(super) fn note_end_of_fault(&mut self) {
+        let more = MAX_MESSAGES
+            .unbounded_shr(self.allowances + 1)
+            .max(MIN_ALLOWANCE);
+        let allowance = (self.sent_while_blocked() + more).saturating_sub(MAX_MESSAGES);
+        if allowance > self.allowance {
+            self.allowance = allowance;
+            self.allowances += 1;
+        }
+    }
+
+    /// Lets loops begin again once all faults are over.
     pub(super) fn note_healing(&mut self) {
         if mem::take(&mut self.had_fault) {
             self.senders.values_mut().for_each(|sender| sender.sent = 0);
+            self.allowance = 0;
         }
     }
 
@@ -249,6 +267,8 @@ impl Loops {
         if depth >= READ_DEPTH {
             let sender = self.senders.entry(node).or_default();
             sender.count(dest, body, circles);
+            sender.read += 1;
+            self.has_suspect |= sender.read >= SUSPICIOUS && !sender.blocked.is_empty();
         }
         if !circles || self.senders[&node].blocked.is_empty() {
             return false;
@@ -276,17 +296,35 @@ impl Loops {
         !self.has_found_loop && depths.any(|depth| *depth > DEPTH)
     }
 
-    fn is_too_long(&self) -> bool {
+    /// Returns whether any message in flight circles.
+    pub(super) fn has_circle(&self) -> bool {
+        self.depths.values().any(|depth| *depth > DEPTH)
+    }
+
+    pub(super) fn has_delayed(&self) -> bool {
+        self.has_delayed
+    }
+
+    fn sent_while_blocked(&self) -> u64 {
         let blocked = self.senders.values();
         let blocked = blocked.filter(|sender| !sender.blocked.is_empty());
-        blocked.map(|sender| sender.sent).sum::<u64>() >= MAX_MESSAGES
+        blocked.map(|sender| sender.sent).sum()
+    }
+
+    fn is_too_long(&self) -> bool {
+        self.sent_while_blocked() >= MAX_MESSAGES + self.allowance
     }
 
     /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no delay.
-    pub(super) fn delay(&self, id: u64, node: usize) -> Option<Duration> {
-        self.has_delayed.then(|| {
-            if self.circles(id) && self.is_delayed(node) {
+    ///
+    /// `may_meet_timer` says whether messages take some time, and nodes add no random time to that.
+    pub(super) fn delay(&self, id: u64, node: usize, may_meet_timer: bool) -> Option<Duration> {
+        (self.has_delayed || self.has_suspect).then(|| {
+            let depth = self.depths.get(&id).copied().unwrap_or_default();
+            if depth > DEPTH && self.has_delayed && self.is_delayed(node) {
                 DELAY
+            } else if depth >= READ_DEPTH && may_meet_timer {
+                INSTANT
             } else {
                 Duration::ZERO
             }

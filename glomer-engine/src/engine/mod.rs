@@ -31,6 +31,7 @@ pub mod problem;
 mod replay_clock;
 mod replies;
 mod retries;
+pub mod shortcuts;
 pub mod sightings;
 pub mod stderr;
 mod steps;
@@ -556,6 +557,10 @@ impl Engine {
     /// Takes the epilogue. Call this after the run.
     pub(crate) fn take_epilogue(&mut self) -> Epilogue {
         self.epilogue.unusable = self.replies.unusable();
+        if self.loops.has_delayed() {
+            self.epilogue.shortcuts.delayed_loop = true;
+            self.epilogue.shortcuts.loop_outlasts_run = self.loops.has_circle();
+        }
         std::mem::take(&mut self.epilogue)
     }
 

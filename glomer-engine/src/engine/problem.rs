@@ -221,6 +221,16 @@ impl NonReply {
 }
 
 impl Problem {
+    /// Returns whether a node hung, or the run exceeded a limit.
+    #[doc(hidden)]
+    pub fn is_past_limit(&self) -> bool {
+        use ProblemKind::{Flood, Hangs, Stored, Storm};
+        matches!(
+            self.kind,
+            Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. }
+        )
+    }
+
     /// Creates a problem with a node.
     pub fn of(node: &str, kind: ProblemKind) -> Problem {
         Problem {

@@ -17,6 +17,8 @@ pub struct Experiment {
     pub keeps_memory: bool,
     /// The values that the run follows through the nodes.
     pub follow: Option<Follow>,
+    /// Turns [shortcuts](crate::engine::shortcuts) off. The run ends early after this many turns and message events.
+    pub without_shortcuts: Option<u64>,
 }
 
 /// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.

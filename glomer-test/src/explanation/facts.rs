@@ -12,6 +12,7 @@ use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::epilogue::Failover;
 use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
 use glomer_engine::internal::engine::loops::Loop;
+use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::LogLine;
 
 use super::copied_requests::CopiedRequest;
@@ -34,6 +35,8 @@ pub(crate) enum Fact<'a> {
     /// The run ended by crashing all nodes at this time.
     FinalCrash(i64),
     KillOfAll,
+    /// Shortcuts that may be the only cause.
+    Shortcuts(Shortcuts),
     /// A crash that may have undone something.
     Crash(&'a CrashEvent),
     /// A crash that lost no write. The node may have written too little.

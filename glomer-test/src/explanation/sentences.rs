@@ -9,6 +9,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
 use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
+use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::Crash;
 
@@ -124,7 +125,8 @@ impl Fact<'_> {
                 );
                 reason.because(text, [request.operation.index])
             }
-            Fact::Loop(found) => reason.conclude(&found.explanation()),
+            Fact::Loop(found) => reason.conclude(&format!("{found}.")),
+            Fact::Shortcuts(taken) => reason.conclude(&shortcut_advice(taken)),
             Fact::LastEvent {
                 message,
                 unanswered,
@@ -511,5 +513,21 @@ fn tries(symptom: &Symptom, last: &Request<'_>, epilogue: &Epilogue) -> String {
         symptom.tries,
         (symptom.given_up.unwrap_or(symptom.last.time) - symptom.first_try) as f64 / 1e9,
         cited(last)
+    )
+}
+
+/// Says which shortcuts a run has taken.
+pub(crate) fn shortcuts(taken: Shortcuts) -> &'static str {
+    match (taken.delayed_loop, taken.paused_poller) {
+        (true, true) => "Glomer delayed a message loop and paused a polling loop",
+        (true, false) => "Glomer delayed a message loop",
+        (false, _) => "Glomer paused a polling loop",
+    }
+}
+
+pub(crate) fn shortcut_advice(taken: Shortcuts) -> String {
+    format!(
+        "{} to save time. If the node is only too slow because of that, judge it with `--clock real`.",
+        shortcuts(taken)
     )
 }

@@ -19,7 +19,7 @@ use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
 use crate::explanation::facts::Fact;
 use crate::explanation::index::{Experiments, Index};
-use crate::explanation::{Explanation, error_codes};
+use crate::explanation::{Explanation, error_codes, sentences};
 use crate::judge::{Inconclusive, Judgement, judge};
 
 /// A judgement, with the input of the judge.
@@ -142,6 +142,9 @@ impl Judged {
             .take_while(|index| !self.judgement.failures.contains(index))
             .count();
         why.add_circumstances(&index, self.judgement.validity == Validity::False);
+        if let Some(taken) = self.suspected_shortcuts(run, plan) {
+            why.add_facts(why.decisive, vec![Fact::Shortcuts(taken)], &index);
+        }
         why
     }
 
@@ -180,9 +183,15 @@ impl Judged {
         let logged = run.node_errors.unused_functions.iter();
         let self_waking = logged.filter(|text| is_self_waking(text)).cloned();
         let codes = error_codes::warnings(run, plan);
+        // Any other run has this in its explanation.
+        let shortcuts = match self.judgement.validity {
+            Validity::True => self.suspected_shortcuts(run, plan),
+            _ => None,
+        };
         self_waking
             .chain(ended)
             .chain(caveats)
+            .chain(shortcuts.map(sentences::shortcut_advice))
             .chain(codes)
             .collect()
     }

@@ -4,6 +4,7 @@ pub mod failures;
 pub(crate) mod judged;
 pub mod remarks;
 pub mod saving_change;
+mod slowness;
 pub mod tested;
 
 use glomer_checkers_core::edn::Edn;

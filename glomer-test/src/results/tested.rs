@@ -159,12 +159,11 @@ impl Tested {
     /// Returns whether a node hung or was stuck in a loop, or nodes exceeded a limit. Each further run would take as long.
     #[doc(hidden)]
     pub fn hangs(&self) -> bool {
-        use ProblemKind::{Flood, Hangs, Stored, Storm};
-        let kind = self.run.problem.as_ref().map(|problem| &problem.kind);
-        matches!(
-            kind,
-            Some(Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. })
-        ) || !self.run.epilogue.loops.is_empty()
+        self.run
+            .problem
+            .as_ref()
+            .is_some_and(Problem::is_past_limit)
+            || !self.run.epilogue.loops.is_empty()
     }
 
     /// Returns whether a repetition or a replay can show something, in reasonable time.
@@ -409,6 +408,8 @@ impl Tested {
                 .into_iter()
                 .map(sentences::crash),
         );
+        let shortcuts = self.judged.suspected_shortcuts(&self.run, &self.plan);
+        lines.extend(shortcuts.map(sentences::shortcut_advice));
         why.extend(lines.iter().map(|line| format!("\n  {line}")));
         Some((why, problem.quoted_log().trim_end().to_owned()))
     }

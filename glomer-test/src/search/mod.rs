@@ -4,6 +4,7 @@
 
 pub(super) mod cache;
 mod causes;
+pub mod confirmation;
 pub(crate) mod coverage;
 pub mod difference;
 mod experiments;

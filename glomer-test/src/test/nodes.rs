@@ -24,7 +24,7 @@ use crate::checks::finding::Finding;
 use crate::environment;
 use crate::search::difference::{self, causes};
 use crate::search::shrink::{Headway, Limits, TURNS_IN_PROCESS};
-use crate::search::{Nodes, Purpose};
+use crate::search::{Nodes, Purpose, confirmation};
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
@@ -65,11 +65,11 @@ pub(super) struct InProcess<'a> {
 
 impl Nodes for InProcess<'_> {
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
-        Ok(self.judged(
-            case,
-            plan,
-            (purpose == Purpose::Page).then_some(StateBudget::FULL),
-        ))
+        Ok(match purpose {
+            Purpose::Search(_) => self.confirmed(case, plan, None),
+            Purpose::Page => self.judged(case, plan, Some(StateBudget::FULL)),
+            Purpose::Verdict(_) | Purpose::Experiment => self.judged(case, plan, None),
+        })
     }
 
     fn repeat(&self, tested: Tested, _: usize) -> Tested {
@@ -131,6 +131,22 @@ impl InProcess<'_> {
     /// Runs a plan and judges the run. With a budget for `states`, records the nodes for a page.
     pub(super) fn judged(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
         let (run, records, _) = self.record(&case, &plan, &self.test.invariants, states);
+        self.judge(case, plan, run, records)
+    }
+
+    /// Like `judged`, with a [confirmation] if the run needs one.
+    pub(super) fn confirmed(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
+        let first = self.judged(case, plan, states);
+        let Some(plan) = confirmation::plan(&first, || false) else {
+            return first;
+        };
+        let (run, records, _) = self.record(&first.case, &plan, &self.test.invariants, states);
+        let second = confirmation::has_ended(&run)
+            .then(|| self.judge(first.case.clone(), plan, run, records));
+        confirmation::conclude(first, second)
+    }
+
+    fn judge(&self, case: Case, plan: Plan, run: Run, records: Option<NodeRecords>) -> Tested {
         let mut tested = Tested::of(case, plan, run);
         tested.records = records;
         self.apply_checks(tested)

@@ -237,7 +237,7 @@ impl Test {
             && let Some(seed) = shortfall.seed()
         {
             let (case, plan) = input(seed)?;
-            let tested = nodes.judged(case, plan, Some(state_budget()));
+            let tested = nodes.confirmed(case, plan, Some(state_budget()));
             refused = Some(tested.noting(format!("The test fails because {shortfall}.")));
         }
         // The explanation of the whole run says this itself.

@@ -421,7 +421,8 @@ impl Words<'_> {
     /// Lists the messages that no poll returned, by key.
     fn unseen(&self, found: &Edn) -> Option<Reason> {
         let by_key = found.get("messages")?.as_map()?;
-        let reason = Reason::new("acknowledged messages were never polled (unseen)");
+        let reason =
+            Reason::new("acknowledged messages were never polled (unseen)").of_convergence();
         Some(
             by_key
                 .iter()

@@ -376,7 +376,9 @@ impl Tracer {
 
     /// Handles a look at files that does not wait for them.
     fn handle_poll(&mut self, call: &Call) -> Answer {
-        if let Some(task) = self.task(call.tid).filter(|task| task.has_dozed) {
+        if self.may_doze
+            && let Some(task) = self.task(call.tid).filter(|task| task.has_dozed)
+        {
             task.idles = task.idles.max(MAX_IDLE_CALLS - POLLS_BEFORE_DOZING_AGAIN);
         }
         let answer = self.idle(call, Answer::Call);

@@ -90,7 +90,9 @@ impl Series<'_> {
         };
         // The logs of parallel runs would mix.
         let is_parallel = args.clock == ClockKind::Virtual && !args.log_stderr;
+        let targets = self.targets();
         let job = Job {
+            misses_target: &|tested| targets.iter().any(|target| target.miss(tested).is_some()),
             logs: Logs::temporary()?,
             followed_seed: is_parallel.then_some(first),
             kept_options: self.kept_options(),

@@ -38,6 +38,8 @@ pub(crate) struct Job<'a> {
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
     pub(crate) challenge: OnceLock<ChallengeSeed>,
+    /// Returns whether a run misses a target of that challenge.
+    pub(crate) misses_target: &'a (dyn Fn(&Tested) -> bool + Sync),
     /// What the command line probably meant, and the runs do not test.
     pub(crate) caveats: Vec<String>,
     /// The file of the case's schedule.
@@ -114,6 +116,7 @@ impl<'a> Job<'a> {
             followed_seed: None,
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
+            misses_target: &|_| false,
             caveats: Vec::new(),
             schedule_file: None,
             is_stored: false,

@@ -14,9 +14,10 @@ use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::difference::{self, causes_in_process};
 use glomer_test::internal::search::shrink::{Headway, Limits, TURNS};
-use glomer_test::internal::search::{Nodes, Purpose, locked};
+use glomer_test::internal::search::{Nodes, Purpose, confirmation, locked};
 
 use super::job::{Job, Logs};
+use super::output::live_warnings;
 use crate::command::stored::live;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::disks::Disks;
@@ -139,7 +140,39 @@ impl Job<'_> {
         )?;
         progress.set_follower(None);
         live_page.as_deref().map(live::end).transpose()?;
-        Ok(tested)
+        self.confirmed(tested, &self.logs.thread_dir(thread), &mut progress)
+    }
+
+    /// Repeats a run without its shortcuts if it needs a [confirmation]. The logs are then those of the run that counts.
+    fn confirmed(&self, first: Tested, logs: &Path, progress: &mut Progress) -> io::Result<Tested> {
+        let Some(plan) = confirmation::plan(&first, || (self.misses_target)(&first)) else {
+            return Ok(first);
+        };
+        progress.print(&fitted(confirmation::announcement(&first)));
+        progress.set_activity("repeating the run at full speed");
+
+        let kept = logs.with_extension("first");
+        fs::rename(logs, &kept)?;
+        fs::create_dir(logs)?;
+        let run = self.record(&first.case, plan.clone(), logs, self.jobs.is_none(), None)?;
+        let second =
+            confirmation::has_ended(&run).then(|| self.judge(first.case.clone(), plan, run, logs));
+        let second = second.transpose()?;
+
+        if let Some(second) = &second
+            && !confirmation::confirms(&first, second)
+        {
+            remove(&kept)?;
+            for warning in live_warnings(second) {
+                if !first.run.warnings.contains(warning) {
+                    progress.warn(warning);
+                }
+            }
+        } else {
+            remove(logs)?;
+            fs::rename(kept, logs)?;
+        }
+        Ok(confirmation::conclude(first, second))
     }
 
     /// Returns the plan with the changes of `--what-if`, and keeps the run without them.
@@ -220,16 +253,20 @@ impl Job<'_> {
     ) -> io::Result<Tested> {
         remove(logs)?;
         fs::create_dir_all(logs)?;
-        let mut run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        let run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        if let Some(progress) = progress {
+            progress.set_activity("checking the history");
+        }
+        self.judge(case, plan, run, logs)
+    }
+
+    fn judge(&self, case: Case, plan: Plan, mut run: Run, logs: &Path) -> io::Result<Tested> {
         run.doubts.extend(
             case.omitted_checks
                 .iter()
                 .map(|option| format!("the replay lacks the recorded --{option}")),
         );
         run.doubts.extend_from_slice(&self.caveats);
-        if let Some(progress) = progress {
-            progress.set_activity("checking the history");
-        }
         let tested = Tested::of(case, plan, run);
         Disks::new(logs, &node_names(&tested.plan)?)?.remove(tested.ending() == Ending::Valid)?;
         Ok(tested)

@@ -98,6 +98,10 @@ impl Traced {
         })
     }
 
+    pub(super) fn poll_at_full_speed(&mut self) {
+        self.program.poll_at_full_speed();
+    }
+
     /// Starts a turn with these lines. The offset of the wall clock is in ms.
     pub(super) fn begin_turn(&mut self, now: Duration, wall_clock_offset: i64, lines: &[u8]) {
         self.program.set_wall_clock_offset(wall_clock_offset);
@@ -131,6 +135,7 @@ impl Traced {
             next,
             exit,
             spins,
+            pauses_poller,
             ..
         } = loop {
             logs.watch_traced(&mut self.program)?;
@@ -181,6 +186,9 @@ impl Traced {
             }
         };
         self.spins = spins;
+        if pauses_poller {
+            outlet.note_paused_poller();
+        }
         logs.ids.extend(self.program.new_ids());
         if let Err(kind) = self.hand_over(output, |text| line(outlet, text)) {
             return failed(kind);
