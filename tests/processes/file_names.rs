@@ -45,7 +45,7 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
             assert!(!schedule.contains("tmp"), "{schedule}");
             [":create", ":write", ":sync"]
                 .iter()
-                .any(|kind| schedule.contains(&format!(r#"{kind} \"?????????\""#)))
+                .any(|kind| schedule.contains(&format!(r#"{kind} \"?{{9}}\""#)))
         })
         .unwrap();
     assert_eq!(
@@ -54,7 +54,7 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
     );
     let history = sandbox.kept("history.edn");
 
-    let edited = removes_first("'new' + os.urandom(3).hex()", 1);
+    let edited = removes_first("'new-' + os.urandom(2).hex() + '-'", 1);
     for sandbox in [sandbox, edited] {
         fs::write(sandbox.0.path().join("run.json"), &schedule).unwrap();
         let (code, text) = glomer(&sandbox, REPLAY, "renames");
@@ -75,6 +75,7 @@ fn a_shape_tells_two_kinds_of_random_names_apart() {
         ("?????????", "<code>tmp"),
         ("tmp??????", "<code>tmp"),
         ("????????????????.log", ".log</code>"),
+        ("?{16}.log", ".log</code>"),
         ("????????????????.sst", "waited in vain"),
     ] {
         let fault = crash(
@@ -154,6 +155,8 @@ fn slow_random_names_change_the_rate_of_no_bug_much() {
         RANDOM_LETTERS,
         "'tmp' + ''.join('0123456789abcXYZ'[byte % 16] for byte in os.urandom(6))",
         "os.urandom(16).hex() + '.tmp'",
+        "os.urandom(4).hex() + '.tmp'",
+        "__import__('base64').urlsafe_b64encode(os.urandom(18)).decode() + '.tmp'",
         "str(int.from_bytes(os.urandom(4), 'big'))",
     ] {
         let random = failures(name);

@@ -9,7 +9,7 @@ use glomer_runtime::Rng;
 
 use super::file_names::FileNames;
 use crate::faults::Effect;
-use crate::faults::step_kind::{StepKind, Verb, shape};
+use crate::faults::step_kind::{StepKind, Verb};
 
 /// How the kills of a run wait.
 struct Aim {
@@ -90,19 +90,22 @@ impl CrashPoints {
 
     /// Notes that a file or a folder has got this path.
     pub(super) fn note_name(&mut self, path: &str, is_first_start: bool) {
-        // A fixed name has kinds of its own, and may have been the only name of its shape.
-        if self.names.note(path, is_first_start) {
-            let shape = shape(path);
-            self.counts.retain(|kind, _| kind.object != shape);
+        let former = self.names.pattern(path);
+        self.names.note(path, is_first_start);
+        // This may have been the only name with the former pattern. Other names bring its kinds back.
+        if self.names.pattern(path) != former {
+            self.counts.retain(|kind, _| kind.object != former);
         }
     }
 
-    /// Returns the kind of a step with this message type or path. Of a name that may be random, only the shape counts.
+    /// Returns the kind of a step with this message type or path.
     pub(super) fn kind(&self, verb: Verb, object: &str) -> StepKind {
-        if verb.is_on_file() && !self.names.is_fixed(object) {
-            return StepKind::new(verb, &shape(object));
-        }
-        StepKind::new(verb, object)
+        let object = if verb.is_on_file() {
+            self.names.pattern(object)
+        } else {
+            object.to_owned()
+        };
+        StepKind { verb, object }
     }
 
     /// Counts a step. Returns whether a waiting kill should take it instead of the kind that it drew, because the

@@ -22,6 +22,7 @@ mod one_message;
 mod one_way_partition;
 pub(crate) mod pace;
 mod partition;
+pub(crate) mod path_pattern;
 mod pause;
 pub(crate) mod period;
 pub mod plan;

@@ -2,11 +2,7 @@
 
 use glomer_runtime::sim::NodeStep;
 
-/// Stands for any letter, digit or underscore of a path.
-const ANY: char = '?';
-
-/// A longer extension may be the random part of a name, as in `log.XXXXXX`.
-const MAX_EXTENSION: usize = 4;
+use super::path_pattern;
 
 /// What a node does in a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,7 +23,7 @@ pub(crate) enum Verb {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StepKind {
     pub(crate) verb: Verb,
-    /// The message type, or a pattern for the file's path: the path without its numbers, or its [shape].
+    /// The message type, or a [pattern](path_pattern) for the file's path.
     pub(crate) object: String,
 }
 
@@ -61,7 +57,7 @@ impl StepKind {
 
     pub(crate) fn new(verb: Verb, object: &str) -> StepKind {
         let object = if verb.is_on_file() {
-            star_pattern(object)
+            path_pattern::parse(object)
         } else {
             object.to_owned()
         };
@@ -70,53 +66,17 @@ impl StepKind {
 
     /// Returns whether a step with this message type or path is of this kind.
     pub(crate) fn matches(&self, verb: Verb, object: &str) -> bool {
-        let fits =
-            |(sign, letter): (char, char)| sign == letter || sign == ANY && may_be_random(letter);
-        let has_shape = || {
-            self.object.chars().count() == object.chars().count()
-                && self.object.chars().zip(object.chars()).all(fits)
-        };
         self.verb == verb
             && (self.object == object
-                || self.is_on_file() && (self.object == star_pattern(object) || has_shape()))
+                || self.is_on_file() && path_pattern::matches(&self.object, object))
     }
 
     /// Returns whether the kind needs version 9 of the schedule.
     pub(crate) fn is_shape_or_never(&self) -> bool {
-        self.verb == Verb::Never || self.is_on_file() && self.object.contains(ANY)
+        self.verb == Verb::Never || self.is_on_file() && self.object.contains('?')
     }
 
     pub(crate) fn is_on_file(&self) -> bool {
         self.verb.is_on_file()
     }
-}
-
-fn may_be_random(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || letter == '_'
-}
-
-/// Replaces all that may be random in a path by `?`, so `tmp/x7Ab.sst` becomes `???/????.sst`. The names from one
-/// template keep one shape, and those from two mostly differ.
-pub(crate) fn shape(path: &str) -> String {
-    let extension = path.rfind('.').map(|dot| &path[dot..]).filter(|extension| {
-        let letters = &extension[1..];
-        letters.len() <= MAX_EXTENSION && letters.bytes().all(|letter| letter.is_ascii_alphabetic())
-    });
-    let extension = extension.unwrap_or_default();
-    let stem = path[..path.len() - extension.len()].chars();
-    let stem = stem.map(|letter| if may_be_random(letter) { ANY } else { letter });
-    stem.chain(extension.chars()).collect()
-}
-
-/// Replaces each word from its first digit on by `*`, so that all segments of a log are alike, even if their numbers
-/// are hexadecimal.
-fn star_pattern(path: &str) -> String {
-    let mut pattern = String::new();
-    let mut rest = path;
-    while let Some(start) = rest.find(|letter: char| letter.is_ascii_digit()) {
-        pattern += &rest[..start];
-        pattern.push('*');
-        rest = rest[start..].trim_start_matches(|letter: char| letter.is_ascii_alphanumeric());
-    }
-    pattern + rest
 }
