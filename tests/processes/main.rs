@@ -25,6 +25,7 @@ mod plain_programs;
 mod probes;
 mod rare_steps;
 mod real_disks;
+mod real_time;
 mod replay;
 mod replicas;
 mod roles;

@@ -732,6 +732,11 @@ impl Engine {
         deadlines.into_iter().flatten().min()
     }
 
+    /// Returns how long a client waits for a reply, unless the request has a timeout of its own.
+    pub fn client_timeout(&self) -> Duration {
+        self.workload.timeout()
+    }
+
     /// Returns when the next request times out.
     pub(crate) fn next_timeout(&self) -> Option<Duration> {
         if self.is_over() {

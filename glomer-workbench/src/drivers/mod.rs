@@ -7,6 +7,7 @@ mod backlog;
 pub mod disks;
 pub(crate) mod folders;
 mod last_lines;
+mod lateness;
 mod log_file;
 mod log_follower;
 pub mod logs;

@@ -12,12 +12,12 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::problem::{NonReply, Problem, ProblemKind};
 use glomer_engine::internal::engine::{Action, Engine, Warn, wire};
-use hdrhistogram::Histogram;
 use mio::{Events, Poll, Token};
 use nix::sys::signal::Signal;
 
 use super::alarm::Alarm;
 use super::disks::Disks;
+use super::lateness::Lateness;
 use super::log_follower::LogFollower;
 use super::logs::{NodeLogs, WATCH_INTERVAL};
 use super::open_files::{OpenFiles, PER_NODE};
@@ -56,6 +56,7 @@ pub fn run(
     let spool = Spool::new(logs, &plan);
     let logs = NodeLogs::new(logs, nodes)?;
     let poll = Poll::new()?;
+    let engine = Engine::new(plan);
     let mut driver = ProcessDriver {
         clock: Instant::now(),
         alarm: Alarm::new(poll.registry(), ALARM)?,
@@ -64,9 +65,9 @@ pub fn run(
         processes: nodes.iter().map(|_| None).collect(),
         unflushed: BTreeSet::new(),
         due_times: Vec::new(),
-        lateness: Histogram::new(3).expect("three digits are a precision"),
+        lateness: Lateness::new(engine.client_timeout()),
         buffer: Vec::new(),
-        engine: Engine::new(plan),
+        engine,
         follower: LogFollower::new(nodes.len(), log_stderr),
         logs,
         disks,
@@ -91,7 +92,7 @@ struct ProcessDriver<'a> {
     unflushed: BTreeSet<usize>,
     /// The times at which the messages were due that are about to be written.
     due_times: Vec<Duration>,
-    lateness: Histogram<u64>,
+    lateness: Lateness,
     buffer: Vec<u8>,
     logs: NodeLogs,
     disks: Disks,
@@ -109,7 +110,9 @@ impl ProcessDriver<'_> {
         let mut looked = Instant::now();
         let mut shown = None::<Instant>;
         loop {
-            self.engine.tick(self.clock.elapsed());
+            let elapsed = self.clock.elapsed();
+            self.lateness.note_iteration(elapsed);
+            self.engine.tick(elapsed);
             self.spool.keep_up(&mut self.engine);
             self.perform_actions();
             self.flush();
@@ -145,6 +148,7 @@ impl ProcessDriver<'_> {
             } else {
                 Duration::ZERO
             };
+            self.lateness.note_wait(timeout);
             let timeout = self.alarm.set(timeout)?;
             match self.poll.poll(&mut events, timeout) {
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
@@ -245,6 +249,7 @@ impl ProcessDriver<'_> {
     }
 
     fn spawn(&mut self, node: usize) {
+        let began = Instant::now();
         let tokens = [Token(2 * node), Token(2 * node + 1)];
         let process = self.logs.open(node).and_then(|log| {
             let disk = self.disks.prepare(node)?;
@@ -252,6 +257,10 @@ impl ProcessDriver<'_> {
             process.register(self.poll.registry(), tokens)?;
             Ok(process)
         });
+        // Starting a large cluster takes seconds, and delays no operation.
+        if self.engine.origin().is_none() {
+            self.lateness.note_wait(began.elapsed());
+        }
         match process {
             Ok(process) => self.processes[node] = Some(process),
             Err(error) => {
@@ -290,9 +299,7 @@ impl ProcessDriver<'_> {
         }
         let now = self.clock.elapsed();
         for due in self.due_times.drain(..) {
-            let late = now.saturating_sub(due).as_micros();
-            self.lateness
-                .saturating_record(u64::try_from(late).unwrap_or(u64::MAX));
+            self.lateness.note_delivery(now, due);
         }
     }
 
@@ -341,12 +348,13 @@ impl ProcessDriver<'_> {
         }
         self.processes.clear();
         self.show_status();
+        let stall = self.lateness.warning();
         let timing = Timing::Real {
-            lateness: self.lateness,
+            lateness: self.lateness.into_histogram(),
         };
         let truncation = self.logs.finish(self.engine.origin().unwrap_or_default())?;
         self.follower.finish(&mut self.logs, self.progress)?;
-        if let Some(warning) = truncation {
+        for warning in truncation.into_iter().chain(stall) {
             self.progress.print_always(&warning);
             self.engine.warn(warning);
         }

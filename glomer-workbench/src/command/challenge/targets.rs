@@ -2,6 +2,7 @@
 
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{counted, set_full};
+use glomer_engine::internal::drivers::run::Timing;
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::unserved::unserved;
 use glomer_test::internal::results::tested::Tested;
@@ -12,7 +13,7 @@ pub(super) struct Target {
     what: &'static str,
     figure: fn(&Tested) -> Option<f64>,
     /// Returns the sentences that say what the figure of a run means.
-    explain: fn(&Tested) -> String,
+    explain: fn(&Tested, &TargetResult) -> String,
     below: f64,
     unit: &'static str,
 }
@@ -32,7 +33,7 @@ pub(super) const fn messages(below: f64) -> Target {
     Target {
         what: "messages between nodes for an operation",
         figure: scaled_messages,
-        explain: explain_messages,
+        explain: |tested, _| explain_messages(tested),
         below,
         unit: "",
     }
@@ -64,7 +65,7 @@ pub(super) const REPLICATION: Target = Target {
         let epilogue = &tested.run.epilogue;
         (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
     },
-    explain: explain_replication,
+    explain: |tested, _| explain_replication(tested),
     below: 1.0,
     unit: "",
 };
@@ -111,13 +112,32 @@ fn latency(tested: &Tested, quantile: f64) -> Option<f64> {
     set_full::latency(&tested.results.checked.workload, quantile)
 }
 
-fn explain_latency(tested: &Tested) -> String {
+fn explain_latency(tested: &Tested, result: &TargetResult) -> String {
     let mut text = "The latency of a value is the time until every read has it.".to_owned();
     if let count @ 1.. = failed_reads(tested) {
         let reads = counted(count, "read");
         text += &format!("\n{reads} failed without a fault, and may hide late values.");
     }
+    let link_ms = tested.plan.latency.mean().as_secs_f64() * 1_000.0;
+    if let Some(late) = excusing_lateness(&tested.run.timing, link_ms, result) {
+        text += &format!(
+            "\nGlomer itself delivered messages up to {late:.0} ms late, which may explain the miss. \
+             Repeat the run on an idle machine, or use --clock virtual."
+        );
+    }
     text
+}
+
+/// Returns the maximum lateness in ms, if the nodes might have met a latency target without lateness. A value may
+/// meet the longest stall once, and common ones at each hop that fits into the target.
+fn excusing_lateness(timing: &Timing, link_ms: f64, result: &TargetResult) -> Option<f64> {
+    let Timing::Real { lateness } = timing else {
+        return None;
+    };
+    let late_ms = |quantile| lateness.value_at_quantile(quantile) as f64 / 1_000.0;
+    let hops = result.below / link_ms;
+    let delay = late_ms(1.0) + hops * late_ms(0.99);
+    (result.figure? - delay < result.below).then(|| late_ms(1.0))
 }
 
 fn explain_replication(tested: &Tested) -> String {
@@ -150,7 +170,7 @@ impl Target {
                 self.what,
                 result.shown_figure(),
                 result.goal(),
-                (self.explain)(tested)
+                (self.explain)(tested, &result)
             ),
             place: None,
         })
@@ -182,5 +202,34 @@ impl TargetResult {
         self.figure.map_or("not measured".to_owned(), |figure| {
             format!("{}{}", (figure * 100.0).round() / 100.0, self.unit)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hdrhistogram::Histogram;
+
+    use super::*;
+
+    #[test]
+    fn lateness_excuses_only_a_miss_that_it_can_explain() {
+        for (late_messages, figure, expected) in [
+            (1, 690.0, Some(100.0)),
+            (1, 900.0, None),
+            (50, 900.0, Some(100.0)),
+        ] {
+            let mut lateness = Histogram::new(3).unwrap();
+            lateness.record_n(400, 1_000).unwrap();
+            lateness.record_n(100_000, late_messages).unwrap();
+            let result = TargetResult {
+                what: String::new(),
+                figure: Some(figure),
+                below: 600.0,
+                unit: String::new(),
+                met: false,
+            };
+            let late = excusing_lateness(&Timing::Real { lateness }, 100.0, &result);
+            assert_eq!(late.map(f64::round), expected, "{figure}");
+        }
     }
 }
