@@ -1,5 +1,9 @@
 //! In real time, the machine's delays do not count as those of the nodes.
 
+use std::fs;
+use std::process::Command;
+
+use glomer_test_machine::{skip, tool};
 use glomer_tests::sandbox::Sandbox;
 
 use crate::crashes::{glomer, sandbox};
@@ -30,4 +34,38 @@ fn slow_a_suspended_command_says_that_it_was_late() {
     let warning = "Glomer itself was up to";
     assert!(code == Some(0) && text.contains(warning), "{text}");
     assert!(sandbox.results()["warnings"].to_string().contains(warning));
+}
+
+#[test]
+fn a_node_skips_its_syncs_only_on_the_disk_of_a_test() {
+    if !cfg!(target_os = "linux") {
+        return skip("needs LD_PRELOAD");
+    }
+    let Some(compiler) = tool("cc") else { return };
+    let sandbox = Sandbox::new();
+    let folder = sandbox.0.path();
+    let spy = r#"#include <stdio.h>
+int fdatasync(int file) { fputs("synced\n", stderr); return 0; }"#;
+    fs::write(folder.join("spy.c"), spy).unwrap();
+    let mut compile = Command::new(compiler);
+    compile.args(["-shared", "-fPIC", "-o", "spy.so", "spy.c"]);
+    assert!(compile.current_dir(folder).status().unwrap().success());
+
+    for (set_up, syncs) in [
+        ("", false),
+        ("unset GLOMER_UNSYNCED_DISK", true),
+        ("GLOMER_DISK=$GLOMER_DISK/other", true),
+    ] {
+        sandbox.script(&format!(
+            "#!/bin/sh\n{set_up}\nLD_PRELOAD='{}/spy.so' exec '{}'",
+            folder.display(),
+            env!("CARGO_BIN_EXE_broadcast-node")
+        ));
+        let options =
+            "-w broadcast --node-count 1 --time-limit 0.2 --rate 50 --recovery-time 0 --seed 1";
+        let (_, text) = glomer(&sandbox, options, "");
+        assert!(sandbox.kept("history.edn").contains(":broadcast"), "{text}");
+        let log = sandbox.kept("node-logs/n0.log");
+        assert_eq!(log.contains("synced"), syncs, "{set_up}: {text}");
+    }
 }

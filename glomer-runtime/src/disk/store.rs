@@ -44,7 +44,7 @@ const SHORT: u64 = 64 * 1024;
 pub enum Durability {
     /// Data survives a crash of the machine.
     Machine,
-    /// Data survives the end of the process. This needs no sync, and is enough in virtual time,
+    /// Data survives the end of the process. This needs no sync, and is enough in a test,
     /// unless the run has the fault `power-loss`.
     Process,
 }

@@ -41,6 +41,7 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(100);
 /// | `GLOMER_MAX_LINE` | The longest line that the node reads, in bytes. It rejects longer lines with an error on standard error. | 16 MiB |
 /// | `GLOMER_MAX_SEND` | The longest line that the network carries, in bytes. `glomer-nats` sets it. | no limit |
 /// | `GLOMER_PEERS` | `ready` if all nodes can receive messages from the start, as under `glomer test` and `glomer-nats`. | see below |
+/// | `GLOMER_UNSYNCED_DISK` | If it equals `GLOMER_DISK`, the node does not sync its writes. Only for tests: `glomer test` sets it in real time. | unset |
 ///
 /// Maelstrom registers its nodes one by one, and stops reading the output of a node that sends to
 /// an unregistered one. So without `GLOMER_PEERS`, the node [holds](crate::Node::hold_messages) messages
@@ -222,8 +223,10 @@ fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Re
     }
     let started = Instant::now();
     let folder = env::var_os("GLOMER_DISK");
+    // The variable names the folder, so that a node with another disk cannot inherit it by accident.
+    let syncs = env::var_os("GLOMER_UNSYNCED_DISK") != folder;
     let disk = NodeDisk::set_up(&mut node, folder, how.disk_or_memory)?;
-    let mut stdout = Stdout::take(disk)?;
+    let mut stdout = Stdout::take(disk, syncs)?;
     let mut input = Input::new(max_line);
     let bell = Bell::new()?;
     node.set_waker(bell.waker());

@@ -32,13 +32,15 @@ pub(super) fn ends(node: &AnyNode) -> io::Result<()> {
 pub(super) struct Stdout {
     file: File,
     disk: NodeDisk,
+    /// In virtual time, the clock's greeting decides instead.
+    syncs_in_real_time: bool,
     output: Output,
 }
 
 impl Stdout {
     /// Reserves standard output for messages. Other output to it goes to standard error from now
     /// on.
-    pub(super) fn take(disk: NodeDisk) -> io::Result<Self> {
+    pub(super) fn take(disk: NodeDisk, syncs_in_real_time: bool) -> io::Result<Self> {
         // Programs that a handler starts must not inherit the file: a reader that waits for the end
         // of the node's output would wait for them, too. The standard streams have the numbers
         // below 3.
@@ -48,6 +50,7 @@ impl Stdout {
         Ok(Self {
             file,
             disk,
+            syncs_in_real_time,
             output: Output::default(),
         })
     }
@@ -56,7 +59,8 @@ impl Stdout {
     pub(super) fn write(&mut self, node: &mut AnyNode, stderr: &mut Stderr) -> io::Result<()> {
         self.take_output(node, stderr)?;
         write_all(&self.file, self.output.before_writes().lines())?;
-        self.disk.keep(node, &self.output, true)?;
+        self.disk
+            .keep(node, &self.output, self.syncs_in_real_time)?;
         write_all(&self.file, self.output.after_writes().lines())?;
         self.output.clear();
         Ok(())

@@ -3,7 +3,6 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
@@ -21,7 +20,7 @@ use nix::sys::time::TimeValLike;
 
 use crate::command::options::program::ProgramOptions;
 use crate::command::terminal::speed::note_if_unoptimised;
-use crate::drivers::process::Launch;
+use crate::drivers::process::{Launch, NodeProcess};
 use crate::drivers::processes;
 use crate::drivers::progress::Progress;
 use crate::report::store::RunDir;
@@ -118,8 +117,10 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let start = Instant::now();
     let workbench = cpu(UsageWho::RUSAGE_SELF)?;
     let nodes = cpu(UsageWho::RUSAGE_CHILDREN)?;
-    let interrupt = Arc::new(AtomicBool::new(false));
-    let run = processes::run(plan, &launch, &dir.logs(), false, &interrupt, &mut progress)?;
+    let interrupt = AtomicBool::new(false);
+    // Unlike in a test, the nodes sync, because that is part of their cost.
+    let spawn = |disk: &Path, log| NodeProcess::spawn(&launch, disk, log);
+    let run = processes::run_with(plan, &spawn, &dir.logs(), false, &interrupt, &mut progress)?;
     progress.clear();
     let wall = start.elapsed().as_secs_f64();
     let workbench = (cpu(UsageWho::RUSAGE_SELF)? - workbench).as_secs_f64() / wall;

@@ -135,7 +135,21 @@ impl NodeProcess {
         disk: &Path,
         log: File,
     ) -> io::Result<NodeProcess> {
-        let mut command = launch.command(directory, disk);
+        NodeProcess::spawn_command(launch, launch.command(directory, disk), log)
+    }
+
+    /// Starts a node like [`spawn`](NodeProcess::spawn), and tells it that its disk needs no syncs.
+    pub(super) fn spawn_unsynced(
+        launch: &Launch,
+        disk: &Path,
+        log: File,
+    ) -> io::Result<NodeProcess> {
+        let mut command = launch.command(&directory(), disk);
+        command.env("GLOMER_UNSYNCED_DISK", disk);
+        NodeProcess::spawn_command(launch, command, log)
+    }
+
+    fn spawn_command(launch: &Launch, mut command: Command, log: File) -> io::Result<NodeProcess> {
         reaper::tag(&mut command);
         let command = command
             .stdin(Stdio::piped())

@@ -1,6 +1,7 @@
 //! Processes in real time: the event loop between them and the engine.
 
 use std::collections::BTreeSet;
+use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::Arc;
@@ -35,8 +36,13 @@ const CLOSED_LIMIT: Duration = Duration::from_secs(2);
 /// Token of the alarm. The tokens of nodes count from zero.
 const ALARM: Token = Token(usize::MAX);
 
+/// Starts a node with its disk and its log.
+type Spawn<'a> = &'a dyn Fn(&Path, File) -> io::Result<NodeProcess>;
+
 /// Runs a plan with processes in real time. Their standard error goes to files in `logs`, one for
 /// each node.
+///
+/// The nodes need not sync. No fault in real time drops unsynced writes, so syncs would only measure the machine's disk.
 ///
 /// # Errors
 /// If the plan does not [fit](super::fits) processes in real time, a log cannot be written or read,
@@ -47,6 +53,19 @@ pub fn run(
     logs: &Path,
     log_stderr: bool,
     interrupt: &Arc<AtomicBool>,
+    progress: &mut Progress,
+) -> io::Result<Run> {
+    let spawn = |disk: &Path, log| NodeProcess::spawn_unsynced(launch, disk, log);
+    run_with(plan, &spawn, logs, log_stderr, interrupt, progress)
+}
+
+/// Like [`run`], with nodes that `spawn` starts.
+pub(crate) fn run_with(
+    plan: Plan,
+    spawn: Spawn<'_>,
+    logs: &Path,
+    log_stderr: bool,
+    interrupt: &AtomicBool,
     progress: &mut Progress,
 ) -> io::Result<Run> {
     super::fits(&plan, Needs::Nothing)?;
@@ -61,7 +80,7 @@ pub fn run(
         clock: Instant::now(),
         alarm: Alarm::new(poll.registry(), ALARM)?,
         poll,
-        launch,
+        spawn,
         processes: nodes.iter().map(|_| None).collect(),
         unflushed: BTreeSet::new(),
         due_times: Vec::new(),
@@ -86,7 +105,7 @@ struct ProcessDriver<'a> {
     alarm: Alarm,
     poll: Poll,
     engine: Engine,
-    launch: &'a Launch,
+    spawn: Spawn<'a>,
     processes: Vec<Option<NodeProcess>>,
     /// Nodes with input that waits to be written.
     unflushed: BTreeSet<usize>,
@@ -253,7 +272,7 @@ impl ProcessDriver<'_> {
         let tokens = [Token(2 * node), Token(2 * node + 1)];
         let process = self.logs.open(node).and_then(|log| {
             let disk = self.disks.prepare(node)?;
-            let mut process = NodeProcess::spawn(self.launch, disk, log)?;
+            let mut process = (self.spawn)(disk, log)?;
             process.register(self.poll.registry(), tokens)?;
             Ok(process)
         });
