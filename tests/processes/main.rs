@@ -21,6 +21,7 @@ mod life;
 mod machines;
 mod odd_files;
 mod options;
+mod overwritten_logs;
 mod plain_programs;
 mod probes;
 mod rare_steps;

@@ -3,11 +3,10 @@
 //! The node appends to the file itself. A pipe would block the node at nondeterministic moments.
 
 use std::fs::File;
-use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::thread;
 use std::time::Duration;
+use std::{io, mem, thread};
 
 use memchr::{memchr, memmem, memrchr, memrchr_iter};
 
@@ -24,11 +23,16 @@ const QUEUED_WRITE_DELAY: Duration = Duration::from_millis(10);
 /// Ends the wait for a process that cannot be paused, and keeps writing.
 const MAX_WAITS: usize = 16;
 
+/// The first byte of a new log while its node runs. On Linux, `echo … > /dev/stderr` opens the file again, and empties
+/// it. The length would not show that, because the log may have grown again by the next look.
+const SENTINEL: u8 = 0x1f;
+
 /// A log. Once truncated, it consists of its head, the spared lines, a note, and its tail.
 ///
-/// A *position* counts the bytes that the node wrote, and an *offset* those of the file.
+/// A *position* counts the bytes that the node wrote, and an *offset* those of the file, without the sentinel.
 pub(super) struct LogFile {
     file: File,
+    sentinel_length: u64,
     pub(super) limit: u64,
     /// The length of the beginning.
     head: u64,
@@ -46,6 +50,7 @@ impl LogFile {
     pub(super) fn open(path: &Path, limit: u64) -> io::Result<LogFile> {
         Ok(LogFile {
             file: File::options().read(true).write(true).open(path)?,
+            sentinel_length: 0,
             limit,
             head: 0,
             tail_position: 0,
@@ -55,9 +60,42 @@ impl LogFile {
         })
     }
 
+    /// Creates a log that begins with the sentinel.
+    pub(super) fn create(path: &Path, limit: u64) -> io::Result<LogFile> {
+        File::create_new(path)?.write_all_at(&[SENTINEL], 0)?;
+        Ok(LogFile {
+            sentinel_length: 1,
+            ..LogFile::open(path, limit)?
+        })
+    }
+
+    /// Removes the sentinel from a log within its limit, once the node has exited. Returns whether the node has
+    /// overwritten the log, and so the sentinel was gone.
+    pub(super) fn remove_sentinel(&mut self) -> io::Result<bool> {
+        if mem::take(&mut self.sentinel_length) == 0 {
+            return Ok(false);
+        }
+        let bytes = self.read(0, u64::MAX)?;
+        let Some(lines) = bytes.strip_prefix(&[SENTINEL]) else {
+            return Ok(true);
+        };
+        self.replace_end(0, lines)?;
+        Ok(false)
+    }
+
+    fn replace_end(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+        let start = self.sentinel_length + offset;
+        self.file.write_all_at(bytes, start)?;
+        self.file.set_len(start + bytes.len() as u64)
+    }
+
     /// Returns the length of the file.
     pub(super) fn length(&self) -> io::Result<u64> {
-        Ok(self.file.metadata()?.len())
+        Ok(self
+            .file
+            .metadata()?
+            .len()
+            .saturating_sub(self.sentinel_length))
     }
 
     /// Returns the length of the head and the tail, which is about what the file takes on the disk.
@@ -100,7 +138,8 @@ impl LogFile {
 
     fn read(&self, offset: u64, max_bytes: u64) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; self.length()?.saturating_sub(offset).min(max_bytes) as usize];
-        self.file.read_exact_at(&mut bytes, offset)?;
+        self.file
+            .read_exact_at(&mut bytes, self.sentinel_length + offset)?;
         Ok(bytes)
     }
 
@@ -122,8 +161,7 @@ impl LogFile {
         let tail = self.read(self.tail_offset, self.limit)?;
         self.tail_offset = self.head + rest.len() as u64;
         rest.extend(tail);
-        self.file.write_all_at(&rest, self.head)?;
-        self.file.set_len(self.head + rest.len() as u64)
+        self.replace_end(self.head, &rest)
     }
 
     /// Frees the disk space of the middle, after the node was told to pause. A hole leaves the end of the file
@@ -132,7 +170,7 @@ impl LogFile {
         self.advance_tail()?;
         // The search for reports needs the line break before the tail.
         let length = (self.tail_offset - self.head).saturating_sub(1);
-        punch_hole(&self.file, self.head, length).or_else(|_| {
+        punch_hole(&self.file, self.sentinel_length + self.head, length).or_else(|_| {
             // Not every file system has holes.
             self.wait_for_writes()?;
             self.truncate()
@@ -145,7 +183,8 @@ impl LogFile {
         for _ in 0..MAX_WAITS {
             let length = self.length()?;
             thread::sleep(QUEUED_WRITE_DELAY);
-            self.file.write_all_at(&self.read(0, 1)?, 0)?;
+            self.file
+                .write_all_at(&self.read(0, 1)?, self.sentinel_length)?;
             if self.length()? == length {
                 break;
             }
@@ -227,8 +266,10 @@ mod tests {
     /// Returns a log of 100,000 lines that was shortened after each `period` of them, and truncated at its
     /// end.
     fn truncated_log(period: usize, shorten: fn(&mut LogFile) -> io::Result<()>) -> String {
-        let mut node = tempfile::Builder::new().append(true).tempfile().unwrap();
-        let mut log = LogFile::open(node.path(), LIMIT).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("log");
+        let mut log = LogFile::create(&path, LIMIT).unwrap();
+        let mut node = File::options().append(true).open(&path).unwrap();
         let line = |number: usize| match number % 1_000 {
             500 => format!("glomer error: {number}\n"),
             _ if number % 30_000 == 29_999 => {
@@ -242,12 +283,13 @@ mod tests {
             shorten(&mut log).unwrap();
         }
         log.truncate().unwrap();
+        assert!(!log.remove_sentinel().unwrap());
         let written = log.written().unwrap();
         assert_eq!(written, lines.concat().len() as u64);
         let last = log.read_on(&mut (written - 6), 9).unwrap();
         assert_eq!(last, (b"99999\n".to_vec(), false));
         assert!(log.read_on(&mut (written / 2), 9).unwrap().1);
-        std::fs::read_to_string(node.path()).unwrap()
+        std::fs::read_to_string(path).unwrap()
     }
 
     #[test]

@@ -58,6 +58,7 @@ struct NodeLog {
     /// The position up to which the log was read for the terminal, and the text after its last line break.
     shown: u64,
     unfinished: Vec<u8>,
+    is_overwritten: bool,
 }
 
 impl NodeLog {
@@ -193,6 +194,7 @@ impl NodeLogs {
             path,
             file,
             marks,
+            is_overwritten,
             ..
         } in &mut self.logs
         {
@@ -203,6 +205,11 @@ impl NodeLogs {
                     .iter_mut()
                     .for_each(|(_, end)| *end = file.offset(*end));
                 truncated.push(node);
+            }
+            *is_overwritten = file.remove_sentinel().map_err(with_path(path))?;
+            if *is_overwritten {
+                // The times belong to the lost lines.
+                marks.clear();
             }
             if !marks.is_empty() {
                 fs::write(path.with_extension(TIMES), times_text(marks, origin))?;
@@ -259,12 +266,16 @@ impl NodeLogs {
     /// If the file cannot be opened. The error names the file.
     pub(super) fn open(&mut self, node: usize) -> io::Result<File> {
         let NodeLog { path, file, .. } = &mut self.logs[node];
-        let appended = File::options().create(true).append(true).open(&path);
-        let appended = appended.map_err(with_path(path))?;
         if file.is_none() {
-            *file = Some(LogFile::open(path, self.limit).map_err(with_path(path))?);
+            let open = if path.exists() {
+                LogFile::open
+            } else {
+                LogFile::create
+            };
+            *file = Some(open(path, self.limit).map_err(with_path(path))?);
         }
-        Ok(appended)
+        let appended = File::options().create(true).append(true).open(&path);
+        appended.map_err(with_path(path))
     }
 
     /// Returns the errors that nodes reported.
@@ -280,6 +291,7 @@ impl NodeLogs {
     }
 
     /// Adds to the finished run the errors that no client saw, the uncaught panics, and the last lines of stuck nodes.
+    /// Adds a caveat if a node may have erased some of these.
     pub(super) fn add_unhandled(&self, run: &mut Run) -> io::Result<()> {
         let mut errors = UnhandledErrors::default();
         let stuck = run.stuck_nodes();
@@ -321,6 +333,12 @@ impl NodeLogs {
                 let lines = (!lines.is_empty()).then(|| (node.clone(), lines));
                 run.journal.stderr.last_lines.extend(lines);
             }
+        }
+        if let Some(NodeLog { node, .. }) = self.logs.iter().find(|log| log.is_overwritten) {
+            run.doubts.push(format!(
+                "{node} overwrote its log, which may have erased errors: write to standard error with `>&2`, \
+                 or open /dev/stderr for appending"
+            ));
         }
         run.journal.stderr.ids = self.ids.clone();
         errors.finish(run);

@@ -37,7 +37,7 @@ impl Trial<'_> {
         self.folder.join("trial.log")
     }
 
-    /// Begins an empty log.
+    /// Begins an empty log. The file exists before it is opened, so it gets no sentinel that would need removing.
     fn new_log(&self) -> io::Result<(NodeLogs, File)> {
         fs::write(self.log(), "")?;
         let mut logs = NodeLogs::new(self.folder, &["trial".parse().expect("a valid name")])?;
