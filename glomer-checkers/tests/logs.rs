@@ -485,6 +485,59 @@ fn dates_are_read_in_the_order_that_their_column_shows() {
 }
 
 #[test]
+fn a_log_of_one_day_needs_no_order_of_day_and_month() {
+    for day in ["5/6/2026", "05.06.26", "14.03.26"] {
+        let cells = [0, 1, 2, 3].map(|second| format!("{day} 8:00:0{second}"));
+        let log = sheet(cells.each_ref().map(String::as_str));
+        assert_eq!(
+            times(&read(&log).unwrap().history),
+            [0, 1, 2, 3].map(|second| second * SECOND)
+        );
+    }
+    // Beside another day, the reading matters.
+    let day = "5/6/2026 8:00";
+    for other in ["2026-05-20 8:00", "20/5/2026 8:00", "5/7/2026 8:00"] {
+        assert!(read(&sheet([day, other, day, other])).is_err(), "{other}");
+    }
+    let other = "2026-05-20 8:00";
+    assert!(read(&sheet([day, day, other, other])).is_err());
+}
+
+#[test]
+fn an_offset_after_the_name_of_a_zone_counts() {
+    let log = |zone: &str| {
+        let midnight = "2026-05-20 00:00:00";
+        let noon = format!("2026-05-20 12:00:00 {zone}");
+        read(&sheet([midnight, midnight, &noon, &noon]))
+    };
+    for (zone, minutes) in [
+        ("GMT", 0),
+        ("UTC (Coordinated Universal Time)", 0),
+        ("+0000 UTC m=+0.5", 0),
+        ("GMT +2", 120),
+        ("GMT+2", 120),
+        ("UTC + 02:00", 120),
+        ("GMT+0200 (CEST)", 120),
+        ("+0200 CEST", 120),
+        ("UTC -3:30", -210),
+        ("UTC\u{2212}11", -660),
+    ] {
+        let history = log(zone).unwrap().history;
+        assert_eq!(times(&history)[3], (720 - minutes) * 60 * SECOND, "{zone}");
+    }
+    for zone in [
+        "GMT 2",
+        "GMT +",
+        "GMT (+2)",
+        "GMT +5.5",
+        "GMT Daylight Time",
+        "CEST",
+    ] {
+        assert!(log(zone).is_err(), "{zone}");
+    }
+}
+
+#[test]
 fn a_column_of_unreadable_times_is_named_with_a_form_that_works() {
     let ambiguous = "the dates in `start`";
     for (first, second, cause) in [
@@ -502,7 +555,7 @@ fn a_column_of_unreadable_times_is_named_with_a_form_that_works() {
         for reader in [Reader::new(), named.field("end=end").unwrap()] {
             let error = reader.read(&log).unwrap_err().to_string();
             assert!(error.contains(cause), "{error}");
-            assert!(error.contains("yyyy-mm-dd hh:mm:ss"), "{error}");
+            assert!(error.contains("yyyy-mm-dd hh:mm:ss.000"), "{error}");
             assert!(!error.contains("jq -c"), "jq cannot read a table: {error}");
         }
     }
@@ -541,7 +594,9 @@ fn dates_order_separate_starts_and_ends() {
         )
     };
     assert_registers(&log(14), Validity::True);
-    let warnings = read(&log(4)).unwrap().warnings;
+    assert_registers(&log(4), Validity::True);
+    let two_days = log(4).replace("3/4/2026 10:04", "3/5/2026 10:04");
+    let warnings = read(&two_days).unwrap().warnings;
     assert!(
         warnings.concat().contains("the dates in `time`"),
         "{warnings:?}"

@@ -137,11 +137,31 @@ fn loose_timestamp(text: &str) -> Option<Timestamp> {
     let (parsed, length) = formats
         .into_iter()
         .find_map(|format| BrokenDownTime::parse_prefix(format, &text).ok())?;
-    // Digits beyond nanoseconds may come first. Go writes the name of the zone after its offset.
+    // Digits beyond nanoseconds may come first.
     let rest = text[length..].trim_start_matches(|c: char| c.is_ascii_digit());
-    let zone = match rest.split_whitespace().next() {
-        None | Some("UTC" | "GMT") => "Z",
-        Some(zone) => zone,
-    };
-    format!("{}{zone}", parsed.to_datetime().ok()?).parse().ok()
+    format!("{}{}", parsed.to_datetime().ok()?, offset(rest.trim())?)
+        .parse()
+        .ok()
+}
+
+/// Rewrites a zone such as `GMT +2` or `+0200 CEST` as an offset of ISO 8601.
+fn offset(zone: &str) -> Option<String> {
+    let after_name = ["UTC", "GMT", "Z", "z"]
+        .iter()
+        .find_map(|name| zone.strip_prefix(name));
+    let offset = after_name
+        .unwrap_or(zone)
+        .trim_start()
+        .replace('\u{2212}', "-");
+    if offset.is_empty()
+        || after_name.is_some() && offset.starts_with(['(', '[']) && !offset.contains(['+', '-'])
+    {
+        return Some("Z".to_owned());
+    }
+    let (sign, rest) = offset.split_at_checked(1)?;
+    // Go and JavaScript write the name of the zone after its offset.
+    let amount = rest.split_whitespace().next()?;
+    let digits = amount.bytes().take_while(u8::is_ascii_digit).count();
+    let padding = if digits % 2 == 1 { "0" } else { "" };
+    matches!(sign, "+" | "-").then(|| format!("{sign}{padding}{amount}"))
 }

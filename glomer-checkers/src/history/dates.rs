@@ -18,6 +18,8 @@ const ORDERS: [Order; 3] = [[2, 0, 1], [2, 1, 0], [0, 1, 2]];
 #[derive(Debug, Default)]
 pub(super) struct Dates {
     count: usize,
+    /// Whether the column also has timestamps or numbers.
+    pub(super) has_other_times: bool,
     /// The dates by their separator. A merged log may have `14.03.2026` beside `4/1/2026`, with another order.
     days: BTreeMap<char, BTreeSet<[i16; 3]>>,
     /// Caches [`orders`](Self::orders) once the column is complete.
@@ -41,7 +43,14 @@ impl Dates {
     }
 
     pub(super) fn is_ambiguous(&self) -> bool {
-        self.readable() < self.count
+        self.days.values().any(|days| order(days).is_none())
+    }
+
+    /// Returns the day of a column that has no other. Each reading then puts its times in the same order.
+    pub(super) fn only_day(&self) -> Option<[i16; 3]> {
+        let mut days = self.days.values().flatten();
+        let first = days.next()?;
+        (days.next().is_none() && !self.has_other_times).then_some(*first)
     }
 
     /// Reads a date of this column.
@@ -53,10 +62,14 @@ impl Dates {
 
     /// Returns the order for each separator, if each has one.
     fn orders(&self) -> Option<&BTreeMap<char, Order>> {
+        let any_order = || {
+            let day = self.only_day()?;
+            ORDERS.into_iter().find(|order| date(day, *order).is_some())
+        };
         let orders = self
             .days
             .iter()
-            .map(|(separator, days)| Some((*separator, order(days)?)));
+            .map(|(separator, days)| Some((*separator, order(days).or_else(any_order)?)));
         self.orders.get_or_init(|| orders.collect()).as_ref()
     }
 }

@@ -11,7 +11,7 @@ use glomer_checkers_core::history::HistoryError;
 use super::guess::option;
 use super::names::{Field, Named, unit_in, unit_name};
 use super::survey::{Column, Survey};
-use super::times::{TimeRange, any_unit, date_unit, duration_with_unit};
+use super::times::{TimeRange, any_unit, date_unit, duration_with_unit, needs_real_day};
 use super::words::{self, among, is_known, plain, some_of};
 
 /// The form of a log.
@@ -720,6 +720,13 @@ impl<'a> Mapping<'a> {
                     "`{}` has dates in different units, such as {least} and {greatest}",
                     column.name
                 )));
+            }
+            if let Some(example) = &column.times.example
+                && needs_real_day(&column.times, &ranges)
+            {
+                return Err(HistoryError::Json(
+                    column.times.refusal(&column.name, example),
+                ));
             }
             let unit = stated(field, column).or(shown);
             let unit = unit.or_else(|| if are_dates { column_unit(column) } else { None });

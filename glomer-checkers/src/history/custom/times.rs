@@ -4,7 +4,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Excerpt;
 
 use crate::history::clock::{SECOND, Time};
-use crate::history::dates::Dates;
+use crate::history::dates::{Dates, is_date};
 
 /// The seconds since 1970 that count as a date: 2001 to 2096.
 const DATES: std::ops::Range<f64> = 1.0e9..4.0e9;
@@ -13,10 +13,10 @@ const DATES: std::ops::Range<f64> = 1.0e9..4.0e9;
 const LONGEST: f64 = 30.0 * 86_400.0;
 
 /// The way out for times that the reader cannot read.
-const READABLE_FORM: &str = "Write times as numbers, or as 2026-12-24 10:00:01. In a spreadsheet, give the \
-                             column the format `yyyy-mm-dd hh:mm:ss`, and save the file again";
+const READABLE_FORM: &str = "Write times as numbers, or as 2026-12-24 10:00:01.250. In a spreadsheet, give the \
+                             column the format `yyyy-mm-dd hh:mm:ss.000`, and save the file again";
 
-const UNITS: [i64; 4] = [SECOND, 1_000_000, 1_000, 1];
+pub(super) const UNITS: [i64; 4] = [SECOND, 1_000_000, 1_000, 1];
 
 /// The times in a column.
 #[derive(Debug, Default)]
@@ -52,9 +52,13 @@ impl TimeRange {
         let number = match time {
             Time::Whole(number) => number as f64,
             Time::Decimal(number) => number,
-            Time::Stamp(_) => return self.has_stamps = true,
+            Time::Stamp(_) => {
+                self.dates.has_other_times = true;
+                return self.has_stamps = true;
+            }
         };
         if number > 0.0 {
+            self.dates.has_other_times = true;
             let (least, greatest) = self.numbers.unwrap_or((number, number));
             self.numbers = Some((least.min(number), greatest.max(number)));
         }
@@ -82,8 +86,9 @@ impl TimeRange {
 
     /// Says why a value of the column with this name is not a time, and what to do.
     pub(super) fn refusal(&self, name: &str, value: &Edn) -> String {
+        let is_ambiguous = self.dates.is_ambiguous() && is_date(value);
         let value = Excerpt(value);
-        if self.dates.is_ambiguous() {
+        if is_ambiguous {
             format!(
                 "the dates in `{name}`, such as {value}, fit several orders of day, month and year, or none. {READABLE_FORM}"
             )
@@ -95,6 +100,15 @@ impl TimeRange {
     pub(super) fn has_numbers(&self) -> bool {
         self.numbers.is_some()
     }
+}
+
+/// Returns whether a column has one ambiguous day, whose reading matters beside the times of other columns.
+pub(super) fn needs_real_day(range: &TimeRange, all: &[&TimeRange]) -> bool {
+    let day = range.dates.only_day();
+    let mut dated = all
+        .iter()
+        .filter(|other| other.has_dates() || other.has_numbers());
+    day.is_some() && range.dates.is_ambiguous() && dated.any(|other| other.dates.only_day() != day)
 }
 
 /// Returns the unit in which the numbers of all these columns are dates close to each other.
