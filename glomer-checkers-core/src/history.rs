@@ -11,8 +11,8 @@ mod recorded;
 pub mod typed;
 
 pub(crate) use self::entry::{
-    EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, REFUSED, RETURNED_VERSION,
-    is_transaction, step,
+    EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, NO_RESULT, REFUSED, RETURNED_VERSION,
+    is_transaction, lacks_result, step,
 };
 pub use self::entry::{Op, OpType, Process};
 pub use self::error::HistoryError;

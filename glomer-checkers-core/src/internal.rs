@@ -23,8 +23,8 @@ pub mod counter {
 
 pub mod entries {
     pub use crate::history::entry::{
-        CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, REFUSED, RETURNED_VERSION,
-        is_transaction,
+        CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, NO_RESULT, REFUSED,
+        RETURNED_VERSION, is_transaction, lacks_result,
     };
     pub use crate::history::parsers::Parsers;
 }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use crate::edn::Edn;
-use crate::history::{History, Op, OpType};
+use crate::history::{History, Op, OpType, lacks_result};
 
 use super::Verdict;
 use crate::verdict::Reason;
@@ -76,7 +76,7 @@ impl FromStr for Availability {
 /// ```
 pub fn availability(history: &History, expected: Option<Availability>) -> Verdict {
     let count = |kind| history.0.iter().filter(|op| op.kind == kind).count();
-    let oks = count(OpType::Ok);
+    let oks = count(OpType::Ok) + history.0.iter().filter(|op| lacks_result(op)).count();
     let invocations = count(OpType::Invoke);
     // Like Maelstrom, use single precision, and print a bare 1 for a history without operations.
     let fraction = oks as f32 / invocations as f32;

@@ -6,10 +6,10 @@ use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
 use crate::history::excerpt::error_in_words;
-use crate::history::{History, OpType};
+use crate::history::{History, OpType, lacks_result};
 
 use super::{Validity, Verdict};
-use crate::verdict::Reason;
+use crate::verdict::{Reason, merge_validity};
 
 #[derive(Default)]
 struct Counts {
@@ -82,12 +82,22 @@ pub fn stats(history: &History) -> Verdict {
         .iter()
         .filter(|(f, counts)| counts.ok == 0 && !MAY_NEVER_SUCCEED.contains(f))
         .collect();
-    let valid = Validity::from(never.is_empty());
+    let lacks_results = |f: &str| history.client_ops().any(|op| op.f == f && lacks_result(op));
+    let valid = merge_validity(never.iter().map(|(f, _)| {
+        if lacks_results(f) {
+            Validity::Unknown
+        } else {
+            Validity::False
+        }
+    }));
     let shown = Edn::map(
         by_f.iter()
             .map(|(f, counts)| (*f, counts.verdict(counts.succeeded()).to_edn(history))),
     );
     let never = never.into_iter().map(|(f, counts)| {
+        if lacks_results(f) {
+            return Reason::new(format!("the history has no result of any `{f}`"));
+        }
         let count = counts.fail + counts.info;
         let reason = Reason::new(format!("no `{f}` succeeded")).because(
             format!(

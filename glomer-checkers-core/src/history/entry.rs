@@ -13,6 +13,9 @@ pub const CLIENT: &str = "client";
 /// The name of the error of a `cas` that returned `false`, because the register had another value.
 pub const REFUSED: &str = "returned-false";
 
+/// The error of an operation that succeeded, but whose result the file lacks.
+pub const NO_RESULT: &str = "result-not-recorded";
+
 /// The keyword that a deletion returns if its key had a value.
 pub const HAD_VALUE: &str = "had-a-value";
 /// The keyword that a deletion returns if its key had no value.
@@ -174,6 +177,11 @@ impl Op {
     pub fn client(&self) -> Option<&Edn> {
         self.extra(CLIENT)
     }
+}
+
+/// Returns whether an entry has the error [`NO_RESULT`].
+pub fn lacks_result(op: &Op) -> bool {
+    op.error.as_ref().and_then(Edn::name) == Some(NO_RESULT)
 }
 
 /// Returns whether a value is a list of micro-operations: `[[:append 1 2] [:r 1 nil]]`.

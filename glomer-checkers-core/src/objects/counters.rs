@@ -1,6 +1,7 @@
 //! Counters.
 
 use super::add_or_read::AddOrRead;
+use super::nil_reads::with_nil_warning;
 use crate::checker::{self, CounterOp};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
@@ -12,6 +13,10 @@ use crate::verdict::{Lack, Reason, Validity, Verdict};
 /// the rule for runs of the workbench and for Maelstrom. In a history of
 /// another tool without final reads, checks that each read was possible at its time.
 pub fn counter(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
+    with_nil_warning(check(history), history, |op| *op == AddOrRead::Read, "0")
+}
+
+fn check(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
     let has_final_reads =
         !history.is_foreign() || history.iter().any(|operation| operation.is_final);
     let what = |operation: &Operation<AddOrRead, Edn>| what(history, operation, has_final_reads);

@@ -34,6 +34,7 @@ mod keyed;
 pub(crate) mod locks;
 pub(crate) mod logs;
 mod multi_register;
+mod nil_reads;
 pub(crate) mod queues;
 pub(crate) mod registers;
 pub(crate) mod sets;

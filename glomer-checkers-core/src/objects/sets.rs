@@ -1,6 +1,7 @@
 //! Grow-only sets.
 
 use super::add_or_read::AddOrRead;
+use super::nil_reads::with_nil_warning;
 use crate::checker::{SetOp, set_full};
 use crate::edn::Edn;
 use crate::history::typed::TypedHistory;
@@ -40,10 +41,11 @@ pub(super) fn whole<'h, Op>(
              list of the elements"
         ));
     }
-    set_full(history, |operation| {
+    let verdict = set_full(history, |operation| {
         Some(match added(&operation.op) {
             Some(element) => SetOp::Add(element),
             None => SetOp::Read(all(operation.output()?)?.iter().collect()),
         })
-    })
+    });
+    with_nil_warning(verdict, history, |op| added(op).is_none(), "an empty set")
 }

@@ -100,11 +100,16 @@ impl Workload for Echo {
     /// Maelstrom compares the pairs that knossos' `pairs` returns. An operation with an unknown
     /// outcome counts as correct. A failed one has no reply body, so it counts as wrong.
     fn check(&self, history: &TypedHistory<EchoOp, Edn>) -> Verdict {
+        let mut lacks_reply = false;
         let wrong: Vec<(&Operation<EchoOp, Edn>, &Edn)> = history
             .iter()
             .filter_map(|operation| {
                 let EchoOp(sent) = &operation.op;
                 let received = match &operation.outcome {
+                    Outcome::Ok(received) if received.is_nil() || received == sent => {
+                        lacks_reply = true;
+                        return None;
+                    }
                     Outcome::Ok(received) => received,
                     // A probe is retried until its deadline.
                     Outcome::Fail if operation.is_final => return None,
@@ -124,7 +129,11 @@ impl Workload for Echo {
             ])
         });
         let errors: Vec<Edn> = errors.collect();
-        let verdict = Verdict::new(errors.is_empty());
+        let verdict = if lacks_reply && errors.is_empty() {
+            Verdict::unknown("an :ok entry lacks its reply, such as {:echo \"text\"}")
+        } else {
+            Verdict::new(errors.is_empty())
+        };
         let reason = wrong.first().map(|(operation, received)| {
             reason(history, operation, received).and_others(wrong.len() - 1, "request")
         });

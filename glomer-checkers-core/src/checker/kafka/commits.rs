@@ -54,7 +54,7 @@ pub(super) fn made_up(events: &[Event<'_>], names: &Names<'_>) -> Vec<Edn> {
     let mut open_sends: FxHashMap<Id, usize> = FxHashMap::default();
     for (event, transaction) in transactions(events) {
         let from = event.invoked.index;
-        if event.end != OpType::Ok && event.f != LogFunction::Send {
+        if event.poll_outcome() != OpType::Ok && event.f != LogFunction::Send {
             open_poll = open_poll.min(from);
         }
         for (key, messages) in &transaction.polls {

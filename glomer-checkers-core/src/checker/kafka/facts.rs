@@ -3,6 +3,7 @@
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::history::OpType;
+use crate::history::typed::Moment;
 
 use super::transaction::{Event, Id, Transaction};
 
@@ -21,6 +22,8 @@ pub(super) struct Facts {
     polled: FxHashSet<KeyValue>,
     /// The messages whose send failed.
     pub(super) failed: FxHashSet<KeyValue>,
+    /// The end of the last poll whose result the history lacks.
+    last_unknown_poll: Option<Moment>,
 }
 
 impl Facts {
@@ -30,6 +33,9 @@ impl Facts {
             let Some(transaction) = event.transaction() else {
                 continue;
             };
+            if event.lacks_result() {
+                facts.last_unknown_poll = event.completed;
+            }
             for (key, messages) in &transaction.sends {
                 for message in messages {
                     facts.sender.insert((*key, message.value), index);
@@ -53,6 +59,11 @@ impl Facts {
 
     pub(super) fn was_polled(&self, message: KeyValue) -> bool {
         self.polled.contains(&message)
+    }
+
+    /// Returns whether a poll without a result may have returned the messages of this send.
+    pub(super) fn may_be_polled(&self, send: &Event<'_>) -> bool {
+        Some(send.invoked) < self.last_unknown_poll
     }
 
     /// Returns the keys of messages that successful polls returned, unordered and with duplicates.

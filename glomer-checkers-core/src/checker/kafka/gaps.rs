@@ -219,7 +219,10 @@ pub(super) fn external(side: Side, events: &[Event<'_>], logs: &Logs<'_>) -> Gap
                     ),
                 }
             }
-            if side == Side::Polls && event.end == OpType::Info && event.f != LogFunction::Send {
+            if side == Side::Polls
+                && event.poll_outcome() == OpType::Info
+                && event.f != LogFunction::Send
+            {
                 last.values_mut()
                     .for_each(|position| position.had_timeout = true);
             }
@@ -251,7 +254,7 @@ pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Ga
     let mut gaps = Vec::new();
     for (index, event) in events.iter().enumerate() {
         let keys = followed.entry(event.process).or_default();
-        match (&event.what, event.end) {
+        match (&event.what, event.poll_outcome()) {
             (EventKind::Assign(assigned), OpType::Ok) => {
                 let start = |key: &Id| {
                     let mut committed = assigned.committed.as_ref()?.iter();
@@ -289,7 +292,9 @@ pub(super) fn after_assignments(events: &[Event<'_>], logs: &Logs<'_>) -> Vec<Ga
                 }
             }
             // Maelstrom's clients move on even if the commit of a poll fails.
-            _ if event.f == LogFunction::Poll => keys.values_mut().for_each(|start| *start = None),
+            _ if event.f == LogFunction::Poll || event.lacks_result() => {
+                keys.values_mut().for_each(|start| *start = None)
+            }
             _ => {}
         }
     }

@@ -134,7 +134,7 @@ pub(super) fn lost(
             let committed = writer
                 .transaction()
                 .is_some_and(|transaction| facts.must_have_committed(writer, transaction));
-            if committed {
+            if committed && !facts.may_be_polled(writer) {
                 found.push(Edn::map([
                     ("key", names.edn(*key)),
                     ("value", names.edn(value)),
@@ -153,20 +153,14 @@ pub(super) fn lost(
 }
 
 /// Returns the acknowledged messages that no poll had returned by the end, or `None` without any.
-pub(super) fn unseen(events: &[Event<'_>], names: &Names<'_>) -> Option<Edn> {
+pub(super) fn unseen(events: &[Event<'_>], facts: &Facts, names: &Names<'_>) -> Option<Edn> {
     let mut sent: Vec<(&Edn, &Edn)> = Vec::new();
-    let mut polled: FxHashSet<(Id, Id)> = FxHashSet::default();
-    for (_, transaction) in ok_transactions(events) {
-        for (key, messages) in &transaction.polls {
-            polled.extend(messages.iter().map(|message| (*key, message.value)));
-        }
-    }
     let mut time = Duration::ZERO;
     for (event, transaction) in ok_transactions(events) {
         time = event.at().time;
         for (key, messages) in &transaction.sends {
             for message in messages {
-                if !polled.contains(&(*key, message.value)) {
+                if !facts.was_polled((*key, message.value)) && !facts.may_be_polled(event) {
                     sent.push((names.value(*key), names.value(message.value)));
                 }
             }

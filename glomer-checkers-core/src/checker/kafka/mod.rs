@@ -26,7 +26,8 @@
 //! | `:uncommitted-offset` | a committed offset beyond the first message that no client had committed |
 //! | `:poll-skip`, `:nonmonotonic-poll` | if a poll without messages lies between the two polls, or if the first poll after an `assign` skips |
 //!
-//! If messages are unseen only because the last polls failed, the verdict is unknown.
+//! If messages are unseen only because the last polls failed, the verdict is unknown. So it is if only
+//! a poll whose result the history lacks may have returned them.
 //!
 //! Kafka itself skips offsets within a transaction of sends, so `:int-send-skip` does not make a
 //! history invalid.
@@ -53,7 +54,8 @@ use rustc_hash::FxHashMap;
 use crate::edn::Edn;
 use crate::history::OpType;
 use crate::history::typed::{Operation, TypedHistory};
-use crate::verdict::{Lack, Validity, Verdict};
+use crate::verdict::{Lack, Reason, Validity, Verdict};
+use crate::words;
 
 use facts::Facts;
 use gaps::{Gap, Side};
@@ -117,12 +119,13 @@ pub(crate) fn check<'h, Op, Output>(
         kind.name() == Some(EMPTY) || reads.unseen_is_open && kind.name() == Some(UNSEEN)
     };
     let verdict = match bad.as_slice() {
+        all if reads.unconfirmed > 0 && all.iter().all(is_open) => unconfirmed(reads.unconfirmed),
         [] => Verdict::new(true),
         [alone] if alone.name() == Some(EMPTY) => Verdict::new(true).lacking(Lack::Dependencies),
         all if all.iter().all(is_open) => Verdict::new(Validity::Unknown),
         _ => Verdict::new(false),
     };
-    let warnings = reads.warnings.into_iter();
+    let warnings = missing_results(&events).into_iter().chain(reads.warnings);
     let warnings = warnings.chain(commits::forgotten(&events, &node));
     let verdict = verdict
         .figure("worst-realtime-lag", lag::worst(&events, &names))
@@ -140,6 +143,21 @@ pub(crate) fn check<'h, Op, Output>(
     });
     let verdict = warnings.fold(verdict, Verdict::warn);
     Ok(reasons.into_iter().fold(verdict, Verdict::because))
+}
+
+/// Returns a warning if successful polls lack their results.
+fn missing_results(events: &[Event<'_>]) -> Option<String> {
+    let count = events.iter().filter(|event| event.lacks_result()).count();
+    let polls = words::counted(count, "successful poll");
+    (count > 0).then(|| format!("the history does not say what {polls} returned"))
+}
+
+fn unconfirmed(messages: usize) -> Verdict {
+    let messages = words::counted(messages, "acknowledged message");
+    let reason = Reason::new("the history lacks the results of polls")
+        .because(format!("Only these polls can show whether clients got {messages}."), [])
+        .because("Maelstrom writes its final polls' results only to history.txt: put that file beside history.edn.", []);
+    Verdict::new(Validity::Unknown).because(reason)
 }
 
 /// Finds the errors.
@@ -201,7 +219,7 @@ fn errors(
     if cycles.empty {
         errors.by_type.insert(EMPTY, counted(1, Vec::new()));
     }
-    if let Some(unseen) = messages::unseen(events, names) {
+    if let Some(unseen) = messages::unseen(events, facts, names) {
         errors.by_type.insert(UNSEEN, unseen);
     }
     errors.first(UNDELIVERED, &reads.undelivered);

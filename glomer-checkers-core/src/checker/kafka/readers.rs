@@ -38,6 +38,8 @@ struct Reader<'n> {
     reached: FxHashMap<Id, i64>,
     polls_without_news: usize,
     has_failed_poll: bool,
+    /// Whether the history lacks a result, so that the reader may have seen any message.
+    lacks_result: bool,
 }
 
 impl Reader<'_> {
@@ -49,7 +51,9 @@ impl Reader<'_> {
     /// Returns whether the node will not deliver a message that the reader lacks.
     fn is_refused(&self, (key, _): KeyValue, offset: Option<i64>) -> bool {
         let reached = self.reached.get(&key);
-        let went_past = reached.is_some_and(|reached| offset <= Some(*reached));
+        let went_past = offset
+            .zip(reached)
+            .is_some_and(|(offset, reached)| offset <= *reached);
         went_past || self.polls_without_news >= POLLS_WITHOUT_NEWS
     }
 }
@@ -63,6 +67,8 @@ pub(super) struct FinalReads {
     pub(super) warnings: Vec<String>,
     /// Whether messages may be unseen only because the last polls failed.
     pub(super) unseen_is_open: bool,
+    /// The number of acknowledged messages that only polls without a result may have returned.
+    pub(super) unconfirmed: usize,
 }
 
 impl FinalReads {
@@ -99,6 +105,7 @@ impl FinalReads {
                 let end = events[*writer].at().index;
                 let mut lacking = readers.iter().filter(|reader| {
                     reader.asked_for(*message, *offset, end)
+                        && !reader.lacks_result
                         && !reader.seen.contains(message)
                         && is_last(reader, message.0)
                 });
@@ -106,7 +113,12 @@ impl FinalReads {
                     .clone()
                     .find(|reader| reader.is_refused(*message, *offset));
                 match refused {
-                    Some(_) if !facts.was_polled(*message) => is_decided = true,
+                    Some(_)
+                        if !facts.was_polled(*message)
+                            && !facts.may_be_polled(&events[*writer]) =>
+                    {
+                        is_decided = true
+                    }
                     Some(reader) => found.undelivered.push(Edn::map([
                         ("key", names.edn(message.0)),
                         ("value", names.edn(message.1)),
@@ -141,7 +153,12 @@ impl FinalReads {
             }
         }
         for (writer, message, offset) in &acknowledged {
-            if !facts.was_polled(*message) {
+            if facts.was_polled(*message) {
+                continue;
+            }
+            if facts.may_be_polled(&events[*writer]) {
+                found.unconfirmed += 1;
+            } else {
                 is_unseen = true;
                 let end = events[*writer].at().index;
                 is_decided |= !readers
@@ -189,6 +206,7 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
                         reached: FxHashMap::default(),
                         polls_without_news: 0,
                         has_failed_poll: false,
+                        lacks_result: false,
                     });
                 }
                 continue;
@@ -203,6 +221,7 @@ fn readers<'n>(events: &[Event<'_>], node: NodeOf<'n>) -> Vec<Reader<'n>> {
             continue;
         }
         reader.ended = event.at().index;
+        reader.lacks_result |= event.lacks_result();
         if event.end != OpType::Ok {
             reader.polls_without_news = 0;
             reader.has_failed_poll = true;

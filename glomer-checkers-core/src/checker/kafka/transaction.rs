@@ -3,8 +3,8 @@
 use rustc_hash::FxHashMap;
 
 use crate::edn::Edn;
-use crate::history::OpType;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
+use crate::history::{NO_RESULT, OpType};
 use crate::words::entry;
 
 /// The number of a key or a message.
@@ -15,6 +15,8 @@ pub(super) type Id = u32;
 pub(super) struct Names<'a> {
     ids: FxHashMap<&'a Edn, Id>,
     values: Vec<&'a Edn>,
+    /// The keys of sends that spell a number, by that number.
+    spelled_keys: FxHashMap<i64, Id>,
 }
 
 impl<'a> Names<'a> {
@@ -24,6 +26,22 @@ impl<'a> Names<'a> {
             values.push(value);
             values.len() as Id - 1
         })
+    }
+
+    fn sent_key(&mut self, key: &'a Edn) -> Id {
+        let id = self.id(key);
+        if let Some(number) = key.as_int().or_else(|| key.name()?.parse().ok()) {
+            self.spelled_keys.insert(number, id);
+        }
+        id
+    }
+
+    /// In Maelstrom's `history.edn`, the final assignments have 7 for the key `"7"`.
+    fn assigned_key(&mut self, key: &'a Edn) -> Id {
+        let sent = key
+            .as_int()
+            .and_then(|number| self.spelled_keys.get(&number));
+        sent.copied().unwrap_or_else(|| self.id(key))
     }
 
     pub(super) fn value(&self, id: Id) -> &'a Edn {
@@ -101,6 +119,8 @@ pub(super) struct Transaction {
     pub(super) sends: Vec<(Id, Vec<Message>)>,
     /// The polled messages of each key, sorted by key. May be empty for a key.
     pub(super) polls: Vec<(Id, Vec<Message>)>,
+    /// Whether a poll is only its request, `[:poll]`.
+    has_bare_poll: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -115,6 +135,25 @@ impl Event<'_> {
         match &self.what {
             EventKind::Transaction(transaction) => Some(transaction),
             EventKind::Assign(_) => None,
+        }
+    }
+
+    /// Returns whether a poll succeeded, but the history does not say what it returned.
+    pub(super) fn lacks_result(&self) -> bool {
+        let has_succeeded =
+            self.end == OpType::Ok || self.error.and_then(Edn::name) == Some(NO_RESULT);
+        has_succeeded
+            && self
+                .transaction()
+                .is_some_and(|transaction| transaction.has_bare_poll)
+    }
+
+    /// Returns the outcome as far as polls are concerned. Without its result, a poll is like one that timed out.
+    pub(super) fn poll_outcome(&self) -> OpType {
+        if self.lacks_result() {
+            OpType::Info
+        } else {
+            self.end
         }
     }
 
@@ -173,7 +212,8 @@ pub(super) fn read<'h, Op, Output>(
         };
         events.push(Event {
             f: op.f,
-            process,
+            // Coarse times spread a client over several processes, but it has one position in each log.
+            process: history.first_process(process),
             invoked,
             completed,
             end: match operation.outcome {
@@ -202,7 +242,12 @@ fn assignment<'a>(op: &LogOp<'a>, names: &mut Names<'a>) -> Option<Assignment> {
     };
     let committed = op.committed.and_then(Edn::as_map).map(&mut by_id);
     let offsets = op.offsets.map(by_id);
-    let keys: Vec<Id> = op.value.as_seq()?.iter().map(|key| names.id(key)).collect();
+    let keys: Vec<Id> = op
+        .value
+        .as_seq()?
+        .iter()
+        .map(|key| names.assigned_key(key))
+        .collect();
     let beginnings = || keys.iter().map(|key| (*key, 0)).collect();
     Some(Assignment {
         starts: offsets.or_else(|| op.from_beginning.then(beginnings)),
@@ -223,9 +268,9 @@ fn transaction<'a>(value: &'a Edn, names: &mut Names<'a>) -> Option<Transaction>
                         value: names.id(value),
                     },
                 };
-                messages_mut(&mut transaction.sends, names.id(key)).push(message);
+                messages_mut(&mut transaction.sends, names.sent_key(key)).push(message);
             }
-            [function] if function.name() == Some("poll") => {}
+            [function] if function.name() == Some("poll") => transaction.has_bare_poll = true,
             [function, polled] if function.name() == Some("poll") => {
                 for (key, messages) in polled.as_map()? {
                     let polled = messages_mut(&mut transaction.polls, names.id(key));
