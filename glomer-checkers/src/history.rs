@@ -13,6 +13,7 @@ mod etcd;
 mod free_text;
 mod jepsen_log;
 mod lines;
+mod missing_results;
 mod order;
 mod origins;
 mod pairing;

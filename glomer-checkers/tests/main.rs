@@ -2,6 +2,7 @@
 
 mod citations;
 mod clean_transactions;
+mod coarse_times;
 mod edn;
 mod history;
 mod independent;
@@ -11,6 +12,7 @@ mod log_forms;
 mod log_meanings;
 mod log_support;
 mod logs;
+mod missing_results;
 mod notation;
 mod objects;
 mod oracles;

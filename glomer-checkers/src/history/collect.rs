@@ -7,7 +7,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::clock::{Clock, time_text};
 use super::entry::{self, Op, OpType, Process, is_transaction};
-use super::order::{CLIENT, end_timeouts, in_order, ties};
+use super::missing_results;
+use super::order::{CLIENT, end_timeouts, hidden_order, in_order, ties};
 use super::origins::{Location, Origins};
 use super::pairing::{are_finished_transactions, ids_fit, ordered_by_time, paired, sort_by_time};
 
@@ -33,8 +34,25 @@ pub(super) struct Collector<'a> {
     names: FxHashMap<String, u64>,
 }
 
-/// A history, the locations of its entries in the file, and warnings.
-pub(super) type Collected = (Vec<Op>, Origins, Vec<String>);
+/// A history, and the locations of its entries in the file.
+#[derive(Default)]
+pub(super) struct Collected {
+    pub(super) ops: Vec<Op>,
+    pub(super) origins: Origins,
+    pub(super) warnings: Vec<String>,
+    /// Further warnings, which say why a valid history may still hide an anomaly.
+    pub(super) caveats: Vec<String>,
+}
+
+impl Collected {
+    pub(super) fn new(ops: Vec<Op>, origins: Origins) -> Collected {
+        Collected {
+            ops,
+            origins,
+            ..Collected::default()
+        }
+    }
+}
 
 impl<'a> Collector<'a> {
     pub(super) fn new(text: &'a str) -> Self {
@@ -86,6 +104,9 @@ impl<'a> Collector<'a> {
                 op.time = op.time.saturating_mul(factor);
             }
         }
+        if !found.value {
+            missing_results::mark(&mut op);
+        }
         self.has_indices |= found.index;
         self.has_times &= found.time;
         let last = self.ops.last().map_or(i64::MIN, |last| last.time);
@@ -127,7 +148,7 @@ impl<'a> Collector<'a> {
                 let processes = self.ops.iter_mut().zip(0..);
                 processes.for_each(|(op, number)| op.process = Process::Client(number));
             }
-            return Ok((self.ops, self.origins, Vec::new()));
+            return Ok(Collected::new(self.ops, self.origins));
         }
         if self.has_processes == Some(false) {
             find_processes(&mut self.ops).map_err(|position| {
@@ -146,7 +167,7 @@ impl<'a> Collector<'a> {
         };
         let wrong = self.check_processes();
         if back.is_none() && wrong.is_ok() {
-            return Ok((self.ops, self.origins, Vec::new()));
+            return Ok(Collected::new(self.ops, self.origins));
         }
         let entries = self.ops.into_iter().enumerate();
         let mut entries: Vec<(Op, Edn)> = entries
@@ -166,7 +187,12 @@ impl<'a> Collector<'a> {
         let ties = ties(&operations);
         let mut ops = in_order(operations, &ties, others);
         self.origins.renumber(&mut ops);
-        Ok((ops, self.origins, warning.into_iter().collect()))
+        Ok(Collected {
+            caveats: Vec::from_iter(back.and_then(|_| hidden_order(&ops, 1))),
+            ops,
+            origins: self.origins,
+            warnings: Vec::from_iter(warning),
+        })
     }
 
     /// Checks that each process has one operation at a time.

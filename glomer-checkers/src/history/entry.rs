@@ -95,7 +95,10 @@ pub(super) fn read(
         for (key, value) in entries {
             match key_name(&key)? {
                 "index" | "time" | "type" | "process" | "f" => {}
-                "value" => op.value = value,
+                "value" => {
+                    found.value = true;
+                    op.value = value;
+                }
                 "error" => op.error = (!value.is_nil()).then_some(value),
                 "final?" => op.is_final = value.as_bool() == Some(true),
                 other => op.extra.push((other.to_owned(), value)),
@@ -111,6 +114,7 @@ pub(super) struct Found {
     pub(super) process: bool,
     pub(super) index: bool,
     pub(super) time: bool,
+    pub(super) value: bool,
     /// The process, if it has a name and not a number.
     pub(super) client: Option<String>,
 }

@@ -1,8 +1,11 @@
 //! Reads operations in the logs of Jepsen: `history.txt`, `jepsen.log`, and copied terminal output.
 
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::HistoryError;
 
+use super::collect::{Collected, Collector};
 use super::entry::OpType;
+use super::origins::Location;
 
 /// The separators between the parts of an operation: tabs, or spaces in copied terminal output.
 const BLANK: [char; 2] = ['\t', ' '];
@@ -12,8 +15,26 @@ pub(super) fn is_operation(line: &str) -> bool {
     parts(line).is_some()
 }
 
+/// Reads the operations in a log.
+pub(super) fn read(text: &str) -> Result<Collected, HistoryError> {
+    let mut entries = Collector::new(text);
+    for (line, number) in text.lines().zip(1..) {
+        if let Some(op) = operation(line) {
+            entries.push(Location::Line(number), op)?;
+        }
+    }
+    if entries.is_empty() {
+        return Err(HistoryError::Json(
+            "no operations found: a history contains operations in EDN, such as {:type :invoke, \
+             :process 0, :f :read}, or in JSON"
+                .to_owned(),
+        ));
+    }
+    entries.finish()
+}
+
 /// Returns the operation of a line as a map, if the line has one.
-pub(super) fn operation(line: &str) -> Option<Edn> {
+fn operation(line: &str) -> Option<Edn> {
     let (process, kind, rest) = parts(line)?;
     let (f, rest) = rest.split_once(BLANK).unwrap_or((rest, ""));
     // The error follows the value, and is not always EDN.
@@ -31,8 +52,10 @@ pub(super) fn operation(line: &str) -> Option<Edn> {
         ("type", Edn::kw(kind.name())),
         ("process", process),
         ("f", Edn::kw(f.trim().trim_start_matches(':'))),
-        ("value", value.into()),
     ]);
+    if let Some(value) = value {
+        map.insert("value", value);
+    }
     if let Some(error) = error {
         map.insert("error", error);
     }

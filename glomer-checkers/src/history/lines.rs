@@ -29,5 +29,5 @@ pub fn read_lines(input: impl BufRead, mut each: impl FnMut(&mut Op)) -> io::Res
             .map_err(io::Error::other)?;
         entries.last_mut().map(&mut each);
     }
-    Ok(History(entries.finish().map_err(io::Error::other)?.0))
+    Ok(History(entries.finish().map_err(io::Error::other)?.ops))
 }

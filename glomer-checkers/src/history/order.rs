@@ -147,39 +147,83 @@ pub(super) fn end_timeouts(operations: &mut [Whole]) {
 }
 
 /// The times at which a client ends one operation and starts its next, with those clients.
-type Ties = FxHashMap<i64, BTreeSet<u64>>;
+pub(super) type Ties = FxHashMap<i64, BTreeSet<u64>>;
+
+/// Returns the indices of each client's operations in their order, for the clients that never have several
+/// requests at once.
+pub(super) fn sequential_clients(operations: &[Whole]) -> Vec<Vec<usize>> {
+    let mut indices = Vec::from_iter(0..operations.len());
+    indices.sort_by_key(|index| (operations[*index].process(), operations[*index].start));
+    let clients =
+        indices.chunk_by(|one, other| operations[*one].process() == operations[*other].process());
+    // Only the lines order equal times, which they cannot do in a file that is sorted in another way.
+    let start = |operation: &Whole| operation.start;
+    let is_newest_first = operations.first().map(start) > operations.last().map(start);
+    let is_sequential = |own: &&[usize]| {
+        let is_chronological = !is_newest_first && own.is_sorted();
+        own.windows(2).all(|pair| {
+            let [one, next] = [pair[0], pair[1]].map(|index| &operations[index]);
+            let times_differ = one.start < next.start && one.end < next.end;
+            one.end <= next.start && (is_chronological || times_differ)
+        })
+    };
+    clients
+        .filter(is_sequential)
+        .map(<[usize]>::to_vec)
+        .collect()
+}
 
 /// Returns the ties of all clients that never have several requests at once.
 pub(super) fn ties(operations: &[Whole]) -> Ties {
-    let mut operations: Vec<&Whole> = operations.iter().collect();
-    operations.sort_by_key(|operation| (operation.process(), operation.start));
     let mut ties = Ties::default();
-    for own in operations.chunk_by(|one, other| one.process() == other.process()) {
-        if own.windows(2).all(|pair| pair[0].end <= pair[1].start) {
-            for pair in own.windows(2).filter(|pair| pair[0].end == pair[1].start) {
-                ties.entry(pair[0].end)
-                    .or_default()
-                    .insert(pair[0].process());
-            }
+    for pair in sequential_clients(operations)
+        .iter()
+        .flat_map(|own| own.windows(2))
+    {
+        let operation = &operations[pair[0]];
+        if operation.end == operations[pair[1]].start {
+            ties.entry(operation.end)
+                .or_default()
+                .insert(operation.process());
         }
     }
     ties
 }
 
-/// Returns a warning if the times are too coarse to show the order of operations.
-pub(super) fn lack_of_order(operations: &[Whole], ties: &Ties) -> Option<String> {
+/// Returns a caveat if no operation ends before another one starts.
+pub(super) fn lack_of_order(operations: &[Whole]) -> Option<String> {
     let last_start = operations.iter().map(|operation| operation.start).max()?;
-    let warning = if operations.len() > 2
-        && operations
-            .iter()
-            .all(|operation| operation.end >= last_start)
-    {
-        "all operations start at the same time or overlap, so their times show no order"
-    } else if ties.values().any(|clients| clients.len() > 1) {
-        "several clients end an operation and start their next at the same time, and the check keeps \
-         that order for only one of them. Log finer times"
-    } else {
-        return None;
-    };
-    Some(warning.to_owned())
+    let all_overlap = operations
+        .iter()
+        .all(|operation| operation.end >= last_start);
+    (operations.len() > 2 && all_overlap).then(|| {
+        "all operations start at the same time or overlap, so their times show no order".to_owned()
+    })
+}
+
+/// Returns a caveat if operations overlap in these ordered entries, although one of them may have ended
+/// first. A start may be up to a `tick` later than its time says.
+pub(super) fn hidden_order(ops: &[Op], tick: i64) -> Option<String> {
+    let mut starts = BTreeSet::new();
+    let mut last_starts = FxHashMap::default();
+    let mut count = 0;
+    for op in ops.iter().filter(|op| op.process != Process::Nemesis) {
+        if op.kind == OpType::Invoke {
+            if let Some(earlier) = last_starts.insert(op.process, op.time) {
+                starts.remove(&(earlier, op.process));
+            }
+            starts.insert((op.time, op.process));
+        } else if op.kind != OpType::Info
+            && let Some((start, _)) = starts.iter().rfind(|(_, process)| *process != op.process)
+            && op.time < start.saturating_add(tick)
+        {
+            count += 1;
+        }
+    }
+    (count > 0).then(|| {
+        format!(
+            "the times are too coarse to show whether {count} of the operations ended before others \
+             started, so they count as concurrent. Log finer times"
+        )
+    })
 }

@@ -8,10 +8,9 @@ use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::input;
 use glomer_checkers_core::internal::entries::Parsers;
 
-use super::collect::Collector;
+use super::collect::{Collected, Collector};
 use super::custom::{self, Named, Survey};
 use super::entry::{OpType, is_transaction, plain_name};
-use super::origins::Location;
 use super::recording::Recording;
 use super::source::Source;
 use super::{etcd, jepsen_log};
@@ -69,7 +68,8 @@ const LOG_HEAD: usize = 10_000;
 /// # Times
 ///
 /// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. Default zone: UTC.
-/// - A date such as `3/14/2026 10:00:01` is read if its column shows which number is the day.
+/// - A date such as `3/14/2026 10:00:01` is read if its column shows which number is the day, or if the log has only one day.
+/// - Beside a duration, a time is an interval: `10:00:01` is any moment in that second.
 /// - A name may have the unit: `call_ns`, `startMs`, `duration_us`. A duration may have its own: `"1.5ms"`.
 /// - The command recognises the unit of times since 1970. Other starts and ends count as having the same unit.
 /// - If the times of separate starts and ends go back, the command sorts them, with a warning.
@@ -142,13 +142,14 @@ impl Reader {
         Ok(self)
     }
 
-    /// Reads the history in a file or a folder, like [`History::open`].
+    /// Reads the history in a file or a folder, like [`History::open`]. Results that a `history.edn` lacks
+    /// come from the `history.txt` beside it, with a warning.
     ///
     /// # Errors
     /// Returns an error if the path has no readable history. The message names the file and says
     /// what to do.
     pub fn open(&self, path: impl AsRef<Path>) -> io::Result<Recording> {
-        read_file(path.as_ref(), |text| self.read(text))
+        read_file(path.as_ref(), |text, file| self.read_from(text, Some(file)))
     }
 
     /// Reads EDN, JSON (if the first key is a string), a log of Jepsen, or a table with the names of its
@@ -158,6 +159,10 @@ impl Reader {
     /// Returns an error in the same cases as [`History::from_edn`], and if a log lacks a field that
     /// its operations need.
     pub fn read(&self, text: &str) -> Result<Recording, HistoryError> {
+        self.read_from(text, None)
+    }
+
+    fn read_from(&self, text: &str, file: Option<&Path>) -> Result<Recording, HistoryError> {
         match (self.is_strict, self.named.is_empty()) {
             (true, true) => return Recording::from_strict(text),
             (true, false) => {
@@ -171,42 +176,45 @@ impl Reader {
         if self.named.is_empty() && is_jepsens_log(&source, text) {
             return jepsen_log(text);
         }
-        read_entries(&source, &self.named)
+        read_entries(&source, &self.named, file)
     }
 }
 
 inventory::submit! {
     Parsers {
-        file: |path| read_file(path, parse),
-        text: parse,
-        edn: |text| history_of(&Source::edn(text)),
-        jsonl: |text| history_of(&Source::json(text)),
+        file: |path| read_file(path, |text, file| parse(text, Some(file))),
+        text: |text| parse(text, None),
+        edn: |text| history_of(&Source::edn(text), None),
+        jsonl: |text| history_of(&Source::json(text), None),
         log: |text| Ok(jepsen_log(text)?.history),
     }
 }
 
 /// Reads EDN, JSON (if the first key is a string), a table, or a log of Jepsen.
-fn parse(text: &str) -> Result<History, HistoryError> {
+fn parse(text: &str, file: Option<&Path>) -> Result<History, HistoryError> {
     let source = Source::new(text).whole();
     if is_jepsens_log(&source, text) {
         Ok(jepsen_log(text)?.history)
     } else {
-        history_of(&source)
+        history_of(&source, file)
     }
 }
 
-fn read_file<T>(path: &Path, read: impl Fn(&str) -> Result<T, HistoryError>) -> io::Result<T> {
+fn read_file<T>(
+    path: &Path,
+    read: impl Fn(&str, &Path) -> Result<T, HistoryError>,
+) -> io::Result<T> {
     let file = input::history_in(path)?;
     let named = |kind, error: &dyn fmt::Display| {
         io::Error::new(kind, format!("{}: {error}", file.display()))
     };
     let text = input::read(&file).map_err(|error| named(error.kind(), &error))?;
-    read(&text).map_err(|error| named(io::ErrorKind::InvalidData, &error))
+    read(&text, &file).map_err(|error| named(io::ErrorKind::InvalidData, &error))
 }
 
 /// Reads a history for a caller that gets no warnings.
-fn history_of(source: &Source<'_>) -> Result<History, HistoryError> {
-    Ok(read_entries(source, &Named::default())?.history)
+fn history_of(source: &Source<'_>, file: Option<&Path>) -> Result<History, HistoryError> {
+    Ok(read_entries(source, &Named::default(), file)?.history)
 }
 
 fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
@@ -215,20 +223,7 @@ fn is_jepsens_log(source: &Source<'_>, text: &str) -> bool {
 
 /// Reads the operations in a log of Jepsen.
 fn jepsen_log(text: &str) -> Result<Recording, HistoryError> {
-    let mut entries = Collector::new(text);
-    for (line, number) in text.lines().zip(1..) {
-        if let Some(op) = jepsen_log::operation(line) {
-            entries.push(Location::Line(number), op)?;
-        }
-    }
-    if entries.is_empty() {
-        return Err(HistoryError::Json(
-            "no operations found: a history contains operations in EDN, such as {:type :invoke, \
-             :process 0, :f :read}, or in JSON"
-                .to_owned(),
-        ));
-    }
-    Ok(Recording::from_tool("Jepsen", entries.finish()?))
+    Ok(Recording::from_jepsen(jepsen_log::read(text)?, None))
 }
 
 /// The entries of a file so far, in the notation that the first one has.
@@ -238,7 +233,11 @@ enum Entries<'a> {
     Custom(Survey),
 }
 
-fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, HistoryError> {
+fn read_entries(
+    source: &Source<'_>,
+    named: &Named,
+    file: Option<&Path>,
+) -> Result<Recording, HistoryError> {
     if named.is_empty()
         && source.is_json()
         && let Ok(recording) = Recording::from_strict(source.original())
@@ -272,15 +271,15 @@ fn read_entries(source: &Source<'_>, named: &Named) -> Result<Recording, History
         Some(Entries::Etcd(operations)) => {
             let ops = etcd::history(&operations)
                 .map_err(|(position, message)| HistoryError::Op { position, message })?;
-            Recording::from_tool("etcd", (ops, Default::default(), Vec::new()))
+            Recording::from_tool("etcd", Collected::new(ops, Default::default()))
         }
         Some(Entries::Jepsen(entries)) => {
             let collected = entries.finish()?;
-            if custom::only_resembles_jepsens(&collected.0, source.is_edn()) {
+            if custom::only_resembles_jepsens(&collected.ops, source.is_edn()) {
                 drop(collected);
                 Recording::from_custom_log(source, &Survey::new(source)?, named)?
             } else {
-                Recording::from_tool("Jepsen", collected)
+                Recording::from_jepsen(collected, file)
             }
         }
     };

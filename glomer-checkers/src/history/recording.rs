@@ -8,6 +8,7 @@
 //!   [`Recording::confirm`] checks the alternatives, and rejects a verdict that depends on a guess.
 
 use std::cell::OnceCell;
+use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, HistoryError};
@@ -18,6 +19,7 @@ use rustc_hash::FxHashSet;
 use super::collect::Collected;
 use super::custom::{self, Log, Named, Strict, Survey};
 use super::entry::{KEY, LITERAL, OpType, Process};
+use super::missing_results;
 use super::order::CLIENT;
 use super::origins::{Origins, Style, Terms};
 use super::source::{LeftOut, Source};
@@ -30,6 +32,7 @@ pub struct Recording {
     pub history: History,
     /// What the reader assumed, in sentences.
     pub warnings: Vec<String>,
+    caveat: Option<String>,
     format: Format,
     /// Each entry's location and timestamp in the file.
     origins: Origins,
@@ -57,14 +60,20 @@ enum Format {
 }
 
 impl Recording {
-    fn new(format: Format, (ops, origins, warnings): Collected) -> Recording {
+    fn new(format: Format, collected: Collected) -> Recording {
         Recording {
-            history: History(ops),
-            warnings,
+            history: History(collected.ops),
+            caveat: collected.caveats.first().cloned(),
+            warnings: [collected.warnings, collected.caveats].concat(),
             format,
-            origins,
+            origins: collected.origins,
             is_truncated: false,
         }
+    }
+
+    pub(super) fn from_jepsen(mut collected: Collected, file: Option<&Path>) -> Recording {
+        missing_results::resolve(&mut collected, file);
+        Recording::from_tool("Jepsen", collected)
     }
 
     pub(super) fn from_tool(tool: &'static str, collected: Collected) -> Recording {
@@ -128,7 +137,7 @@ impl Recording {
     /// Returns the first of the warnings that say why a valid history may still hide an anomaly.
     #[doc(hidden)]
     pub fn caveat(&self) -> Option<&str> {
-        self.custom_log()?.caveats.first().map(String::as_str)
+        self.caveat.as_deref()
     }
 
     /// Returns whether the reader skipped a truncated last line.
@@ -305,7 +314,7 @@ impl Recording {
         custom::overturned(&log.guesses, named, is_invalid, |named| {
             let survey = survey.get_or_init(|| Survey::new(&source)).as_ref();
             // A reading that the file contradicts is not a possible one.
-            let ((ops, ..), _) = custom::read(&source, survey.ok()?, named).ok()?;
+            let (Collected { ops, .. }, _) = custom::read(&source, survey.ok()?, named).ok()?;
             Some(check(&History(ops)))
         })
         .map_err(|refusal| refusal + &log.advice)

@@ -17,6 +17,7 @@ mod mapping;
 mod names;
 mod operations;
 mod outcomes;
+mod resolution;
 mod strict;
 mod survey;
 mod times;

@@ -15,6 +15,7 @@ use super::keys::{assume_keys, omitted_zero, require_keys, spellings};
 use super::mapping::{Dropped, Form, Mapping, TRANSFER};
 use super::names::Field;
 use super::outcomes::Outcomes;
+use super::resolution::Resolution;
 use super::times::{duration_with_unit, is_never};
 use super::unread::{Unread, unread_caveat};
 use super::values::{find_nil, increments, require_values, settle_pairs};
@@ -24,7 +25,9 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     EXPECTED_VERSION, KEY, Op, OpType, Process, RETURNED_VERSION, is_transaction, plain_name,
 };
-use crate::history::order::{CLIENT, Whole, end_timeouts, in_order, lack_of_order, ties};
+use crate::history::order::{
+    CLIENT, Ties, Whole, end_timeouts, hidden_order, in_order, lack_of_order, ties,
+};
 use crate::history::origins::{Location, Origins};
 use crate::history::pairing::{ordered_by_time, paired, sort_by_time};
 
@@ -39,8 +42,6 @@ pub(in crate::history) struct Log {
     /// The values that the reader took for no value.
     pub(in crate::history) nil_words: Vec<Edn>,
     pub(in crate::history) guesses: Vec<Guess>,
-    /// The warnings that say why a valid history may still hide an anomaly.
-    pub(in crate::history) caveats: Vec<String>,
     /// Appended to the error if the log gets no verdict.
     pub(in crate::history) advice: String,
 }
@@ -67,6 +68,9 @@ pub(super) struct Operations<'a> {
     left_out: Option<(usize, Location)>,
     /// The first start or end without a time.
     timeless: Option<Location>,
+    /// Whether the times give the order, and not the lines.
+    is_ordered_by_time: bool,
+    resolution: Resolution,
 }
 
 impl<'a> Operations<'a> {
@@ -84,6 +88,8 @@ impl<'a> Operations<'a> {
             whole: Vec::new(),
             left_out: None,
             timeless: None,
+            is_ordered_by_time: mapping.form == Form::Whole,
+            resolution: Resolution::default(),
         }
     }
 
@@ -260,7 +266,7 @@ impl<'a> Operations<'a> {
     }
 
     /// Returns a time or a duration of an entry. Returns `None` if it is missing or means "never".
-    fn moment(&self, field: Field, entry: &Edn) -> Result<Option<Moment>, String> {
+    fn moment(&mut self, field: Field, entry: &Edn) -> Result<Option<Moment>, String> {
         let mut columns = self.mapping.all(field);
         let cell = columns.find_map(|column| Some((column, column.value_in(entry)?)));
         let Some((column, value)) = cell.filter(|(_, value)| !is_never(value)) else {
@@ -290,11 +296,12 @@ impl<'a> Operations<'a> {
             }
             _ => time_text(value).into_owned(),
         };
+        self.resolution.observe(self.mapping, field, time, &text);
         Ok(Some((time, text)))
     }
 
     /// Returns the start and the end of a whole operation.
-    fn span(&self, entry: &Edn) -> Result<(Moment, Option<Moment>), String> {
+    fn span(&mut self, entry: &Edn) -> Result<(Moment, Option<Moment>), String> {
         let start = self.moment(Field::Start, entry)?;
         let end = self.moment(Field::End, entry)?;
         let duration = self
@@ -302,19 +309,21 @@ impl<'a> Operations<'a> {
             .filter(|(duration, _)| *duration >= 0);
         let (start, end) = match (start, end, duration) {
             (Some(start), None, Some(duration)) => {
+                self.resolution.derives_ends = true;
                 let end = (
                     start.0.saturating_add(duration.0),
                     format!("{} + {}", start.1, duration.1),
                 );
                 (start, Some(end))
             }
-            (None, Some(end), Some(duration)) => (
-                (
+            (None, Some(end), Some(duration)) => {
+                self.resolution.derives_starts = true;
+                let start = (
                     end.0.saturating_sub(duration.0),
                     format!("{} - {}", end.1, duration.1),
-                ),
-                Some(end),
-            ),
+                );
+                (start, Some(end))
+            }
             (Some(start), end, _) => (start, end),
             (None, ..) if !self.mapping.has(Field::Start) => {
                 let message = "lacks its end or its duration, which together give its start. If it has \
@@ -386,14 +395,6 @@ impl<'a> Operations<'a> {
         guesses.retain(Guess::is_open);
         let mut caveats = Vec::from_iter(unread_caveat(&self.unread, &self.whole));
         let description = self.describe(arguments, &nil_words);
-        if mapping.has(Field::Process) {
-            end_timeouts(&mut self.whole);
-        }
-        let ties = ties(&self.whole);
-        if mapping.form != Form::Ends {
-            caveats.extend(lack_of_order(&self.whole, &ties));
-        }
-        warnings.extend_from_slice(&caveats);
         warnings.extend(self.left_out.map(|(count, first)| match count {
             1 => format!("left out {first}, which is not an operation of a client"),
             _ => format!(
@@ -408,14 +409,7 @@ impl<'a> Operations<'a> {
         warnings.extend(mapping.unused_words());
         nil_words.extend(self.outcomes.nil_words());
 
-        let mut ops = match mapping.form {
-            Form::Ends => self
-                .whole
-                .into_iter()
-                .flat_map(|operation| operation.completion)
-                .collect(),
-            Form::Whole | Form::StartsAndEnds => in_order(self.whole, &ties, Vec::new()),
-        };
+        let mut ops = self.take_ordered(&mut caveats);
         name_gets(&mut ops);
         // Dates become times since the start.
         let first = ops.iter().map(|op| op.time).min().unwrap_or_default();
@@ -430,10 +424,46 @@ impl<'a> Operations<'a> {
             has_unit: mapping.has_unit(),
             nil_words,
             guesses,
-            caveats,
             advice: advice(mapping),
         };
-        Ok(((ops, self.origins, warnings), log))
+        let collected = Collected {
+            ops,
+            origins: self.origins,
+            warnings,
+            caveats,
+        };
+        Ok((collected, log))
+    }
+
+    /// Returns the entries in order, and adds the caveats about that order.
+    fn take_ordered(&mut self, caveats: &mut Vec<String>) -> Vec<Op> {
+        let mut operations = std::mem::take(&mut self.whole);
+        if self.mapping.form == Form::Ends {
+            return operations
+                .into_iter()
+                .flat_map(|operation| operation.completion)
+                .collect();
+        }
+
+        let has_clients = self.mapping.has(Field::Process);
+        if has_clients {
+            end_timeouts(&mut operations);
+        }
+        self.resolution.widen(&mut operations, has_clients);
+        let tick = self.resolution.tick();
+        // Within a tick, only a common client orders two operations.
+        let ties = if has_clients || tick == 1 {
+            ties(&operations)
+        } else {
+            Ties::default()
+        };
+
+        caveats.extend(lack_of_order(&operations));
+        let ops = in_order(operations, &ties, Vec::new());
+        if self.is_ordered_by_time {
+            caveats.extend(hidden_order(&ops, tick));
+        }
+        ops
     }
 
     /// Joins starts and ends. Returns a warning if the order is not the expected one.
@@ -448,6 +478,7 @@ impl<'a> Operations<'a> {
             None
         };
         if back.is_some() {
+            self.is_ordered_by_time = true;
             sort_by_time(&mut halves);
         }
         (self.whole, _) = paired(halves, back.is_some()).map_err(|(origin, message)| {

@@ -16,7 +16,7 @@ use crate::history::collect::Collected;
 use crate::history::entry::{
     CLIENT, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, Op, OpType, Process, REFUSED,
 };
-use crate::history::order::{Whole, end_timeouts, in_order, lack_of_order, ties};
+use crate::history::order::{Whole, end_timeouts, hidden_order, in_order, lack_of_order, ties};
 use crate::history::origins::{Location, Origins};
 
 const KEYS: &str = "process f key value expected result outcome start end final?";
@@ -61,13 +61,18 @@ impl Strict {
         let log = Log {
             has_clients: true,
             has_unit: strict.range.has_stamps,
-            caveats: Vec::from_iter(lack_of_order(&operations, &ties)),
             ..Log::default()
         };
+        let mut caveats = Vec::from_iter(lack_of_order(&operations));
         let mut ops = in_order(operations, &ties, Vec::new());
+        caveats.extend(hidden_order(&ops, 1));
         origins.unit = Some(1);
         origins.renumber(&mut ops);
-        Ok(((ops, origins, log.caveats.clone()), log))
+        let collected = Collected {
+            caveats,
+            ..Collected::new(ops, origins)
+        };
+        Ok((collected, log))
     }
 
     fn push(&mut self, line: &str, location: Location) -> Result<(), String> {
