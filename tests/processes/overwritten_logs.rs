@@ -25,7 +25,8 @@ fn assert_caveat_unless_appended(clock: &str) {
 }
 
 #[test]
-fn an_overwritten_log_is_a_caveat_in_real_time() {
+#[ignore = "slow: .ci/full searches"]
+fn slow_an_overwritten_log_is_a_caveat_in_real_time() {
     assert_caveat_unless_appended("real");
 }
 

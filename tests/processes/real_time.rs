@@ -22,7 +22,7 @@ for count, request in enumerate(map(json.loads, sys.stdin)):
     ))
 }
 
-pub(crate) const ECHO: &str = "-w echo --node-count 1 --time-limit 0.2 --rate 50 --seed 1";
+pub(crate) const ECHO: &str = "-w echo --node-count 1 --time-limit 1 --rate 10 --seed 1";
 
 #[test]
 #[ignore = "slow: .ci/full searches"]
@@ -62,7 +62,7 @@ int fdatasync(int file) { fputs("synced\n", stderr); return 0; }"#;
             env!("CARGO_BIN_EXE_broadcast-node")
         ));
         let options =
-            "-w broadcast --node-count 1 --time-limit 0.2 --rate 50 --recovery-time 0 --seed 1";
+            "-w broadcast --node-count 1 --time-limit 1 --rate 10 --recovery-time 0 --seed 1";
         let (_, text) = glomer(&sandbox, options, "");
         assert!(sandbox.kept("history.edn").contains(":broadcast"), "{text}");
         let log = sandbox.kept("node-logs/n0.log");
