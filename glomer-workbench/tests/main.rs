@@ -5,6 +5,7 @@ mod check_command;
 mod check_databases;
 mod check_logs;
 mod check_objects;
+mod check_omissions;
 mod checkers_recorded;
 mod cli;
 mod cli_terminal;

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::Path;
 
-use glomer_checkers::history::{Reader, Recording};
+use glomer_checkers::history::Recording;
 use glomer_checkers_core::checker::Availability;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
@@ -336,19 +336,19 @@ const TRUNCATED_WRITE: &str = "no verdict, because the truncated line may have w
 /// If `glomer check` gives another verdict, or none.
 pub(in crate::command) fn confirm_log(
     file: &Path,
+    recording: &Recording,
     name: &str,
     validity: Validity,
     workloads: &Workloads,
 ) -> io::Result<Option<Explanation>> {
-    let recording = Reader::new().open(file)?;
     if !recording.is_own_log() {
         return Ok(None);
     }
-    let checker = Checker::new(name, Requirements::default(), &recording, workloads);
+    let checker = Checker::new(name, Requirements::default(), recording, workloads);
     let checker = checker.map_err(io::Error::other)?;
     let checked = checker.check(&recording.history);
-    if checked.validity() == validity && checker.confirm(&recording, &checked).is_ok() {
-        return Ok(Some(explanation(&recording, &checked)));
+    if checked.validity() == validity && checker.confirm(recording, &checked).is_ok() {
+        return Ok(Some(explanation(recording, &checked)));
     }
     Err(io::Error::other(format!(
         "{}: this log needs the reader of `glomer check`, whose option `--report DIR` writes the page",

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::{fs, io};
 
-use glomer_checkers_core::history::History;
+use glomer_checkers::history::Reader;
 use glomer_checkers_core::input::history_in;
 use glomer_checkers_core::objects::{self, Expected, Object};
 use glomer_engine::internal::drivers::run::Run;
@@ -43,7 +43,17 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         ))
     })?;
     folder::has_file(dir, file.file_name().unwrap_or_default())?;
-    let history = History::open(&file)?;
+    let mut recording = Reader::new().open(&file)?;
+    if recording.is_cut() {
+        let text = "the history of this run is truncated: copy the whole file";
+        return Err(folder::with_path(&file)(io::Error::other(text)));
+    }
+    // Only a custom log is checked a second time.
+    let history = if recording.is_own_log() {
+        recording.history.clone()
+    } else {
+        std::mem::take(&mut recording.history)
+    };
     if history.0.is_empty() {
         let text = "the history has no entries, so the run cannot be checked";
         return Err(folder::with_path(&file)(io::Error::other(text)));
@@ -101,6 +111,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     let mut run = Run {
         node_errors: logs::link(dir, folder.logs, &nodes)?,
         problem: super::maelstrom_crash(dir)?,
+        doubts: Vec::from_iter(recording.caveat().map(str::to_owned)),
         ..Run::recorded(history, journal)
     };
     let summary = RunSummary {
@@ -112,10 +123,19 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     super::add_causes(&mut run, &plan.faults, &plan.setting);
     run.journal
         .judge(plan.workload.check(&plan.setting, &run.history));
-    let mut remarks = Remarks::default();
+    let warnings = recording
+        .warnings
+        .iter()
+        .filter(|warning| !run.doubts.contains(warning));
+    let mut remarks = Remarks {
+        warnings: warnings
+            .map(|warning| format!("Warning: {warning}."))
+            .collect(),
+        ..Remarks::default()
+    };
     if stored.workload.is_none() {
         let trial = Tested::of(case.clone(), plan.clone(), run);
-        let why = confirm_log(&file, name, trial.validity(), folder.workloads)?;
+        let why = confirm_log(&file, &recording, name, trial.validity(), folder.workloads)?;
         // Only the reasons of the run cite its messages.
         remarks.why = if has_messages { None } else { why };
         run = trial.run;
