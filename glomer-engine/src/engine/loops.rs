@@ -42,8 +42,9 @@ const MAX_BACKLOG: Duration = Duration::from_millis(20);
 const REPEATS: u64 = 1_000;
 /// Number of messages, equal or not, that the loops of all nodes may send at full speed.
 const MAX_MESSAGES: u64 = 20_000;
-/// After the end of a fault, they may send at least this many more.
-const MIN_ALLOWANCE: u64 = 500;
+/// How many more they may send after the end of a fault. The maximum lets some 25 waiting requests pass a lock.
+const MAX_ALLOWANCE: u64 = 2_000;
+const MIN_ALLOWANCE: u64 = 100;
 /// Number of messages deep within chains, from a node with timeouts, after which such messages arrive an `INSTANT` later.
 const SUSPICIOUS: u64 = REPEATS / 4;
 const INSTANT: Duration = Duration::from_micros(1);
@@ -183,8 +184,8 @@ impl Loops {
     /// Ends the delay, because a loop may only have waited for this moment. While the clients keep timing out,
     /// each end allows half as many messages, so that many faults do not multiply the cost of an endless loop.
     pub(super) fn note_end_of_fault(&mut self) {
-        let more = MAX_MESSAGES
-            .unbounded_shr(self.allowances + 1)
+        let more = MAX_ALLOWANCE
+            .unbounded_shr(self.allowances)
             .max(MIN_ALLOWANCE);
         let allowance = (self.sent_while_blocked() + more).saturating_sub(MAX_MESSAGES);
         if allowance > self.allowance {
