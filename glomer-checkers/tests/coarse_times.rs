@@ -50,6 +50,16 @@ fn a_stale_read_is_invalid_only_if_it_certainly_follows_the_write() {
 }
 
 #[test]
+fn a_coarse_end_beside_a_fine_start_is_an_interval() {
+    for (read, expected) in [("3.011", Answer::Caveat), ("4.011", Answer::Invalid)] {
+        let log = format!(
+            "client,op,value,start_s,end_s\na,write,1,0.123,1\na,write,2,2.971,3\nb,read,1,{read},5\n"
+        );
+        assert_eq!(check(&log), expected, "{log}");
+    }
+}
+
+#[test]
 fn a_consumer_skips_nothing_because_its_polls_seem_to_overlap() {
     let mut log = String::new();
     for (offset, second) in [11, 11, 15].into_iter().enumerate() {

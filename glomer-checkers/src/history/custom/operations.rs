@@ -445,6 +445,9 @@ impl<'a> Operations<'a> {
                 .collect();
         }
 
+        if self.mapping.has_unit() {
+            caveats.extend(self.resolution.widen_coarse_ends(&mut operations));
+        }
         let has_clients = self.mapping.has(Field::Process);
         if has_clients {
             end_timeouts(&mut operations);

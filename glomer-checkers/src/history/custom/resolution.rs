@@ -60,6 +60,18 @@ impl Resolution {
         })
     }
 
+    /// Moves each end to its latest moment, if the ends have a coarser unit than the starts. Returns a caveat then.
+    pub(super) fn widen_coarse_ends(&self, operations: &mut [Whole]) -> Option<String> {
+        let step = self.step(Field::End);
+        if self.derives_starts || step / self.tick() < 1_000 {
+            return None;
+        }
+        for operation in operations {
+            operation.end = operation.end.saturating_add(step - 1);
+        }
+        Some("the ends are coarser than the starts, so each counts as its latest moment. Log finer times".to_owned())
+    }
+
     /// Moves each derived start to its earliest tick, and each derived end to its latest one.
     pub(super) fn widen(&self, operations: &mut [Whole], has_clients: bool) {
         if !self.derives_starts && !self.derives_ends {
