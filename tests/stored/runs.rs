@@ -159,10 +159,10 @@ fn files_of_a_newer_version_are_refused() {
     let sandbox = Sandbox::with("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
-    let newer = text.replacen('{', "{\"version\": 10, \"new\": [],", 1);
+    let newer = text.replacen('{', "{\"version\": 11, \"new\": [],", 1);
     fs::write(sandbox.path("").join(&schedule), newer).unwrap();
     let expected = format!(
-        "{}: written by a newer version of Glomer, in version 10 of its format",
+        "{}: written by a newer version of Glomer, in version 11 of its format",
         schedule.display()
     );
     for command in [
@@ -259,6 +259,20 @@ fn a_schedule_of_version_9_can_be_replayed() {
         );
         assert_eq!(code, Some(expected), "{text}");
     }
+}
+
+/// Version 10 of a schedule can name a file by its lengths.
+#[test]
+fn a_schedule_of_version_10_keeps_its_shape() {
+    let text = fs::read_to_string(stored("").join("../version-10/schedule.json")).unwrap();
+    let written = glomer_workbench::faults::schedule::Schedule::from_json(&text)
+        .unwrap()
+        .to_json()
+        .unwrap();
+    assert!(
+        written.contains(r#""version": 10"#) && written.contains("?{8}.tmp"),
+        "{written}"
+    );
 }
 
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.

@@ -38,9 +38,13 @@ pub(crate) fn shape(path: &str) -> String {
     pattern + extension
 }
 
+pub(crate) fn is_shape(pattern: &str) -> bool {
+    pattern.contains("?{")
+}
+
 /// Returns the pattern that a schedule means by this string. A path stands for its series.
 pub(crate) fn parse(text: &str) -> String {
-    if text.contains("?{") {
+    if is_shape(text) {
         text.to_owned()
     } else {
         series(text)

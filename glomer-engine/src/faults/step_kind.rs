@@ -71,9 +71,15 @@ impl StepKind {
                 || self.is_on_file() && path_pattern::matches(&self.object, object))
     }
 
-    /// Returns whether the kind needs version 9 of the schedule.
-    pub(crate) fn is_shape_or_never(&self) -> bool {
-        self.verb == Verb::Never || self.is_on_file() && self.object.contains('?')
+    /// Returns the lowest version of the schedule that has this kind.
+    pub(crate) fn version(&self) -> u64 {
+        if self.is_on_file() && path_pattern::is_shape(&self.object) {
+            10
+        } else if self.verb == Verb::Never || self.is_on_file() && self.object.contains('?') {
+            9
+        } else {
+            8
+        }
     }
 
     pub(crate) fn is_on_file(&self) -> bool {

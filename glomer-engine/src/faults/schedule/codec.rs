@@ -23,7 +23,7 @@ use crate::faults::script::{Episode, FinalCrash, Script};
 use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 9;
+pub(super) const VERSION: u64 = 10;
 
 /// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
 /// a key instead.

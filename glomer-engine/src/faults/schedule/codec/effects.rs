@@ -179,7 +179,7 @@ pub(super) fn crash_version(value: &Edn) -> u64 {
         return 7;
     };
     match map.get(FROM_STEP).map(step_kind) {
-        Some(Ok(kind)) if kind.is_shape_or_never() => 9,
+        Some(Ok(kind)) => kind.version(),
         None if map.get(IN_RESTART).is_none() => 7,
         _ => 8,
     }
