@@ -22,6 +22,7 @@ struct Sum(u64);
 impl Sum {
     #[handler("add_later")]
     fn add_later(&mut self, cx: &Context, amount: u64) {
+        #![inline]
         cx.spawn_with(self, async move |this, cx| {
             cx.sleep(secs(1)).await;
             this.with(|sum| sum.0 += amount);

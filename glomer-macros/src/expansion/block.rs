@@ -7,7 +7,7 @@ use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt, quote};
 use syn::parse::discouraged::Speculative;
 use syn::parse::{ParseStream, Parser};
-use syn::{Attribute, ItemImpl};
+use syn::{Attribute, ImplItem, ItemImpl};
 
 use super::parse::{self, Function};
 
@@ -80,17 +80,42 @@ fn piece(input: ParseStream<'_>) -> syn::Result<Piece> {
     }
 }
 
-impl ToTokens for Block {
+fn whole_items(input: ParseStream<'_>) -> syn::Result<()> {
+    Attribute::parse_inner(input)?;
+    while !input.is_empty() {
+        input.parse::<ImplItem>()?;
+    }
+    Ok(())
+}
+
+impl ToTokens for Piece {
     fn to_tokens(&self, tokens: &mut TokenStream) {
+        match self {
+            Piece::Method(method) => method.to_tokens(tokens),
+            Piece::Attributes { attrs, .. } => tokens.append_all(attrs),
+            Piece::Token(token) => token.to_tokens(tokens),
+        }
+    }
+}
+
+impl ToTokens for Block {
+    /// Unfinished items come last, because the compiler may skip all methods after one.
+    fn to_tokens(&self, tokens: &mut TokenStream) {
+        let is_method = |piece: &Piece| matches!(piece, Piece::Method(_));
         let mut items = TokenStream::new();
-        for piece in &self.pieces {
-            match piece {
-                Piece::Method(method) => method.to_tokens(&mut items),
-                Piece::Attributes { attrs, .. } => items.append_all(attrs),
-                Piece::Token(token) => token.to_tokens(&mut items),
+        let mut unfinished = TokenStream::new();
+        for pieces in self
+            .pieces
+            .chunk_by(|one, next| is_method(one) == is_method(next))
+        {
+            let code = quote!(#(#pieces)*);
+            if is_method(&pieces[0]) || whole_items.parse2(code.clone()).is_ok() {
+                items.extend(code);
+            } else {
+                unfinished.extend(code);
             }
         }
         self.head.to_tokens(tokens);
-        tokens.append(parse::with_stream(&self.braces, items));
+        tokens.append(parse::with_stream(&self.braces, quote!(#items #unfinished)));
     }
 }

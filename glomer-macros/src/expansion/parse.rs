@@ -3,7 +3,7 @@
 use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, TokenStreamExt};
 use syn::parse::{Parse, ParseStream};
-use syn::{FnArg, GenericParam, Pat, Path, Safety, Signature, Type, Visibility};
+use syn::{FnArg, GenericParam, Pat, Path, Safety, Signature, Token, Type, Visibility};
 
 use super::errors::Errors;
 use super::types;
@@ -118,8 +118,11 @@ impl Parse for Function {
         let attrs = input.call(syn::Attribute::parse_outer)?;
         let vis = input.parse()?;
         let sig = input.parse()?;
-        if !input.peek(syn::token::Brace) {
+        if input.peek(Token![;]) {
             return Err(input.error("the runtime calls this function: give it a body"));
+        }
+        if !input.peek(syn::token::Brace) {
+            return Err(input.error("expected the body, or `->` and the type of the reply"));
         }
         let body: TokenTree = input.parse()?;
         let body: Group = syn::parse2(unwrap_fragment(body.into()))?;

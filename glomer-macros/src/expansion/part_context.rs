@@ -1,8 +1,9 @@
 //! Makes each method in an `impl` with `#[handlers]` use the context of its own part.
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Group, TokenStream};
 use quote::quote;
-use syn::{FnArg, ReceiverKind, Type};
+use syn::parse::{ParseStream, Parser};
+use syn::{Attribute, FnArg, ReceiverKind, Type};
 
 use super::parse::{Function, reference_parameter, with_stream};
 use super::{parameters, types};
@@ -29,8 +30,9 @@ pub(crate) fn insert(method: &mut Function, runtime: &TokenStream) {
     }
 
     // The body keeps its own braces. In new ones, the compiler would report a typo at its end twice.
-    let inner = &method.body;
+    let (attributes, inner) = split_inner_attributes(&method.body);
     let body = quote! {
+        #(#attributes)*
         #[allow(unused)]
         let #cx = {
             use #runtime::__private::{OtherParameter as _, Parameter};
@@ -40,6 +42,15 @@ pub(crate) fn insert(method: &mut Function, runtime: &TokenStream) {
         #inner
     };
     method.body = with_stream(&method.body, body);
+}
+
+/// Takes the attributes that belong to the function, such as `#![inline]`, out of its body.
+fn split_inner_attributes(body: &Group) -> (Vec<Attribute>, Group) {
+    let split = |input: ParseStream<'_>| Ok((Attribute::parse_inner(input)?, input.parse()?));
+    match split.parse2(body.stream()) {
+        Ok((attributes, rest)) if !attributes.is_empty() => (attributes, with_stream(body, rest)),
+        _ => (Vec::new(), body.clone()),
+    }
 }
 
 /// Returns the call that finds the context, if the parameter is the state.
