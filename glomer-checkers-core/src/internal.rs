@@ -24,7 +24,7 @@ pub mod counter {
 pub mod entries {
     pub use crate::history::entry::{
         CLIENT, EXPECTED_VERSION, HAD_NO_VALUE, HAD_VALUE, KEY, LITERAL, NO_RESULT, REFUSED,
-        RETURNED_VERSION, is_transaction, lacks_result,
+        RETURNED_VERSION, is_transaction, lacks_result, step,
     };
     pub use crate::history::parsers::Parsers;
 }

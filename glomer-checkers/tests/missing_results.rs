@@ -85,6 +85,16 @@ fn no_object_is_blamed_for_a_missing_value() {
 }
 
 #[test]
+fn a_transaction_without_reads_needs_no_result() {
+    let [edn, _] = files(&[
+        "txn [[:append 1 1]] =>",
+        "txn [[:append 2 1]]",
+        "txn [[:r 1 nil] [:r 2 nil]] => [[:r 1 nil] [:r 2 [1]]]",
+    ]);
+    assert_eq!(check("list-append", &edn).validity(), False);
+}
+
+#[test]
 fn a_function_without_any_result_makes_a_run_inconclusive() {
     for (last, expected) in [("read nil =>", Unknown), ("read nil => 1", True)] {
         let [edn, _] = files(&["add 1", "read nil =>", last]);

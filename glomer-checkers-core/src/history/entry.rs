@@ -191,7 +191,7 @@ pub fn is_transaction(value: &Edn) -> bool {
 }
 
 /// Returns the function, key and value of a micro-operation. As in Elle, `[:r key]` is `[:r key nil]`.
-pub(crate) fn step(mop: &Edn) -> Option<(&str, &Edn, &Edn)> {
+pub fn step(mop: &Edn) -> Option<(&str, &Edn, &Edn)> {
     let (f, rest) = mop.as_seq()?.split_first()?;
     match (f.name()?.trim_start_matches(':'), rest) {
         ("r", [key]) => Some(("r", key, &Edn::Nil)),

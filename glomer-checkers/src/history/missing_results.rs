@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::input;
+use glomer_checkers_core::internal::entries::step;
 use rustc_hash::FxHashMap;
 
 use super::collect::Collected;
@@ -54,9 +55,13 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
     let mut count = 0;
     for (end, start) in bare {
         if lacks_result(&ops[end]) {
-            ops[end].kind = OpType::Info;
             ops[end].value = ops[start].value.clone();
-            count += 1;
+            if only_writes(&ops[start]) {
+                ops[end].error = None;
+            } else {
+                ops[end].kind = OpType::Info;
+                count += 1;
+            }
         }
     }
     if count > 0 {
@@ -65,6 +70,16 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
              Write nil or null for no value"
         ));
     }
+}
+
+/// Returns whether an invocation is a transaction whose result would only repeat it.
+fn only_writes(op: &Op) -> bool {
+    let is_write = |mop: &Edn| matches!(step(mop), Some(("w" | "append", ..)));
+    op.f == "txn"
+        && op
+            .value
+            .as_seq()
+            .is_some_and(|mops| mops.iter().all(is_write))
 }
 
 fn text_history_beside(file: &Path) -> Option<PathBuf> {
