@@ -24,4 +24,6 @@ pub struct Turn {
     pub spins: bool,
     /// Whether a thread that polls has a pause, and so runs more slowly than in real time.
     pub pauses_poller: bool,
+    /// How often threads looked for input without waiting. Each look takes real time.
+    pub polls: u64,
 }

@@ -3,6 +3,7 @@
 #[path = "nodes/spin_lock.rs"]
 mod spin_lock;
 
+use glomer_engine::internal::FullSpeed;
 use glomer_engine::internal::drivers::in_process;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
@@ -56,7 +57,10 @@ fn check_lock(seed: u64, rng: &Rng) -> (String, Tally) {
 
     let blamed = tests.refused().filter(|refused| {
         let mut plan = refused.plan.clone();
-        plan.setting.experiment.without_shortcuts = Some(u64::MAX);
+        plan.setting.experiment.full_speed = Some(FullSpeed {
+            since: secs(0),
+            max_work: u64::MAX,
+        });
         let run = in_process::run(plan.clone(), turn_latency, |_| Program::of::<SpinLock>());
         Tested::of(refused.case.clone(), plan, run).validity() != refused.validity()
     });

@@ -160,3 +160,27 @@ fn only_a_failure_that_slowness_explains_is_repeated() {
         }
     }
 }
+
+#[test]
+fn a_repetition_does_not_erase_a_lost_write() {
+    if !has_tracer() {
+        return;
+    }
+    // The node never resends its copy. With pauses, it sends that during the partition, and at full speed, before it.
+    let schedule = json!({
+        "version": 4, "workload": "g-set", "seed": 1, "nodes": ["n0", "n1"], "concurrency": 2, "time-limit": 6,
+        "operations": [{"thread": 0, "at": 0, "f": "add", "value": "1"}],
+        "faults": [{"fault": "partition", "value": ":one", "begin": 1, "effects": [{"partition": {"n0": ["n1"], "n1": ["n0"]}}]}]
+    });
+    let sandbox = Sandbox::new();
+    sandbox.script(include_str!("../laws/nodes/poller.py"));
+    std::fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    let test =
+        "test --schedule run.json --bin node.py --clock virtual --no-shrink -- select add 400";
+    let (code, text) = glomer(&sandbox, test);
+    assert_eq!(code, Some(1), "{text}");
+    assert!(
+        text.contains("is lost") && text.contains("at full speed"),
+        "{text}"
+    );
+}

@@ -93,6 +93,8 @@ pub(crate) struct Tracer {
     active_at: i64,
     /// Whether threads that poll get long pauses.
     may_doze: bool,
+    /// The number of their polls in this turn.
+    polls: u64,
     /// Selects the thread that runs next.
     order: Rng,
     /// Generates random bytes for the program.
@@ -169,6 +171,7 @@ impl Tracer {
             spins: self.is_ahead() || waits.any(|wait| matches!(wait.what, For::Loop { .. })),
             output: std::mem::take(&mut self.output.bytes),
             pauses_poller: self.tasks.iter().any(|task| task.dozes),
+            polls: std::mem::take(&mut self.polls),
             next: self.next(),
             exit: self.exit,
         }))

@@ -124,6 +124,7 @@ impl Tracer {
             ahead: 0,
             active_at: 0,
             may_doze: true,
+            polls: 0,
             wall_offset: 0,
             order: Rng::new(!seed),
             bytes,

@@ -108,6 +108,7 @@ pub struct Outlet<'a> {
     engine: &'a mut Engine,
     now: Duration,
     has_lines: bool,
+    polls: u64,
 }
 
 impl Outlet<'_> {
@@ -120,6 +121,18 @@ impl Outlet<'_> {
     /// Notes that a node has changed its files, or is about to sync one.
     pub fn note_change(&mut self, node: usize, step: NodeStep) {
         self.engine.note_file_step(self.now, node, step);
+    }
+
+    /// Returns whether the driver may give long pauses to threads that poll.
+    pub fn takes_shortcuts(&self) -> bool {
+        self.engine.takes_shortcuts(self.now)
+    }
+
+    /// Counts the polls of a turn towards the bound of a run at full speed.
+    pub fn add_polls(&mut self, polls: u64) {
+        if !self.takes_shortcuts() {
+            self.polls += polls;
+        }
     }
 
     /// Notes that the driver has paused a thread that polls, to save real time.
@@ -152,6 +165,7 @@ pub fn drive(engine: &mut Engine, turn_latency: Duration, nodes: &mut impl Virtu
         now: Duration::ZERO,
         rounds: 0,
         turns: 0,
+        polls: 0,
         busy: BTreeSet::new(),
         are_sending: false,
     };
@@ -183,6 +197,8 @@ struct VirtualRun<'a, N> {
     rounds: u32,
     /// Number of turns that the nodes had.
     turns: u64,
+    /// Number of their polls at full speed.
+    polls: u64,
     /// Nodes that still have turns when a moment does not end.
     busy: BTreeSet<usize>,
     /// Whether the busy nodes still send messages.
@@ -250,9 +266,11 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
             engine,
             now,
             has_lines: false,
+            polls: 0,
         };
         let done = nodes.round(now, &mut outlet);
         let has_sent = outlet.has_lines;
+        self.polls += outlet.polls;
         self.rounds += 1;
         match done {
             Ok(nodes) => {
@@ -283,7 +301,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
                 ..Problem::stands_still(names)
             });
         }
-        engine.limit_work(self.turns);
+        engine.limit_work(self.turns + self.polls);
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }

@@ -71,7 +71,7 @@ impl Engine {
     fn follow_chain(&mut self, now: Duration, node: usize, id: u64, dest: Address, body: &str) {
         let receiver = &self.names[dest.index()];
         if self.network.role(dest) != Role::Client
-            && self.plan.setting.experiment.without_shortcuts.is_none()
+            && self.takes_shortcuts(now)
             && self.loops.note_sent(now, id, node, receiver, body)
             && let Some(found) = self.loops.at(node, &self.names[node])
         {

@@ -1,6 +1,7 @@
 //! The changes with which a failing run is repeated, to find out what caused its failure.
 
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
 use glomer_runtime::sim::MessageChange;
 
@@ -17,8 +18,17 @@ pub struct Experiment {
     pub keeps_memory: bool,
     /// The values that the run follows through the nodes.
     pub follow: Option<Follow>,
-    /// Turns [shortcuts](crate::engine::shortcuts) off. The run ends early after this many turns and message events.
-    pub without_shortcuts: Option<u64>,
+    /// The part of the run without [shortcuts](crate::engine::shortcuts), if any.
+    pub full_speed: Option<FullSpeed>,
+}
+
+/// The part of a run without shortcuts.
+#[derive(Clone, Copy, Debug)]
+pub struct FullSpeed {
+    /// When it begins, since the start of the nodes.
+    pub since: Duration,
+    /// The run ends early after this many turns, message events and polls.
+    pub max_work: u64,
 }
 
 /// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.

@@ -1,5 +1,7 @@
 //! Decides whether the shortcuts of a run may explain its result.
 
+use std::time::Duration;
+
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
@@ -39,6 +41,28 @@ impl Judged {
         is_suspected.then_some(taken)
     }
 
+    /// If nodes never recovered or never got a write, returns from when on the run waited for that, since their start.
+    pub(crate) fn waited_in_vain_since(&self, run: &Run, plan: &Plan) -> Option<Duration> {
+        let probes = run
+            .epilogue
+            .last_change()
+            .map(|time| Duration::from_nanos(time as u64));
+        let recovery = Some(plan.time_limit);
+        let findings = self
+            .at(&self.judgement.failures)
+            .chain(self.at(&self.judgement.caveats));
+        let times = findings.filter_map(|finding| match finding {
+            Finding::Stuck { .. } | Finding::NoFailover { .. } => probes,
+            Finding::Unsettled(_) | Finding::Endless(_) => recovery,
+            _ if finding.kind() != Kind::BrokenPromise => None,
+            _ if has_caught_up(run) || self.answers.checked_no_success() => None,
+            // The final reads of a custom workload are not retried.
+            _ if plan.workload.is_custom() => recovery,
+            _ => probes.or(recovery),
+        });
+        Some(run.startup + times.min()?)
+    }
+
     /// Returns whether correct nodes may have this finding if they are slow enough.
     fn may_be_slowness(&self, finding: &Finding, run: &Run, plan: &Plan) -> bool {
         match finding {
@@ -56,7 +80,7 @@ impl Judged {
                     plan.workload.is_custom() && plan.workload.has_final_phase(&plan.setting);
                 reason.is_of_convergence()
                     || is_unclear
-                    || run.epilogue.accepted.is_some() && run.epilogue.refuted.is_none()
+                    || has_caught_up(run)
                     || self.answers.checked_no_success()
             }
             Finding::Rejected { kind, .. } => *kind != Kind::Unreadable,
@@ -73,4 +97,9 @@ impl Judged {
             _ => false,
         }
     }
+}
+
+/// Returns whether the checker accepts the retried final reads, and all that followed.
+fn has_caught_up(run: &Run) -> bool {
+    run.epilogue.accepted.is_some() && run.epilogue.refuted.is_none()
 }

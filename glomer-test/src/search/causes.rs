@@ -84,7 +84,10 @@ fn passes(tested: &Tested, experiment: Experiment, nodes: &dyn Nodes) -> io::Res
         Ending::Unknown
     };
     let mut plan = tested.plan.clone();
-    plan.setting.experiment = experiment;
+    plan.setting.experiment = Experiment {
+        full_speed: plan.setting.experiment.full_speed,
+        ..experiment
+    };
     let tried = run_unless_check_crashes(nodes, tested.case.clone(), plan, Purpose::Experiment)?;
     Ok(tried.is_some_and(|tried| tried.ending() <= worst && keeps_results(tested, &tried)))
 }

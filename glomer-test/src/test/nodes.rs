@@ -1,5 +1,6 @@
 //! Runs the nodes of a test in this process.
 
+use std::convert::Infallible;
 use std::num::NonZero;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -137,13 +138,15 @@ impl InProcess<'_> {
     /// Like `judged`, with a [confirmation] if the run needs one.
     pub(super) fn confirmed(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
         let first = self.judged(case, plan, states);
-        let Some(plan) = confirmation::plan(&first, || false) else {
+        if !self.changes.is_empty() || !confirmation::is_needed(&first, || false) {
             return first;
-        };
-        let (run, records, _) = self.record(&first.case, &plan, &self.test.invariants, states);
-        let second = confirmation::has_ended(&run)
-            .then(|| self.judge(first.case.clone(), plan, run, records));
-        confirmation::conclude(first, second)
+        }
+        let Ok(outcome) = confirmation::repeat::<Infallible>(&first, |plan| {
+            let (run, records, _) = self.record(&first.case, &plan, &self.test.invariants, states);
+            Ok(confirmation::has_ended(&run)
+                .then(|| self.judge(first.case.clone(), plan, run, records)))
+        });
+        outcome.conclude(first)
     }
 
     fn judge(&self, case: Case, plan: Plan, run: Run, records: Option<NodeRecords>) -> Tested {

@@ -376,6 +376,7 @@ impl Tracer {
 
     /// Handles a look at files that does not wait for them.
     fn handle_poll(&mut self, call: &Call) -> Answer {
+        self.polls += 1;
         if self.may_doze
             && let Some(task) = self.task(call.tid).filter(|task| task.has_dozed)
         {

@@ -145,23 +145,24 @@ impl Job<'_> {
 
     /// Repeats a run without its shortcuts if it needs a [confirmation]. The logs are then those of the run that counts.
     fn confirmed(&self, first: Tested, logs: &Path, progress: &mut Progress) -> io::Result<Tested> {
-        let Some(plan) = confirmation::plan(&first, || (self.misses_target)(&first)) else {
+        if !confirmation::is_needed(&first, || (self.misses_target)(&first)) {
             return Ok(first);
-        };
+        }
         progress.print(&fitted(confirmation::announcement(&first)));
         progress.set_activity("repeating the run at full speed");
 
         let kept = logs.with_extension("first");
         fs::rename(logs, &kept)?;
-        fs::create_dir(logs)?;
-        let run = self.record(&first.case, plan.clone(), logs, self.jobs.is_none(), None)?;
-        let second =
-            confirmation::has_ended(&run).then(|| self.judge(first.case.clone(), plan, run, logs));
-        let second = second.transpose()?;
+        let outcome = confirmation::repeat(&first, |plan| {
+            remove(logs)?;
+            fs::create_dir(logs)?;
+            let run = self.record(&first.case, plan.clone(), logs, self.jobs.is_none(), None)?;
+            confirmation::has_ended(&run)
+                .then(|| self.judge(first.case.clone(), plan, run, logs))
+                .transpose()
+        })?;
 
-        if let Some(second) = &second
-            && !confirmation::confirms(&first, second)
-        {
+        if let confirmation::Outcome::Replaced(second) = &outcome {
             remove(&kept)?;
             for warning in live_warnings(second) {
                 if !first.run.warnings.contains(warning) {
@@ -172,7 +173,7 @@ impl Job<'_> {
             remove(logs)?;
             fs::rename(kept, logs)?;
         }
-        Ok(confirmation::conclude(first, second))
+        Ok(outcome.conclude(first))
     }
 
     /// Returns the plan with the changes of `--what-if`, and keeps the run without them.

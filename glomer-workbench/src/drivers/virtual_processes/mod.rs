@@ -139,7 +139,6 @@ fn run_as(
     let mut nodes = ProcessNodes {
         seed,
         support,
-        takes_shortcuts: plan.setting.experiment.without_shortcuts.is_none(),
         launch,
         notes: SearchNotes::default(),
         chooser: plan.chooser(),

@@ -57,7 +57,6 @@ const ROUNDS_UNSEEN: u32 = 64;
 pub(super) struct ProcessNodes<'a> {
     pub(super) seed: u64,
     pub(super) support: ClockSupport,
-    pub(super) takes_shortcuts: bool,
     pub(super) launch: &'a Launch,
     pub(super) logs: NodeLogs,
     pub(super) disks: Disks,
@@ -109,21 +108,18 @@ impl VirtualNodes for ProcessNodes<'_> {
             let directory = self.directory;
             self.crashes.start(node, disk)?;
             let may_crash = self.crashes.are_possible;
-            let traced = |log| {
-                let mut traced = Traced::spawn(launch, directory, disk, log, seed, may_crash)?;
-                if !self.takes_shortcuts {
-                    traced.poll_at_full_speed();
-                }
-                io::Result::Ok(Box::new(traced))
-            };
             Ok(match self.support {
                 ClockSupport::ClockProtocol | ClockSupport::Unknown => {
                     VirtualProcess::ClockProtocol(NodeProcess::spawn_in(
                         launch, directory, disk, log,
                     )?)
                 }
-                ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(traced(log)?),
-                ClockSupport::None => VirtualProcess::Traced(traced(log)?),
+                ClockSupport::TracedProtocol => VirtualProcess::TracedProtocol(Box::new(
+                    Traced::spawn(launch, directory, disk, log, seed, may_crash)?,
+                )),
+                ClockSupport::None => VirtualProcess::Traced(Box::new(Traced::spawn(
+                    launch, directory, disk, log, seed, may_crash,
+                )?)),
             })
         });
         let process = spawned.map_err(|error| {

@@ -98,10 +98,6 @@ impl Traced {
         })
     }
 
-    pub(super) fn poll_at_full_speed(&mut self) {
-        self.program.poll_at_full_speed();
-    }
-
     /// Starts a turn with these lines. The offset of the wall clock is in ms.
     pub(super) fn begin_turn(&mut self, now: Duration, wall_clock_offset: i64, lines: &[u8]) {
         self.program.set_wall_clock_offset(wall_clock_offset);
@@ -128,6 +124,10 @@ impl Traced {
             crashes,
             outlet,
         } = cx;
+        if !outlet.takes_shortcuts() {
+            self.program.poll_at_full_speed();
+        }
+
         let mut steps = 0;
         let failed = |kind| Ok(Err(Box::new(Problem::of(name, kind))));
         let Turn {
@@ -136,6 +136,7 @@ impl Traced {
             exit,
             spins,
             pauses_poller,
+            polls,
             ..
         } = loop {
             logs.watch_traced(&mut self.program)?;
@@ -186,6 +187,7 @@ impl Traced {
             }
         };
         self.spins = spins;
+        outlet.add_polls(polls);
         if pauses_poller {
             outlet.note_paused_poller();
         }
