@@ -43,17 +43,15 @@ fn the_profiles_of_the_manifest_name_no_package() {
 }
 
 #[test]
-fn the_hosted_jobs_that_compare_compiler_messages_have_one_fixed_toolchain() {
+fn the_hosted_check_compares_compiler_messages_with_the_rust_that_recorded_them() {
     let check = read(".github/workflows/ci.yml");
     let (_, rest) = check.split_once("RUSTUP_TOOLCHAIN: \"").unwrap();
     let (version, _) = rest.split_once('"').unwrap();
     assert!(version.starts_with("1."), "{version}");
 
-    let full = read(".github/workflows/full.yml");
-    let pins = full
-        .lines()
-        .filter(|line| line.contains("RUSTUP_TOOLCHAIN:"));
-    assert_eq!(pins.filter(|line| line.contains(version)).count(), 2);
+    let recorded = format!("const RECORDED_WITH: &str = \"{version}\";");
+    assert!(read("tests/ui/main.rs").contains(&recorded), "{version}");
+    assert!(read(".ci/run").contains("UI_WHOLE_TEXT=1 timed run_tests"));
 }
 
 #[test]

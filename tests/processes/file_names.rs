@@ -50,7 +50,7 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
         .unwrap();
     assert_eq!(
         serde_json::from_str::<Value>(&schedule).unwrap()["version"],
-        9
+        10
     );
     let history = sandbox.kept("history.edn");
 

@@ -225,7 +225,8 @@ fn functions_for_another_state_are_named_at_start_and_in_errors() {
         assert!(line.starts_with("glomer warn: "), "{line}");
         assert!(line.contains("forgetful.rs:"), "{line}");
         let remedy = "it has no state parameter; add the parameter `_: &State` before all \
-                      others, or `_: &Shared<State>` in an `async fn`";
+                      others, or `_: &Shared<State>` in an `async fn`; if it is for another node, \
+                      whose state is `()`, add `_: &()` or `_: &Shared<()>`";
         assert!(line.ends_with(remedy), "{line}");
     }
     assert!(lines_about(&stderr, "write").is_empty(), "{stderr}");

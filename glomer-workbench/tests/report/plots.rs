@@ -200,7 +200,7 @@ fn coinciding_points_are_drawn_once_and_outliers_remain() {
     let report = Report::with(|parts| {
         let op = |time: usize, latency: usize| {
             let end = time + latency;
-            let op = ":process 0, :f :read";
+            let op = ":process 0, :f :read, :value 1";
             format!("{{:time {time}, :type :invoke, {op}}} {{:time {end}, :type :ok, {op}}}\n")
         };
         let mut history: String = (0..20_000).map(|i| op(i * 50_000, 20_000)).collect();
