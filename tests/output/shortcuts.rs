@@ -136,6 +136,7 @@ fn a_poller_that_is_only_too_slow_with_its_pauses_passes() {
         "-w echo -- select echo 1000",
         "-w echo -- read init 3000",
         "-w g-set -- select copy 8000",
+        "-w g-set --probes false -- select copy 3000",
     ] {
         let (code, text, _) = poll(options);
         assert_eq!(code, Some(0), "{text}");
@@ -175,12 +176,15 @@ fn a_repetition_does_not_erase_a_lost_write() {
     let sandbox = Sandbox::new();
     sandbox.script(include_str!("../laws/nodes/poller.py"));
     std::fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
-    let test =
-        "test --schedule run.json --bin node.py --clock virtual --no-shrink -- select add 400";
-    let (code, text) = glomer(&sandbox, test);
-    assert_eq!(code, Some(1), "{text}");
-    assert!(
-        text.contains("is lost") && text.contains("at full speed"),
-        "{text}"
-    );
+    for probes in [true, false] {
+        let test = format!(
+            "test --schedule run.json --bin node.py --clock virtual --no-shrink --probes {probes} -- select add 400"
+        );
+        let (code, text) = glomer(&sandbox, &test);
+        assert_eq!(code, Some(1), "{text}");
+        assert!(
+            text.contains("is lost") && text.contains("at full speed"),
+            "{text}"
+        );
+    }
 }

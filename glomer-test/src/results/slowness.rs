@@ -43,10 +43,8 @@ impl Judged {
 
     /// If nodes never recovered or never got a write, returns from when on the run waited for that, since their start.
     pub(crate) fn waited_in_vain_since(&self, run: &Run, plan: &Plan) -> Option<Duration> {
-        let probes = run
-            .epilogue
-            .last_change()
-            .map(|time| Duration::from_nanos(time as u64));
+        let probes = run.epilogue.last_change().unwrap_or_else(|| run.end());
+        let probes = Some(Duration::from_nanos(probes.max(0) as u64));
         let recovery = Some(plan.time_limit);
         let findings = self
             .at(&self.judgement.failures)
@@ -58,7 +56,7 @@ impl Judged {
             _ if has_caught_up(run) || self.answers.checked_no_success() => None,
             // The final reads of a custom workload are not retried.
             _ if plan.workload.is_custom() => recovery,
-            _ => probes.or(recovery),
+            _ => probes,
         });
         Some(run.startup + times.min()?)
     }

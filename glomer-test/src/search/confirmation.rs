@@ -11,12 +11,15 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::FullSpeed;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::workloads::Asks;
 
 use crate::explanation::sentences;
 use crate::results::tested::Tested;
 
-/// The further turns, message events and polls that a repetition gets. 25 silent pollers need as many for 30 s.
-const EXTRA_WORK: u64 = 3_000_000;
+/// The further turns, message events and polls that a repetition gets at least.
+const EXTRA_WORK: u64 = 1_000_000;
+/// Their number for each node and millisecond. A silent poller needs one turn and two polls.
+const WORK_PER_MILLISECOND: u64 = 4;
 
 /// What a run's repetitions have shown.
 #[derive(Debug)]
@@ -65,14 +68,11 @@ pub fn repeat<E>(
     first: &Tested,
     mut run: impl FnMut(Plan) -> Result<Option<Tested>, E>,
 ) -> Result<Outcome, E> {
-    let work = first.run.timing.turns() + first.run.journal.total();
-    // Such a loop is probably endless, and then uses up any bound. It gets one short repetition.
-    let is_endless = first.run.epilogue.shortcuts.loop_outlasts_run;
-    let max_work = if is_endless { work } else { work + EXTRA_WORK };
-    let mut run_from = |since| {
+    let max_work = max_work(first);
+    let at_full_speed = |since| {
         let mut plan = first.plan.clone();
         plan.setting.experiment.full_speed = Some(FullSpeed { since, max_work });
-        run(plan)
+        plan
     };
 
     let waited = |tested: &Tested| {
@@ -80,15 +80,22 @@ pub fn repeat<E>(
             .judged
             .waited_in_vain_since(&tested.run, &tested.plan)
     };
-    if !is_endless && let Some(since) = waited(first) {
-        match run_from(since)? {
+    if !first.run.epilogue.shortcuts.loop_outlasts_run
+        && let Some(since) = waited(first)
+    {
+        let mut plan = at_full_speed(since);
+        // Only retried reads tell a lost write from a late one.
+        if plan.setting.asks == Asks::Nothing {
+            plan.setting.asks = Asks::Reads;
+        }
+        match run(plan)? {
             None => return Ok(Outcome::Open),
             Some(same) if waited(&same).is_some() => return Ok(Outcome::Confirmed),
             Some(_) => {}
         }
     }
 
-    Ok(match run_from(Duration::ZERO)? {
+    Ok(match run(at_full_speed(Duration::ZERO))? {
         None => Outcome::Open,
         Some(second)
             if first.has_failed()
@@ -99,6 +106,18 @@ pub fn repeat<E>(
         }
         Some(second) => Outcome::Replaced(Box::new(second)),
     })
+}
+
+fn max_work(first: &Tested) -> u64 {
+    let run = &first.run;
+    let work = run.timing.turns() + run.journal.total();
+    // Such a loop is probably endless, and then uses up any bound. So it gets only one short repetition.
+    if run.epilogue.shortcuts.loop_outlasts_run {
+        return work;
+    }
+    let millis = run.end().max(0) as u64 / 1_000_000;
+    let nodes = first.plan.setting.nodes.len() as u64;
+    work + EXTRA_WORK.max(WORK_PER_MILLISECOND * nodes * millis)
 }
 
 impl Outcome {
