@@ -89,9 +89,9 @@ fn gossip(message: u64) {
 
 fn start(state: State) {
     Shared::new(state);
-    Stdio::new().run_programs(|index| Program::with(move |_| index));
-    run::<State>();
-    Stdio::new().disk_or_memory().run::<State>();
+    let _ = Stdio::new().run_programs(|index| Program::with(move |_| index));
+    let _ = run::<State>();
+    let _ = Stdio::new().disk_or_memory().run::<State>();
     let _ = Cluster::<State>::new(1)
         .latency(Latency::constant(ms(1)))
         .always(|_: &mut (), _: &Turn<State>| {})
