@@ -21,6 +21,16 @@ pub mod diagram {
 
 pub mod explanation {
     pub use crate::explanation::*;
+
+    // Former paths, which programs reach through `glomer_workbench::why`.
+    pub use crate::explanation::index::{fields, journal_body};
+    pub use crate::explanation::{
+        experiments as stall, experiments as suspects, experiments as unhandled, text as wrap,
+    };
+
+    pub mod incident {
+        pub use crate::explanation::without_backtraces;
+    }
 }
 
 pub mod judge {

@@ -311,6 +311,14 @@ impl Finding {
         }
     }
 
+    /// Returns the symptom of the node that stopped first. The others may only wait for it.
+    pub(crate) fn first_symptom(&self) -> Option<&Symptom> {
+        let (Finding::Stuck { symptoms, .. } | Finding::NoFailover { symptoms, .. }) = self else {
+            return None;
+        };
+        symptoms.iter().min_by_key(|symptom| symptom.start())
+    }
+
     /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
         let mut what = self.location().unwrap_or(self.name()).to_owned();

@@ -11,10 +11,10 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::{Lanes, Mark};
 
 use super::{Diagram, seconds, selection, words};
-use crate::explanation::incident::first_error;
-use crate::explanation::slice;
-use crate::explanation::traffic::{End, Message};
-use crate::explanation::wrap::{columns, wrap};
+use crate::explanation::collect::incident::first_error;
+use crate::explanation::index::slice;
+use crate::explanation::index::traffic::{End, Message};
+use crate::explanation::text::{columns, wrap};
 
 /// Maximum number of characters of a body, unless the whole run is shown.
 const BODY: usize = 110;

@@ -17,10 +17,11 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::period::FaultPeriod;
 
 use self::selection::Selection;
-use crate::explanation::slice::Slice;
-use crate::explanation::traffic::Traffic;
+use crate::explanation::index::slice::Slice;
+use crate::explanation::index::traffic::Traffic;
+use crate::explanation::index::{MAX_EVENTS, is_small};
+use crate::explanation::text::seconds;
 use crate::explanation::trail::{Row, Sight};
-use crate::explanation::{MAX_EVENTS, is_small, seconds};
 use crate::results::tested::Tested;
 
 /// Maximum number of faults, unless the whole run is shown.
@@ -114,7 +115,7 @@ impl<'a> Diagram<'a> {
             further,
         } = Selection::new(self);
         let with_note = |shown: &BTreeSet<usize>| self.text_with_note(shown, way_to_all);
-        let rows = |text: &str| crate::explanation::wrap::rows(text, self.width);
+        let rows = |text: &str| crate::explanation::text::rows(text, self.width);
         let all = self.traffic.select(|message| !selection::sets_up(message));
         if all.len() <= lines {
             let text = with_note(&shown.iter().copied().chain(all).collect());

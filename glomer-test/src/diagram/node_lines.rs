@@ -7,8 +7,10 @@ use glomer_runtime::sim::CrashCause;
 
 use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MAX_FAULTS};
-use crate::explanation::unhandled::ErrorKind;
-use crate::explanation::{crashes, trail};
+use crate::explanation::collect::crashes;
+use crate::explanation::draft::Focus;
+use crate::explanation::experiments::ErrorKind;
+use crate::explanation::trail;
 
 const LOG: char = '»';
 const CRASH: char = '†';
@@ -149,7 +151,7 @@ impl Diagram<'_> {
         shown.drain(..shown.len().saturating_sub(max));
         let mut named = self
             .why()
-            .map_or(Vec::new(), |why| crashes::concerning(why, run));
+            .map_or(Vec::new(), |why| crashes::concerning(&Focus::new(why), run));
         named.retain(|event| !shown.contains(event));
         shown.extend(named);
         shown

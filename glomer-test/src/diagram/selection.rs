@@ -10,8 +10,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use glomer_checkers_core::verdict::Reason;
 
 use super::{Diagram, words};
-use crate::explanation::slice::Slice;
-use crate::explanation::traffic::{Message, Traffic};
+use crate::explanation::index::slice::Slice;
+use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::trail::{Event, Trail};
 
 /// Maximum number of messages that faults affected, and that the chains between the subjects have.

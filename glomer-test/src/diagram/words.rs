@@ -8,7 +8,7 @@ use glomer_engine::internal::engine::readable;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::sim::Dropped;
 
-use crate::explanation::traffic::{Message, Traffic};
+use crate::explanation::index::traffic::{Message, Traffic};
 
 /// The fields that only connect a reply with its request.
 const IDS: [&str; 2] = ["msg_id", "in_reply_to"];

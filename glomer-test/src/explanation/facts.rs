@@ -1,49 +1,59 @@
-//! The facts that a reason can have beside the evidence of its checker, and the choice among them.
+//! The facts that a reason can have beside the evidence of its checker.
 
 use std::borrow::Cow;
 use std::mem::discriminant;
+use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::{Prominence, Subject};
-use glomer_checkers_core::verdict::{Carried, Reason};
-use glomer_engine::internal::AnyWorkload;
-use glomer_engine::internal::drivers::run::Run;
+use glomer_checkers_core::internal::{Sentence, Subject};
+use glomer_checkers_core::verdict::Carried;
+use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
-use glomer_engine::internal::engine::epilogue::Failover;
+use glomer_engine::internal::engine::epilogue::{Epilogue, Failover};
 use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
 use glomer_engine::internal::engine::loops::Loop;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
 use glomer_engine::internal::engine::stderr::LogLine;
+use glomer_runtime::driver::is_client;
 
-use super::copied_requests::CopiedRequest;
-use super::index::Experiments;
-use super::stale_reads::StaleRead;
-use super::stall::RestartChanges;
-use super::stuck::Request;
-use super::suspects::Suspect;
-use super::traffic::Message;
-use super::unhandled::ErrorKind;
+use super::experiments::{Cause, RestartChanges};
+use super::index::store_calls::StoreCall;
+use super::index::traffic::Message;
 use crate::checks::Symptom;
-
-/// Maximum number of errors, and of dropped message types, that a reason names.
-const MAX_ALIKE: usize = 2;
+use crate::checks::answers::Answers;
 
 /// Something that happened in a run, and may explain its failure. Times are in ns.
 pub(crate) enum Fact<'a> {
     StaleRead(StaleRead),
     CopiedRequest(Box<CopiedRequest>),
     /// The run ended by crashing all nodes at this time.
-    FinalCrash(i64),
+    FinalCrash(i64, &'a Epilogue),
     KillOfAll,
     /// Shortcuts that may be the only cause.
     Shortcuts(Shortcuts),
     /// A crash that may have undone something.
     Crash(&'a CrashEvent),
+    /// An invariant had checked a state that this crash undid.
+    UndoneState,
     /// A crash that lost no write. The node may have written too little.
     Restart(&'a CrashEvent),
     /// An error that no client saw, with the delivery of a cited message if that caused it.
     Error(&'a ErrorEvent, Option<Subject>),
     Suspect(Suspect<'a>),
+    /// Too little succeeded at this latency, but the probes passed.
+    WorksWhenHealed(&'a Answers, Duration),
+    /// Too little succeeded under faults, and the run has no probes.
+    NotRetried,
+
+    /// The turn in which an invariant broke.
+    BrokenTurn(&'a Incident),
+    /// An error that the node sent in that turn, with its text.
+    ErrorInTurn(Cow<'a, NetEvent>, Edn),
+    /// The node and the time of the first reported error.
+    FirstReport(String, i64),
+    /// The last messages to a node before such a turn. The flag says that one was lost with its connection.
+    LastMessages(String, Vec<(&'a NetEvent, bool)>),
 
     /// The last line of a node's log.
     LastLine(&'a str, &'a str),
@@ -77,10 +87,9 @@ pub(crate) enum Fact<'a> {
     },
     /// The last writes, if the reads do not show which one is missing.
     LastWrites(&'a [usize]),
-    /// The way of a value to a node that lacks it.
-    Path(Carried, &'a AnyWorkload),
+    Path(ValuePath),
     /// The probes of a stuck node, and the last one.
-    Tries(&'a Symptom, Request<'a>),
+    Tries(&'a Symptom, Request<'a>, &'a Epilogue),
     /// The last lines of a node's log that are not routine.
     UnusualLines(&'a str, Vec<&'a LogLine>),
     AlsoStuck(Vec<&'a Symptom>),
@@ -94,100 +103,175 @@ pub(crate) enum Fact<'a> {
     LookedAlive(&'a Message<'a>),
     NoMajority,
     /// A stuck node served again after the network had healed at this time.
-    Recovered(&'a str, i64),
-}
-
-/// Returns the reason with the sentences for those facts that it needs.
-pub(super) fn tell(
-    reason: Reason,
-    facts: Vec<Fact<'_>>,
-    run: &Run,
-    experiments: &Experiments,
-) -> Reason {
-    let selected = select(facts, experiments).into_iter();
-    selected.fold(reason, |reason, (fact, prominence)| {
-        fact.add_to(reason, prominence, run, experiments)
-    })
-}
-
-/// Keeps the facts that say something new. Among facts of one kind, the most likely cause must come first.
-pub(super) fn select<'a>(
-    facts: Vec<Fact<'a>>,
-    experiments: &Experiments,
-) -> Vec<(Fact<'a>, Prominence)> {
-    let mut selected: Vec<Fact<'_>> = Vec::new();
-    for fact in facts {
-        let is_alike = |other: &&Fact<'_>| discriminant(*other) == discriminant(&fact);
-        let has_room = selected.iter().filter(is_alike).count() < MAX_ALIKE;
-        let is_wanted = match &fact {
-            Fact::Suspect(suspect) => experiments.causes.contains(&suspect.cause()),
-            // A trail shows by itself what a plain restart lost.
-            Fact::Restart(_) => experiments.trails.is_empty(),
-            // A routine error still matters if it is the fate of a cited message.
-            Fact::Error(event, delivery) => {
-                let is_routine = experiments.routine_errors.contains(&ErrorKind::new(event));
-                has_room && (delivery.is_some() || !is_routine)
-            }
-            Fact::TurnedTo(_) | Fact::PassedOn { .. } => has_room,
-            _ => true,
-        };
-        if is_wanted && !selected.iter().any(|earlier| fact.repeats(earlier)) {
-            selected.push(fact);
-        }
-    }
-
-    // A cause makes the general facts of a stuck node details.
-    let has_cause = selected
-        .iter()
-        .any(|fact| matches!(fact, Fact::PassedOn { .. } | Fact::SentInVain(_)));
-    let passes_on = selected
-        .iter()
-        .any(|fact| matches!(fact, Fact::PassedOn { .. }));
-    let restarted = experiments
-        .stall
-        .restart
-        .as_ref()
-        .map(|restart| &restart.node);
-    let ranked = selected.into_iter().map(|fact| {
-        let is_detail = match &fact {
-            Fact::Tries(..) | Fact::States(..) => has_cause,
-            // A message in vain may be harmless, so it does not replace the fate of the request.
-            Fact::SentInVain(_) | Fact::FirstFailure(..) | Fact::LastEvent { .. } => passes_on,
-            Fact::Crash(event) | Fact::Restart(event) => {
-                restarted == Some(&event.node)
-                    && event.crash.lost.is_empty()
-                    && event.crash.unsynced.is_empty()
-            }
-            _ => false,
-        };
-        (
-            fact,
-            if is_detail {
-                Prominence::Detail
-            } else {
-                Prominence::Main
-            },
-        )
-    });
-    ranked.collect()
+    Recovered {
+        node: &'a str,
+        healed: i64,
+        has_states: bool,
+    },
 }
 
 impl Fact<'_> {
-    fn repeats(&self, earlier: &Fact<'_>) -> bool {
-        match (self, earlier) {
-            (Fact::Suspect(one), Fact::Suspect(other)) => one.is_like(other),
-            (Fact::Error(one, _), Fact::Error(other, _)) => {
-                ErrorKind::new(one) == ErrorKind::new(other)
+    /// Returns the indices of the operations that the fact cites.
+    pub(super) fn operations(&self) -> Vec<usize> {
+        match self {
+            Fact::FirstFailure(_, request) | Fact::Tries(_, request, _) => {
+                vec![request.operation.index]
             }
-            (Fact::PassedOn { call: one, .. }, Fact::PassedOn { call: other, .. }) => {
-                (&one.sent.dest, one.body.field("key"))
-                    == (&other.sent.dest, other.body.field("key"))
-            }
-            (Fact::TurnedTo(one), Fact::TurnedTo(other)) => one.kind == other.kind,
-            (Fact::LastLine(_, last), Fact::UnusualLines(_, lines)) => {
-                lines.iter().any(|line| line.text == *last)
-            }
-            _ => false,
+            Fact::LackedWrite { write, .. } => vec![write.0.index],
+            Fact::LastWrites(writes) => writes.to_vec(),
+            _ => Vec::new(),
         }
+    }
+
+    /// Returns the nodes that the fact adds to its reason.
+    pub(super) fn nodes(&self) -> Vec<&str> {
+        match self {
+            Fact::Crash(event) => vec![&event.node],
+            Fact::Error(event, _) => vec![&event.node],
+            Fact::LastMessage(event) => vec![&event.dest],
+            Fact::LastMessages(node, events) => {
+                let senders = events.iter().map(|(event, _)| &*event.src);
+                senders
+                    .filter(|name| !is_client(name))
+                    .chain([&**node])
+                    .collect()
+            }
+            Fact::SentInVain(messages) => {
+                messages.iter().map(|message| &*message.sent.dest).collect()
+            }
+            Fact::FirstFailure(node, _) => vec![node],
+            Fact::LackedWrite { writer, .. } => Vec::from_iter(writer.as_deref()),
+            Fact::Path(path) => path.nodes.iter().map(String::as_str).collect(),
+            Fact::Tries(symptom, ..) => vec![&symptom.node],
+            Fact::States(states, _) => states.iter().map(|(node, _)| &**node).collect(),
+            Fact::CutOff(failover) => vec![&failover.node],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the events that the fact names, the main one first.
+    pub(super) fn subjects(&self) -> Vec<Subject> {
+        let sending = |message: &Message<'_>| Subject::Sent(message.sent.id);
+        let end = |event: &NetEvent| Subject::Ended(event.id, event.time);
+        match self {
+            Fact::Error(_, delivery) => Vec::from_iter(*delivery),
+            Fact::BrokenTurn(_) | Fact::FirstReport(..) => vec![Subject::FailedTurn],
+            Fact::LastMessage(event) | Fact::SilentSince(event) => vec![end(event)],
+            Fact::LastMessages(_, events) => events.iter().map(|(event, _)| end(event)).collect(),
+            Fact::PassedOn { call, error } => vec![sending(error), sending(call)],
+            Fact::SentInVain(messages) => Vec::from_iter(messages.last().copied().map(sending)),
+            Fact::LastEvent {
+                message,
+                unanswered,
+                ..
+            } => [*message]
+                .into_iter()
+                .chain(*unanswered)
+                .map(sending)
+                .collect(),
+            Fact::Path(path) => path
+                .sentence
+                .iter()
+                .flat_map(|line| line.1.clone())
+                .collect(),
+            Fact::TurnedTo(message) | Fact::LookedAlive(message) => vec![sending(message)],
+            _ => self.marked().into_iter().map(Subject::Sent).collect(),
+        }
+    }
+
+    /// Returns the numbers of the messages that the page marks for the fact.
+    pub(super) fn marked(&self) -> Vec<u64> {
+        match self {
+            Fact::StaleRead(read) => vec![read.message],
+            Fact::CopiedRequest(copy) => vec![copy.first.request_id],
+            Fact::Suspect(suspect) => suspect.messages(),
+            Fact::ErrorInTurn(event, _) => vec![event.id],
+            Fact::LastMessages(_, events) => events.iter().map(|(event, _)| event.id).collect(),
+            Fact::Path(path) => path.messages.clone(),
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The way of a value to a node that lacks it.
+pub(crate) struct ValuePath {
+    pub(super) value: Carried,
+    pub(super) sentence: Option<Sentence>,
+    /// The numbers of the messages that carried the value.
+    pub(super) messages: Vec<u64>,
+    pub(super) nodes: Vec<String>,
+}
+
+/// A reply of `seq-kv` with a value that the key no longer had.
+pub(crate) struct StaleRead {
+    /// The number of the reply.
+    pub(super) message: u64,
+    pub(super) node: String,
+    pub(super) time: i64,
+    pub(super) key: Edn,
+    /// `None` if the reply said that the key does not exist.
+    pub(super) returned: Option<Edn>,
+    pub(super) latest: Edn,
+}
+
+/// A `write` or `cas` whose second delivery changed the store, or the reply that the node got.
+pub(crate) struct CopiedRequest {
+    pub(super) first: StoreCall,
+    pub(super) second: StoreCall,
+}
+
+/// An operation, with the type and the time of the request that ended it.
+pub(crate) struct Request<'a> {
+    pub(super) operation: &'a Op,
+    pub(super) kind: &'a str,
+    pub(super) time: i64,
+}
+
+/// An event that may have caused a failure. Times are in ns.
+#[derive(Debug)]
+pub(crate) enum Suspect<'a> {
+    LostMemory,
+    Timeout {
+        request: &'a Message<'a>,
+        reply: Option<&'a Message<'a>>,
+        time: i64,
+    },
+    /// A node handled a message at both times.
+    Copy {
+        message: &'a Message<'a>,
+        times: [i64; 2],
+    },
+    /// A message arrived at this time, after a newer one.
+    Overtaken {
+        old: &'a Message<'a>,
+        new: &'a Message<'a>,
+        time: i64,
+    },
+}
+
+impl Suspect<'_> {
+    pub(crate) fn cause(&self) -> Cause {
+        self.messages()
+            .first()
+            .map_or(Cause::LostMemory, |id| Cause::Message(*id))
+    }
+
+    pub(crate) fn is_like(&self, other: &Suspect<'_>) -> bool {
+        discriminant(self) == discriminant(other)
+    }
+
+    /// Returns the numbers of its messages. An experiment changes the first one.
+    pub(super) fn messages(&self) -> Vec<u64> {
+        let messages = match *self {
+            Suspect::LostMemory => [None, None],
+            Suspect::Timeout { request, reply, .. } => [Some(request), reply],
+            Suspect::Copy { message, .. } => [Some(message), None],
+            Suspect::Overtaken { old, new, .. } => [Some(old), Some(new)],
+        };
+        messages
+            .iter()
+            .flatten()
+            .map(|message| message.sent.id)
+            .collect()
     }
 }

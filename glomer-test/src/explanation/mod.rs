@@ -1,71 +1,53 @@
 //! Explains in words why a run or a history is not valid.
 //!
-//! Checkers return [`Reason`]s, which refer to operations. For a run, collectors such as `stuck` and `crashes` read
-//! typed facts from its `index`. `facts` selects among them, and `sentences` adds the words to a reason.
+//! ```text
+//! run -> index -> collect -> select -> words
+//! ```
+//!
+//! Checkers return [`Reason`]s, which refer to operations. For a run, `collect` makes a draft of each finding, with
+//! all facts that may explain it. `select` chooses among them, and `words` writes their sentences. Neither of these
+//! two sees the run.
 
-mod copied_requests;
-pub(crate) mod crashes;
-pub(crate) mod error_codes;
+pub(crate) mod collect;
+mod differences;
+pub(crate) mod draft;
+pub mod experiments;
 pub(crate) mod facts;
-pub mod fields;
-mod findings;
-pub mod incident;
 pub mod index;
-pub mod journal_body;
-mod messages;
-mod neighbours;
-mod outages;
-mod replies;
-pub(crate) mod sentences;
-pub(crate) mod slice;
-mod stale_reads;
-pub mod stall;
-pub(crate) mod states;
-pub(crate) mod stderr;
-mod store_calls;
-mod stuck;
-pub mod suspects;
-pub(crate) mod traffic;
+mod select;
+pub mod text;
 pub mod trail;
-pub mod unhandled;
-pub mod wrap;
+pub(crate) mod words;
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
-use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{Faults, MessageChange};
+use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
-use glomer_engine::internal::{AnyWorkload, SettingExt};
+use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::workloads::Setting;
 
-use self::copied_requests::CopiedRequest;
-use self::facts::Fact;
-use self::fields::ValueFields;
-use self::index::{Experiments, Index};
-use self::messages::Messages;
-use self::stale_reads::StaleRead;
-use self::suspects::Suspect;
-use self::traffic::Traffic;
+use self::draft::{Draft, Drafts, MAX_REASONS};
+use self::experiments::{Experiments, Stall};
+use self::facts::{Fact, Suspect};
+use self::index::Index;
+use self::select::select;
 use self::trail::{Row, Trail};
-use crate::checks::finding::{Finding, Kind};
+pub use self::words::errors::without_backtraces;
+use self::words::sentences::with_fact;
+use crate::checks::finding::Finding;
+use crate::results::judged::Judged;
 
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;
 /// Maximum number of reasons that have only their headline in a terminal, and of its characters.
 const HEADLINES: (usize, usize) = (3, 200);
-/// Maximum number of reasons.
-const MAX_REASONS: usize = 50;
-/// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
-const FEW_OPERATIONS: usize = 10;
-/// Of a journal with more events, only the messages around the subjects are read.
-pub(crate) const MAX_EVENTS: usize = 50_000;
 
 /// The reasons why a run or a history is not valid, the most important first.
 ///
@@ -136,75 +118,61 @@ impl Explanation {
             setting: setting.clone(),
             ..Plan::of(workload.clone(), 1)
         };
-        why.with_messages(
-            &Index::new(run, &plan, &Experiments::default(), None),
-            is_unavailable,
-        )
+        let index = Index::new(run, &plan, None);
+        let drafts = why.reasons.into_iter().map(Draft::new).collect();
+        let drafts = Drafts {
+            all: collect::with_messages(drafts, is_unavailable, &index),
+            left_out: why.left_out,
+            ..Drafts::default()
+        };
+        Explanation::from_drafts(drafts, &Experiments::default())
     }
 
-    /// Explains the findings of the checkers in a run, and adds what happened to messages.
-    pub(super) fn from_findings(findings: &[&Finding], index: &Index<'_>) -> Explanation {
-        let reasons = findings
-            .iter()
-            .take(MAX_REASONS)
-            .map(|finding| finding.explained(index));
-        let why = Explanation {
-            reasons: reasons.collect(),
-            left_out: findings.len().saturating_sub(MAX_REASONS),
+    /// Explains the judgement on a run.
+    pub(crate) fn new(judged: &Judged, run: &Run, plan: &Plan) -> Explanation {
+        let stuck = judged
+            .at(&judged.judgement.reasons)
+            .find_map(Finding::first_symptom);
+        let index = Index::new(run, plan, stuck);
+        Explanation::from_drafts(collect::collect(judged, &index), &judged.experiments)
+    }
+
+    fn from_drafts(drafts: Drafts<'_>, experiments: &Experiments) -> Explanation {
+        let mut why = Explanation {
+            leading: drafts.leading,
+            left_out: drafts.left_out,
+            decisive: drafts.decisive,
             ..Explanation::default()
         };
-        let is_unavailable = findings
-            .iter()
-            .any(|finding| finding.kind() == Kind::TooFewSucceeded);
-        why.with_messages(index, is_unavailable)
-    }
-
-    /// `is_unavailable` says whether too few operations succeeded.
-    fn with_messages(self, index: &Index<'_>, is_unavailable: bool) -> Explanation {
-        let mut why = self;
-        if why.reasons.is_empty() {
-            return why;
+        for (position, draft) in drafts.all.into_iter().enumerate() {
+            let selected = select(draft.candidates, experiments);
+            let mut reason = draft.reason;
+            for (fact, prominence) in &selected {
+                why.note(fact);
+                reason = with_fact(reason, fact, *prominence, &experiments.stall);
+            }
+            // The facts follow the evidence of a checker, and a brief explanation must not truncate them.
+            if position == drafts.leading
+                && !selected.is_empty()
+                && reason.lines().len() + 1 >= LINES
+            {
+                why.leading += 1;
+            }
+            why.reasons.push(reason);
         }
-        let run = index.run;
-        let cast = index.plan.setting.cast();
-        let missing = replies::missing(run, is_unavailable);
-        let malformed = replies::malformed(&run.history, &cast, is_unavailable);
-        // After an early end, operations lack replies anyway.
-        if run.problem.is_none() {
-            why.reasons
-                .splice(0..0, missing.into_iter().chain(malformed));
-        }
-        follow_values(&mut why.reasons, run, &index.plan.workload);
-        let cited = why.reasons.iter().flat_map(Reason::operations);
-        let numbers = Traffic::numbers_by_operation(run, &cited.copied().collect());
-        let pairs = run.pairs();
-        for reason in &mut why.reasons {
-            let nodes = reason.operations().iter().filter_map(|index| {
-                let pair = pairs.binary_search_by_key(index, |(begun, _)| begun.index);
-                let (begun, ended) = pairs[pair.ok()?];
-                cast.node_of(begun, ended)
-            });
-            reason.name_nodes(nodes.collect::<Vec<&str>>());
-            let of_operations = reason.operations().iter();
-            let of_operations: Vec<u64> = of_operations
-                .filter_map(|index| numbers.get(index))
-                .flatten()
-                .copied()
-                .collect();
-            reason.mark(of_operations);
-        }
-        let stale = StaleRead::find(&why.reasons[0], index).map(Fact::StaleRead);
-        let copied = CopiedRequest::find(&why.reasons[0], index)
-            .map(Box::new)
-            .map(Fact::CopiedRequest);
-        why.add_facts(0, stale.into_iter().chain(copied).collect(), index);
         why
     }
 
-    /// Adds a reason before all others. A brief explanation shows all its lines.
-    pub(crate) fn lead(&mut self, reason: Reason) {
-        self.reasons.insert(0, reason);
-        self.leading += 1;
+    /// Keeps what the diagram, the page and the experiments need to know of a selected fact.
+    fn note(&mut self, fact: &Fact<'_>) {
+        match fact {
+            Fact::FinalCrash(..) | Fact::KillOfAll => self.names_kill_of_all = true,
+            Fact::Error(event, _) => self.quoted.push((*event).clone()),
+            Fact::Suspect(Suspect::Overtaken { old, .. }) => {
+                self.race = Some(Subject::Sent(old.sent.id))
+            }
+            _ => {}
+        }
     }
 
     /// Lets a brief explanation show all lines of the first reason.
@@ -220,43 +188,6 @@ impl Explanation {
     /// Removes the sentence that Maelstrom would accept the run.
     pub(crate) fn forget_maelstrom(&mut self) {
         self.reasons.iter_mut().for_each(Reason::forget_maelstrom);
-    }
-
-    /// Adds the circumstances of a failure: its crash, the errors that no client saw, and its confirmed causes.
-    pub(crate) fn add_circumstances(&mut self, index: &Index<'_>, is_invalid: bool) {
-        let run = index.run;
-        // The reason of a broken invariant has its own crash.
-        if let Some(decisive) = self.reasons.get(self.decisive)
-            && (is_invalid || crashes::ended_by_itself(run).is_some())
-            && run.violation.is_none()
-            && !run.explains_itself()
-        {
-            self.add_facts(self.decisive, crashes::facts(decisive, run), index);
-        }
-        if let Some(first) = self.reasons.first() {
-            self.add_facts(0, unhandled::facts(first, run), index);
-        }
-        if is_invalid && !index.experiments.causes.is_empty() {
-            let suspects = self.suspects(index).into_iter().map(Fact::Suspect);
-            self.add_facts(self.decisive, suspects.collect(), index);
-        }
-    }
-
-    /// Adds the selected facts to the reason at this position, and notes those that the diagram and the page need.
-    pub(crate) fn add_facts(&mut self, position: usize, facts: Vec<Fact<'_>>, index: &Index<'_>) {
-        for (fact, prominence) in facts::select(facts, index.experiments) {
-            match &fact {
-                Fact::FinalCrash(_) | Fact::KillOfAll => self.names_kill_of_all = true,
-                Fact::Error(event, _) => self.quoted.push((*event).clone()),
-                Fact::Suspect(Suspect::Overtaken { old, .. }) => {
-                    self.race = Some(Subject::Sent(old.sent.id));
-                }
-                _ => {}
-            }
-            self.amend(position, |reason| {
-                fact.add_to(reason, prominence, index.run, index.experiments)
-            });
-        }
     }
 
     /// Adds sentences to the reason at this position. A brief explanation does not truncate them.
@@ -391,6 +322,47 @@ impl Explanation {
     }
 }
 
+impl Finding {
+    /// Returns the sentences for a caveat or a warning, and their subjects.
+    pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
+        let index = Index::new(run, plan, self.first_symptom());
+        single(collect::findings::draft(
+            self,
+            &index,
+            &Stall::default(),
+            true,
+        ))
+    }
+
+    /// Returns the finding as a warning, in one line.
+    pub(crate) fn warning(&self, run: &Run, plan: &Plan) -> String {
+        let reason = self.reason(run, plan);
+        let mut warning = reason.headline().to_owned();
+        for line in reason.lines() {
+            let mut letters = line.trim_end_matches('.').chars();
+            warning.push_str("; ");
+            warning.extend(letters.next().map(|first| first.to_ascii_lowercase()));
+            warning.extend(letters);
+        }
+        warning
+    }
+}
+
+/// Returns the reason for the problem that ended a run without a judge.
+pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
+    single(collect::incident::problem(run, problem))
+}
+
+fn single(draft: Draft<'_>) -> Reason {
+    let drafts = Drafts {
+        all: vec![draft],
+        ..Drafts::default()
+    };
+    Explanation::from_drafts(drafts, &Experiments::default())
+        .reasons
+        .remove(0)
+}
+
 /// Returns the first hidden reason of each kind that no shown one has.
 fn new_kinds<'a>(shown: &[Reason], hidden: &'a [Reason]) -> Vec<&'a Reason> {
     let mut kinds: BTreeSet<String> = shown.iter().map(Reason::kind).collect();
@@ -400,54 +372,6 @@ fn new_kinds<'a>(shown: &[Reason], hidden: &'a [Reason]) -> Vec<&'a Reason> {
 
 fn also(reason: &Reason) -> String {
     format!("Also: {}.", shortened(reason.headline(), HEADLINES.1))
-}
-
-/// Adds to reasons what happened to the messages that carried their missing values.
-fn follow_values(reasons: &mut [Reason], run: &Run, workload: &AnyWorkload) {
-    let wanted = RefCell::new(Vec::new());
-    for reason in &*reasons {
-        let _ = reason.clone().with_messages(|what| {
-            wanted.borrow_mut().push(what.clone());
-            (None, Vec::new())
-        });
-    }
-    if wanted.borrow().is_empty() {
-        return;
-    }
-    let fields = ValueFields::new(workload.value_fields(), &run.journal);
-    // One search for all values reads a long journal once.
-    let messages = Messages::new(
-        &run.journal,
-        &fields,
-        run.journal.faults(),
-        wanted.into_inner(),
-    );
-    for reason in reasons {
-        let named = RefCell::new(Vec::new());
-        let describe = |what: &_| messages.describe(what, &mut named.borrow_mut());
-        *reason = reason.clone().with_messages(describe);
-        reason.name_nodes(named.into_inner().iter().map(String::as_str));
-    }
-}
-
-pub(crate) fn is_small(run: &Run) -> bool {
-    !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
-}
-
-/// Returns the times from the first to the last operation that a reason cites, or all times if it cites none.
-fn cited_times(reason: &Reason, run: &Run) -> RangeInclusive<i64> {
-    let mut cited = run.pairs();
-    cited.retain(|(begun, _)| reason.operations().contains(&begun.index));
-    let start = cited.iter().map(|(begun, _)| begun.time).min();
-    let ends = cited
-        .iter()
-        .map(|(_, ended)| ended.map_or(i64::MAX, |op| op.time));
-    start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
-}
-
-/// Nodes start before the clock of the history does. For a reader, that is the beginning of the run.
-pub(crate) fn seconds(ns: i64) -> String {
-    format!("{:.3} s", ns.max(0) as f64 / 1e9)
 }
 
 fn paragraph(number: usize, reason: &Reason) -> String {
@@ -501,7 +425,8 @@ mod tests {
     #[test]
     fn the_line_about_maelstrom_can_be_removed_after_another_sentence() {
         let mut why = Explanation::default();
-        why.lead(Reason::new("a sum is wrong").accepted_by_maelstrom());
+        why.reasons
+            .push(Reason::new("a sum is wrong").accepted_by_maelstrom());
         why.amend(0, |reason| reason.conclude("A read was stale."));
         let text = "Why: a sum is wrong.\n  A read was stale.";
         assert_eq!(

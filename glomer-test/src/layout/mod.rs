@@ -13,8 +13,8 @@ use glomer_checkers_core::verdict::Validity;
 
 use crate::checks::finding::{Finding, Kind};
 use crate::diagram::Diagram;
-use crate::explanation::incident::errors_by_cause;
-use crate::explanation::wrap::broken;
+use crate::explanation::text::broken;
+use crate::explanation::words::errors::errors_by_cause;
 use crate::results::tested::Tested;
 use crate::search::shrink::Smallest;
 

@@ -8,7 +8,7 @@ use super::failure::{Failure, Kind};
 use super::replicas::Replicas;
 use super::variants::{once_in_order, shortest};
 use super::{Order, Replica};
-use crate::explanation::states::compared;
+use crate::explanation::words::states::compared;
 
 /// Maximum number of calls that fit a screen, together with the rest of the explanation.
 const SCREEN: usize = 22;

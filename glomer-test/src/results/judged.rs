@@ -1,25 +1,21 @@
 //! The findings of a run with their judgement, and the reasons and warnings that follow from both.
 
-use std::time::Duration;
-
-use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::CALM_LATENCY;
 use glomer_runtime::internal::is_self_waking;
 
+use super::error_codes;
 use super::remarks::Remarks;
-use crate::case::millis;
 use crate::case::rules::{ErrorRule, Rules};
 use crate::checks;
-use crate::checks::answers::{Answers, Missing, Probes};
+use crate::checks::answers::{Answers, Missing};
 use crate::checks::expectations::Expectations;
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::facts::Fact;
-use crate::explanation::index::{Experiments, Index};
-use crate::explanation::{Explanation, error_codes, sentences};
+use crate::explanation::Explanation;
+use crate::explanation::experiments::Experiments;
+use crate::explanation::words::sentences;
 use crate::judge::{Inconclusive, Judgement, judge};
 
 /// A judgement, with the input of the judge.
@@ -29,7 +25,7 @@ pub(crate) struct Judged {
     pub(crate) answers: Answers,
     pub(crate) rules: Rules,
     pub(crate) judgement: Judgement,
-    experiments: Experiments,
+    pub(crate) experiments: Experiments,
 }
 
 impl Judged {
@@ -65,85 +61,14 @@ impl Judged {
         self.judgement.inconclusive == Some(Inconclusive::Outage) && !self.answers.failed.is_empty()
     }
 
-    /// Explains why a function that never succeeded does not make the run invalid.
-    fn why_inconclusive(&self, latency: Duration) -> Option<String> {
-        let answers = &self.answers;
-        if self.judgement.inconclusive.is_none()
-            || answers.failed.is_empty()
-            || answers.missing <= Some(Missing::NoData)
-        {
-            return None;
-        }
-        let what = if answers.has_answer {
-            "too little"
-        } else {
-            "nothing"
-        };
-        let latency =
-            (latency > CALM_LATENCY).then(|| format!(" at a latency of {} ms", millis(latency)));
-        let faults = if answers.has_faults {
-            " under these faults"
-        } else {
-            ""
-        };
-        let cause = match latency.unwrap_or_default() + faults {
-            cause if cause.is_empty() => " before the time limit".to_owned(),
-            cause => cause,
-        };
-        match answers.probes {
-            Probes::Passed => Some(format!(
-                "It works on a healed network, but {what} succeeded{cause}. So the run is inconclusive."
-            )),
-            Probes::Absent if answers.has_faults => Some(
-                "Inconclusive: the faults may explain this, and no probe retried it on a healed network."
-                    .to_owned(),
-            ),
-            Probes::Absent | Probes::Failed => None,
-        }
-    }
-
     /// Returns the reasons, with the fates of their messages.
     pub(crate) fn explanation(&self, run: &Run, plan: &Plan) -> Explanation {
-        let reasons: Vec<&Finding> = self.at(&self.judgement.reasons).collect();
-        let is_of_driver = |finding: &&&Finding| {
-            finding.kind() < Kind::BrokenPromise
-                || matches!(finding.kind(), Kind::NoProgress | Kind::FailedCheck)
-        };
-        let (leading, others) = reasons.split_at(reasons.iter().take_while(is_of_driver).count());
-        let stuck = reasons.iter().find_map(|finding| finding.first_symptom());
-        let index = Index::new(run, plan, &self.experiments, stuck);
-        let mut why = Explanation::from_findings(others, &index);
-        if let (Some(time), Some(Finding::Rejected { reason, .. })) =
-            (run.epilogue.power_loss, others.first())
-            && checks::follows_power_loss(run, plan, reason)
-        {
-            why.add_facts(0, vec![Fact::FinalCrash(time)], &index);
-        } else if others
-            .first()
-            .is_some_and(|finding| finding.all_dead() && finding.kind() == Kind::BrokenPromise)
-            && run.schedule.nodes.len() > 1
-        {
-            why.add_facts(0, vec![Fact::KillOfAll], &index);
-        }
-        if let Some(sentence) = self.why_inconclusive(plan.setting.latency) {
-            why.amend(0, |reason| reason.conclude(&sentence));
-        }
+        let mut why = Explanation::new(self, run, plan);
         // Maelstrom may reject the run that a schedule was shrunk from, or reject this run for another reason.
         if self.rules.is_shrunk
             || !self.answers.failed.is_empty() && self.answers.missing > Some(Missing::NoData)
         {
             why.forget_maelstrom();
-        }
-        for finding in leading.iter().rev() {
-            why.lead(finding.explained(&index));
-        }
-        let tolerated = self.judgement.reasons.iter().take(leading.len());
-        why.decisive = tolerated
-            .take_while(|index| !self.judgement.failures.contains(index))
-            .count();
-        why.add_circumstances(&index, self.judgement.validity == Validity::False);
-        if let Some(taken) = self.suspected_shortcuts(run, plan) {
-            why.add_facts(why.decisive, vec![Fact::Shortcuts(taken)], &index);
         }
         why
     }

@@ -1,5 +1,6 @@
 //! The results of a run, in Maelstrom's terms.
 
+mod error_codes;
 pub mod failures;
 pub(crate) mod judged;
 pub mod remarks;

@@ -9,7 +9,7 @@ use crate::checks::FailedCheck;
 use crate::checks::finding::Finding;
 use crate::checks::verdicts::WARNINGS;
 use crate::explanation::Explanation;
-use crate::explanation::index::Experiments;
+use crate::explanation::experiments::Experiments;
 
 /// Figures of the original run that do not follow from its files. Logs may lack node errors.
 const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];

@@ -7,7 +7,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::internal::quoted;
 
 use crate::explanation::Explanation;
-use crate::explanation::traffic::{Message, Traffic};
+use crate::explanation::index::traffic::{Message, Traffic};
 
 /// A change to a message after which a run is valid, and the sentence that says so.
 #[derive(Debug)]

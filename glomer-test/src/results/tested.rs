@@ -22,8 +22,7 @@ use crate::case::rules::{ErrorRule, Rules};
 use crate::checks::answers::{Lack, Missing};
 use crate::checks::finding::{Finding, Identity, Kind};
 use crate::checks::verdicts::Verdicts;
-use crate::explanation::incident::without_backtraces;
-use crate::explanation::{crashes, sentences, stderr};
+use crate::explanation::words::errors::{panicked, without_backtraces};
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -251,7 +250,7 @@ impl Tested {
         let errors = &self.run.node_errors;
         let caveats = self.judged.at(&self.judged.judgement.caveats);
         let words = move |finding: &Finding| match (finding, errors.causes.first()) {
-            (Finding::Panicked(first), _) => stderr::panicked(first),
+            (Finding::Panicked(first), _) => panicked(first),
             (Finding::NodeErrors { .. }, Some(first)) => {
                 let is_alone = errors.causes.iter().all(|cause| cause.node == first.node);
                 let who: &str = if is_alone { &first.node } else { "nodes" };
@@ -402,14 +401,13 @@ impl Tested {
             let nodes = shortened(&listed(&Vec::from_iter(nodes)), 2 * WIDTH);
             why = why.replacen('\n', &format!(". This run has {nodes}.\n"), 1);
         }
-        let mut lines = stderr::with_last_words(Reason::new(""), problem, &self.run).lines();
-        lines.extend(
-            crashes::before_end(&self.run)
-                .into_iter()
-                .map(sentences::crash),
-        );
-        let shortcuts = self.judged.suspected_shortcuts(&self.run, &self.plan);
-        lines.extend(shortcuts.map(sentences::shortcut_advice));
+        // The results of a stored run may have the reasons of its checker instead.
+        let explanation = self.judged.explanation(&self.run, &self.plan);
+        let lines = explanation
+            .reasons()
+            .first()
+            .map(Reason::lines)
+            .unwrap_or_default();
         why.extend(lines.iter().map(|line| format!("\n  {line}")));
         Some((why, problem.quoted_log().trim_end().to_owned()))
     }

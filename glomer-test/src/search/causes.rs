@@ -1,4 +1,4 @@
-//! Finds out which [suspects](crate::explanation::suspects) caused a failure: it repeats the run without each.
+//! Finds out which [`suspects`] caused a failure: it repeats the run without each.
 
 use std::io;
 use std::time::Duration;
@@ -9,15 +9,21 @@ use glomer_engine::internal::{Experiment, MessageOnLink};
 
 use super::what_if::keeps_results;
 use super::{Nodes, Purpose, run_unless_check_crashes};
+use crate::explanation::collect::suspects::suspects;
+use crate::explanation::draft::Focus;
+use crate::explanation::experiments::Cause;
+use crate::explanation::facts::Suspect;
 use crate::explanation::index::Index;
-use crate::explanation::suspects::{Cause, Suspect};
 use crate::results::Ending;
 use crate::results::tested::Tested;
 
 /// Returns the causes of a failure, at most one of each kind.
 pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause>> {
-    let index = Index::new(&tested.run, &tested.plan, &tested.remarks.experiments, None);
-    let suspects = tested.results.why.suspects(&index);
+    let Some(focus) = tested.decisive_reason().map(Focus::new) else {
+        return Ok(Vec::new());
+    };
+    let index = Index::new(&tested.run, &tested.plan, None);
+    let suspects = suspects(&focus, tested.results.why.names_kill_of_all, &index);
     let mut causes = Vec::new();
     for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.

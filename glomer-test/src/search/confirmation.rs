@@ -13,7 +13,7 @@ use glomer_engine::internal::FullSpeed;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Asks;
 
-use crate::explanation::sentences;
+use crate::explanation::words::sentences;
 use crate::results::tested::Tested;
 
 /// The further turns, message events and polls that a repetition gets at least.

@@ -8,7 +8,7 @@ use glomer_engine::internal::Script;
 use super::shrink::Base;
 use super::what_if::cited_operations;
 use super::{Nodes, Purpose, run_unless_check_crashes};
-use crate::explanation::unhandled::ErrorKind;
+use crate::explanation::experiments::ErrorKind;
 use crate::results::Ending;
 use crate::results::tested::Tested;
 

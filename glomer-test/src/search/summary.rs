@@ -14,7 +14,7 @@ use glomer_engine::internal::engine::impact::{Awaited, AwaitedStep, FaultUse};
 use super::coverage::Coverage;
 use crate::case::rules::{ErrorRule, Role};
 use crate::checks::finding::{Identity, Kind};
-use crate::explanation::incident::without_backtraces;
+use crate::explanation::without_backtraces;
 use crate::judge::ending::Ending;
 use crate::judge::{Inconclusive, Shortfall, Tally};
 use crate::results::tested::Tested;

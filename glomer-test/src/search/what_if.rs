@@ -6,7 +6,7 @@ use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
-use crate::explanation::traffic::{Message, Traffic};
+use crate::explanation::index::traffic::{Message, Traffic};
 use crate::results::Ending;
 pub use crate::results::saving_change::SavingChange;
 use crate::results::saving_change::changes;

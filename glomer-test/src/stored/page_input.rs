@@ -12,7 +12,7 @@ use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
 use crate::diagram::Diagram;
-use crate::explanation::incident;
+use crate::explanation::collect::incident;
 use crate::results::tested::Tested;
 use crate::results::{Ending, Results};
 use crate::stored::logs::LOG;

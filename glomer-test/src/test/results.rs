@@ -15,7 +15,7 @@ use super::stored_run;
 use crate::case::rules::ErrorRule;
 use crate::checks::finding::Kind;
 use crate::diagram::Diagram;
-use crate::explanation::incident::without_backtraces;
+use crate::explanation::without_backtraces;
 use crate::judge::Shortfall;
 use crate::layout::keep::KeptSchedule;
 use crate::layout::{self, Layout};

@@ -22,7 +22,7 @@ use serde_json::value::RawValue;
 
 use super::stored_run;
 use crate::checks::verdicts::{WARNINGS, WHY, with_verdict};
-use crate::explanation::{Explanation, incident};
+use crate::explanation::{Explanation, problem_reason};
 use crate::results::Results;
 use crate::stored::folder::NODE_LOGS;
 use crate::stored::logs::write_records;
@@ -129,7 +129,7 @@ fn reason(failed: &FailedCluster<'_>, run: &Run) -> Reason {
         let message = violation.message.clone();
         let place = violation.place.clone();
         let problem = Problem::of(&violation.node, ProblemKind::Invariant { message, place });
-        return incident::problem_reason(run, &problem);
+        return problem_reason(run, &problem);
     }
     let test = thread::current().name().unwrap_or("test").to_owned();
     let headline = format!("{test} failed at {:?}", failed.now);

@@ -14,8 +14,8 @@ use glomer_runtime::internal::{FollowedStep, Holdings, occurrences};
 
 use super::writes::{CitedWrite, Operation};
 use super::{Event, Reply, Row, Sight, Trail, Turn, TurnMessage, summary};
-use crate::explanation::journal_body::JournalBody;
-use crate::explanation::traffic::{Traffic, kind_of};
+use crate::explanation::index::journal_body::JournalBody;
+use crate::explanation::index::traffic::{Traffic, kind_of};
 
 /// Maximum number of messages that a trail lists for the page.
 const MAX_MESSAGES: usize = 1_000;

@@ -8,8 +8,7 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::Holdings;
 
 use super::{Event, Reply, Row, Sight, Trail, Turn};
-use crate::explanation::seconds;
-use crate::explanation::wrap::columns;
+use crate::explanation::text::{columns, seconds};
 
 /// Maximum number of names in a list.
 const MAX_NAMES: usize = 5;

@@ -11,7 +11,7 @@ use super::Nodes;
 use super::causes::causes;
 use super::routine_errors::routine_errors;
 use super::trail::trails;
-use crate::explanation::index::Experiments;
+use crate::explanation::experiments::Experiments;
 use crate::results::tested::Tested;
 
 /// Returns the run with the causes of its failure, its routine errors, the trails of its writes, and the

@@ -7,7 +7,7 @@ use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
 use crate::checks::finding::Finding;
-use crate::explanation::stall::Stall;
+use crate::explanation::experiments::Stall;
 use crate::results::tested::Tested;
 use crate::search::Nodes;
 use crate::search::trail::replay;

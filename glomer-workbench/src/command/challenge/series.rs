@@ -13,7 +13,7 @@ use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::rules::{ErrorRule, Rules};
 use glomer_test::internal::case::{Case, ClockKind, option};
 use glomer_test::internal::checks::FailedCheck;
-use glomer_test::internal::explanation::incident::without_backtraces;
+use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;

@@ -5,7 +5,7 @@ use std::io;
 use std::os::fd::AsFd;
 
 use clap::builder::styling::Style;
-use glomer_test::internal::explanation::wrap::broken;
+use glomer_test::internal::explanation::text::broken;
 use terminal_size::{Width, terminal_size_of};
 
 use super::shell::{shell_command, this_program};

@@ -4,7 +4,7 @@ use std::io;
 
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_runtime::sim::Dropped;
-use glomer_test::internal::explanation::journal_body::JournalBody;
+use glomer_test::internal::explanation::index::journal_body::JournalBody;
 
 use super::ComparedRun;
 use crate::report::{stored, text};

@@ -21,7 +21,7 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::journal::{Journal, NetEvent};
 use glomer_engine::internal::period::FaultPeriod;
 use glomer_runtime::driver::{is_client, is_service};
-use glomer_test::internal::explanation::journal_body::JournalBody;
+use glomer_test::internal::explanation::index::journal_body::JournalBody;
 use glomer_test::internal::explanation::trail::{Event, Row};
 use glomer_test::internal::stored::page_input::FailedTurn;
 use maud::{Markup, PreEscaped, html};

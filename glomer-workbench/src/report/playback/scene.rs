@@ -9,7 +9,7 @@ use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_test::internal::diagram::words;
-use glomer_test::internal::explanation::fields::ValueFields;
+use glomer_test::internal::explanation::index::fields::ValueFields;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
 use serde::Serialize;

@@ -10,7 +10,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::workloads::Setting;
 use glomer_runtime::driver::is_client;
-use glomer_test::internal::explanation::journal_body::JournalBody;
+use glomer_test::internal::explanation::index::journal_body::JournalBody;
 
 struct Request {
     id: u64,

@@ -1,21 +1,62 @@
-//! What a replay shows of a stuck node: the functions behind the messages of its reason, and what its last restart
-//! changed.
+//! What repetitions of a failed run showed, as `run.json` stores it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::internal::shortened;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::sightings::Seen;
 use glomer_runtime::internal::SourceFunction;
 use serde::{Deserialize, Serialize};
 
-use super::states::changes;
+use super::differences::changes;
+use super::trail::Trail;
 
 /// Maximum number of changed fields, and of the characters of a field's path or value.
 const MAX_CHANGES: usize = 12;
 const MAX_CHARS: usize = 40;
 
-/// The findings of that replay, as `run.json` stores them.
+/// What repetitions of a failed run showed. Only its explanation uses this.
+#[derive(Clone, Debug, Default)]
+pub struct Experiments {
+    /// The events without which the run passed.
+    pub causes: Vec<Cause>,
+    /// The kinds of its errors that a passing run had, too.
+    pub routine_errors: BTreeSet<ErrorKind>,
+    /// The trails of the cited writes.
+    pub trails: Vec<Trail>,
+    /// The functions behind a stuck node, and its last restart.
+    pub stall: Stall,
+}
+
+/// An event that an experiment can take out of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cause {
+    /// The message with this number, or its reply, was lost, copied or delayed.
+    Message(u64),
+    /// Killed nodes lost their memory.
+    LostMemory,
+}
+
+/// What the errors of one kind have in common.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ErrorKind {
+    function: Option<String>,
+    code: u32,
+}
+
+impl ErrorKind {
+    pub(crate) fn new(event: &ErrorEvent) -> ErrorKind {
+        ErrorKind {
+            function: event.error.function.clone(),
+            code: event.error.code,
+        }
+    }
+}
+
+/// What a replay shows of a stuck node: the functions behind the messages of its reason, and what its last restart
+/// changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Stall {

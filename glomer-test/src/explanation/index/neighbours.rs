@@ -6,11 +6,11 @@ use glomer_checkers_core::edn::Edn;
 
 /// The neighbours of each node.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct NeighbourGraph(BTreeMap<String, Vec<String>>);
+pub(crate) struct NeighbourGraph(BTreeMap<String, Vec<String>>);
 
 impl NeighbourGraph {
     /// Reads the `topology` of a message.
-    pub(super) fn from_topology(topology: &Edn) -> Option<NeighbourGraph> {
+    pub(crate) fn from_topology(topology: &Edn) -> Option<NeighbourGraph> {
         let names = |others: &Edn| {
             let others = others.as_seq().unwrap_or_default().iter();
             others.filter_map(Edn::name).map(str::to_owned).collect()
@@ -22,7 +22,7 @@ impl NeighbourGraph {
     }
 
     /// Returns the distance from a node to each other node in hops.
-    pub(super) fn distances<'a>(&'a self, node: &'a str) -> BTreeMap<&'a str, usize> {
+    pub(crate) fn distances<'a>(&'a self, node: &'a str) -> BTreeMap<&'a str, usize> {
         let mut distances = BTreeMap::from([(node, 0)]);
         let mut next = VecDeque::from([node]);
         while let Some(node) = next.pop_front() {

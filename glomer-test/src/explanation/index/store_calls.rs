@@ -9,18 +9,18 @@ use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use super::journal_body::JournalBody;
 
 /// One delivery of a request to a key-value service, and the reply.
-pub(super) struct StoreCall {
+pub(crate) struct StoreCall {
     /// The number of the request. Its copies have the same.
-    pub(super) request_id: u64,
-    pub(super) request: JournalBody,
-    pub(super) reply: JournalBody,
+    pub(crate) request_id: u64,
+    pub(crate) request: JournalBody,
+    pub(crate) reply: JournalBody,
     /// The event with which the service sent the reply.
-    pub(super) replied: NetEvent,
+    pub(crate) replied: NetEvent,
 }
 
 impl StoreCall {
     /// Returns the value that the call stored, if it succeeded.
-    pub(super) fn stored(&self) -> Option<&Edn> {
+    pub(crate) fn stored(&self) -> Option<&Edn> {
         match &*self.reply.kind {
             "write_ok" => self.request.field("value"),
             "cas_ok" => self.request.field("to"),
@@ -30,7 +30,7 @@ impl StoreCall {
 }
 
 /// Returns the calls that these services answered until a time, in the order of their replies.
-pub(super) fn store_calls<'a>(
+pub(crate) fn store_calls<'a>(
     journal: &'a Journal,
     services: &'a [&str],
     until: i64,

@@ -1,27 +1,33 @@
 //! Finds the crashes that may have undone what a failure is about.
 
-use glomer_checkers_core::internal::ReasonExt;
-use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::period::{Change, Condition};
 use glomer_runtime::sim::{Crash, CrashCause, NodeStep};
 
-use super::facts::Fact;
-use super::{cited_times, is_small};
+use super::cited;
+use crate::explanation::draft::Focus;
+use crate::explanation::facts::Fact;
+use crate::explanation::index::is_small;
 
 /// In a run with at most this many crashes, each one at a call on a file is a suspect. The smallest run of a bug in a snapshot
 /// has many operations, but few crashes.
 const FEW_CRASHES: usize = 6;
 
 /// Returns the crashes that concern a reason.
-pub(super) fn facts<'a>(reason: &Reason, run: &'a Run) -> Vec<Fact<'a>> {
-    let crashes = concerning(reason, run);
+pub(super) fn facts<'a>(focus: &Focus, run: &'a Run) -> Vec<Fact<'a>> {
+    let crashes = concerning(focus, run);
     if crashes.is_empty() {
-        return Vec::from_iter(restart(reason, run).map(Fact::Restart));
+        return Vec::from_iter(restart(focus, run).map(Fact::Restart));
     }
-    crashes.into_iter().map(Fact::Crash).collect()
+    let facts = crashes.into_iter().flat_map(|event| {
+        let was_checked = run.violation.is_some() && event.crash.was_seen;
+        [Fact::Crash(event)]
+            .into_iter()
+            .chain(was_checked.then_some(Fact::UndoneState))
+    });
+    facts.collect()
 }
 
 /// Returns a crash, or the pair of it and another one if the second came in the restart after the first. Either may
@@ -49,22 +55,16 @@ pub(crate) fn ended_by_itself(run: &Run) -> Option<&Problem> {
         .filter(|problem| matches!(problem.kind, ProblemKind::Crashed { .. }))
 }
 
-/// Returns the crashes that a node may have stumbled over, if the node has ended by itself.
-pub(crate) fn before_end(run: &Run) -> Vec<&CrashEvent> {
-    let reason = ended_by_itself(run).map(|problem| Reason::new(problem.headline()));
-    reason.map_or(Vec::new(), |reason| concerning(&reason, run))
-}
-
 /// Returns the last crash that a node of a small run had during the failure.
-fn restart<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
+fn restart<'a>(focus: &Focus, run: &'a Run) -> Option<&'a CrashEvent> {
     // The description of a missing value's path already names the kills.
-    if !is_small(run) || reason.missing().is_some() {
+    if !is_small(run) || focus.missing_at.is_some() {
         return None;
     }
-    let times = cited_times(reason, run);
+    let times = cited::times(focus, run);
     let is_concerned = |node: &String| match &run.violation {
         Some(violation) => violation.node == *node,
-        None => reason.nodes().contains(node) && !reason.operations().is_empty(),
+        None => focus.nodes.contains(node) && !focus.operations.is_empty(),
     };
     run.journal
         .crashes()
@@ -78,14 +78,14 @@ fn restart<'a>(reason: &Reason, run: &'a Run) -> Option<&'a CrashEvent> {
 ///
 /// A smallest run needs each of its crashes, and any of them may have done the harm. A long run has many harmless
 /// ones, so it gets only the most likely.
-pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
-    let suspects = suspects(reason, run);
+pub(crate) fn concerning<'a>(focus: &Focus, run: &'a Run) -> Vec<&'a CrashEvent> {
+    let suspects = suspects(focus, run);
     let is_short = is_small(run) || run.journal.crashes().len() <= FEW_CRASHES;
     let is_confirmed = run.violation.is_some() && suspects.iter().any(|event| event.crash.was_seen);
     let named = if is_short && !is_confirmed {
         suspects
     } else {
-        Vec::from_iter(most_likely(suspects, reason, run))
+        Vec::from_iter(most_likely(suspects, focus, run))
     };
     let mut named: Vec<&CrashEvent> = named
         .into_iter()
@@ -96,7 +96,7 @@ pub(crate) fn concerning<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEven
     named
 }
 
-fn suspects<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
+fn suspects<'a>(focus: &Focus, run: &'a Run) -> Vec<&'a CrashEvent> {
     let has_ended = ended_by_itself(run).is_some();
     // Correct nodes cope with the loss of writes that were not durable, and a long run has many such losses.
     let is_suspect = |crash: &Crash| {
@@ -118,7 +118,7 @@ fn suspects<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
     if let Some(node) = failed_node(run) {
         suspects.retain(|event| event.node == *node);
     } else if !suspects.is_empty() {
-        let end = *cited_times(reason, run).end();
+        let end = *cited::times(focus, run).end();
         suspects.retain(|event| event.time <= end);
     }
     suspects
@@ -126,7 +126,7 @@ fn suspects<'a>(reason: &Reason, run: &'a Run) -> Vec<&'a CrashEvent> {
 
 fn most_likely<'a>(
     mut suspects: Vec<&'a CrashEvent>,
-    reason: &Reason,
+    focus: &Focus,
     run: &Run,
 ) -> Option<&'a CrashEvent> {
     if let Some(violation) = &run.violation {
@@ -137,12 +137,12 @@ fn most_likely<'a>(
     if failed_node(run).is_some() || suspects.is_empty() {
         return suspects.pop();
     }
-    let times = cited_times(reason, run);
-    let last_seen = last_seen(reason, run);
+    let times = cited::times(focus, run);
+    let last_seen = last_seen(focus, run);
     suspects.into_iter().min_by_key(|event| {
         (
             event.time < *times.start(),
-            !reason.nodes().contains(&event.node),
+            !focus.nodes.contains(&event.node),
             Some(event.time) < last_seen,
         )
     })
@@ -154,10 +154,10 @@ fn failed_node(run: &Run) -> Option<&String> {
 }
 
 /// Returns when a missing value was last known to exist. The reason's last operation is the read that lacks it.
-fn last_seen(reason: &Reason, run: &Run) -> Option<i64> {
-    reason.missing()?;
+fn last_seen(focus: &Focus, run: &Run) -> Option<i64> {
+    focus.missing_at.as_ref()?;
     let invocations = run.pairs().into_iter().map(|(begun, _)| begun);
-    let mut cited = invocations.filter(|begun| reason.operations().contains(&begun.index));
+    let mut cited = invocations.filter(|begun| focus.operations.contains(&begun.index));
     cited.nth_back(1).map(|begun| begun.time)
 }
 

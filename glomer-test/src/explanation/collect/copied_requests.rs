@@ -4,32 +4,26 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::journal::{EventKind, Journal};
 
-use super::FEW_OPERATIONS;
-use super::index::Index;
-use super::store_calls::{StoreCall, store_calls};
+use crate::explanation::draft::Focus;
+use crate::explanation::facts::CopiedRequest;
+use crate::explanation::index::store_calls::{StoreCall, store_calls};
+use crate::explanation::index::{FEW_OPERATIONS, Index};
 
 const SERVICES: &[&str] = &["lin-kv", "seq-kv", "lww-kv"];
-
-/// A `write` or `cas` whose second delivery changed the store, or the reply that the node got.
-pub(crate) struct CopiedRequest {
-    pub(super) first: StoreCall,
-    pub(super) second: StoreCall,
-}
 
 impl CopiedRequest {
     /// Returns the last such request that first arrived while its node handled an operation of a reason, or any
     /// operation of a small run. A copy that arrived after all of them does not count.
-    pub(super) fn find(reason: &Reason, index: &Index<'_>) -> Option<Self> {
+    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Self> {
         let journal = &index.run.journal;
         let cast = index.plan.setting.cast();
         let pairs = index.run.history.pairs();
         let is_small = pairs.len() <= FEW_OPERATIONS;
         let operations: Vec<_> = (pairs.into_iter())
-            .filter(|(op, _)| is_small || reason.operations().contains(&op.index))
+            .filter(|(op, _)| is_small || focus.operations.contains(&op.index))
             .filter_map(|(begun, ended)| {
                 Some((cast.node_of(begun, ended)?, begun.time..=ended?.time))
             })

@@ -1,4 +1,9 @@
-//! Breaks text into lines of a terminal.
+//! Formats times, and breaks text into lines of a terminal.
+
+/// Nodes start before the clock of the history does. For a reader, that is the beginning of the run.
+pub(crate) fn seconds(ns: i64) -> String {
+    format!("{:.3} s", ns.max(0) as f64 / 1e9)
+}
 
 /// Returns the number of columns that text takes in a terminal.
 pub fn columns(text: &str) -> usize {

@@ -20,7 +20,7 @@ use super::journal_body::JournalBody;
 use super::neighbours::NeighbourGraph;
 
 /// The messages of a run.
-pub(super) struct Messages<'a> {
+pub(crate) struct Messages<'a> {
     journal: &'a Journal,
     fields: &'a ValueFields,
     faults: &'a [FaultPeriod],
@@ -88,7 +88,7 @@ fn until(what: &Carried) -> i64 {
 
 impl<'a> Messages<'a> {
     /// Finds the messages that carried these values.
-    pub(super) fn new(
+    pub(crate) fn new(
         journal: &'a Journal,
         fields: &'a ValueFields,
         faults: &'a [FaultPeriod],

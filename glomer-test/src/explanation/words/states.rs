@@ -1,12 +1,12 @@
 //! Shows node states in a reason, and the paths at which they differ.
 //!
-//! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 //! Only states of one type are compared, because the roles of a cluster differ anyway.
 
 use glomer_checkers_core::internal::{Prominence, ReasonExt, counted, shortened};
 use glomer_checkers_core::verdict::Reason;
 
-use super::wrap::columns;
+use crate::explanation::differences;
+use crate::explanation::text::columns;
 
 /// Maximum number of characters of a state that is shown whole.
 const WHOLE: usize = 160;
@@ -18,8 +18,6 @@ const VALUE: usize = 80;
 const ROW: usize = 76;
 /// Maximum number of differences shown.
 const MAX_DIFFERENCES: usize = 10;
-/// Maximum nesting depth to which states are compared.
-const DEPTH: usize = 8;
 /// Drivers record at most this many states, and truncate each after this number of bytes, or later.
 const RECORDED: (usize, usize) = (5, 16 << 10);
 
@@ -43,8 +41,7 @@ pub(crate) fn with_states(
     }
 }
 
-fn with_differences(mut reason: Reason, states: &[(String, String)], long: Prominence) -> Reason {
-    reason.name_nodes(states.iter().map(|(node, _)| &**node));
+fn with_differences(reason: Reason, states: &[(String, String)], long: Prominence) -> Reason {
     let mut roles: Vec<Vec<(String, String)>> = Vec::new();
     for state in states {
         let mut earlier = roles.iter_mut();
@@ -92,7 +89,7 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
     if longest <= Some(OBVIOUS) || states.len() < 2 {
         return lines;
     }
-    let differing = differences("", &texts, DEPTH);
+    let differing = differences::between(&texts);
     let noun = noun.to_lowercase();
     let part = if texts.iter().any(|text| text.len() >= RECORDED.1) {
         format!(" in their first {} KiB", RECORDED.1 >> 10)
@@ -125,155 +122,6 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
         lines.push(format!("  and in {more}"));
     }
     lines
-}
-
-/// Returns each path at which two states differ, with both values.
-pub(super) fn changes([before, after]: &[String; 2]) -> Vec<(String, Vec<String>)> {
-    differences("", &[before, after], DEPTH)
-}
-
-/// Returns each path at which the strings differ, with the value that each string has there.
-fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<String>)> {
-    if texts.iter().all(|text| *text == texts[0]) {
-        return Vec::new();
-    }
-    let groups: Option<Vec<Group<'_>>> = texts.iter().map(|text| Group::parse(text)).collect();
-    let groups =
-        groups.filter(|all| depth > 0 && all.iter().all(|group| group.start == all[0].start));
-    let Some(groups) = groups else {
-        return vec![(path.to_owned(), from_first_difference(texts))];
-    };
-    if groups[0].end == ")" && groups.iter().all(|group| group.items.len() == 1) {
-        let inner: Vec<&str> = groups.iter().map(|group| group.items[0]).collect();
-        // The reader needs the `Some` of a short value, too.
-        if inner.iter().any(|text| Group::parse(text).is_some()) {
-            return differences(path, &inner, depth - 1);
-        }
-    }
-    let fields: Option<Vec<Vec<(&str, &str)>>> = groups.iter().map(Group::fields).collect();
-    let names = |fields: &[(&str, &str)]| {
-        fields
-            .iter()
-            .map(|field| field.0.to_owned())
-            .collect::<Vec<_>>()
-    };
-    let Some(fields) =
-        fields.filter(|all| all.iter().all(|fields| names(fields) == names(&all[0])))
-    else {
-        return vec![(path.to_owned(), without_common_items(&groups))];
-    };
-    let of_field = |(index, (name, _)): (usize, &(&str, &str))| {
-        let values: Vec<&str> = fields.iter().map(|fields| fields[index].1).collect();
-        let word = name.trim_matches('"');
-        let is_word = word.starts_with(char::is_alphabetic)
-            && word.chars().all(|c| c.is_alphanumeric() || c == '_');
-        let path = match (is_word, path) {
-            (true, "") => word.to_owned(),
-            (true, _) => format!("{path}.{word}"),
-            (false, _) => format!("{path}[{name}]"),
-        };
-        differences(&path, &values, depth - 1)
-    };
-    fields[0].iter().enumerate().flat_map(of_field).collect()
-}
-
-/// Returns long strings from shortly before their first difference.
-fn from_first_difference(texts: &[&str]) -> Vec<String> {
-    let same = |text: &&str| {
-        text.chars()
-            .zip(texts[0].chars())
-            .take_while(|(a, b)| a == b)
-            .count()
-    };
-    let skipped = texts
-        .iter()
-        .map(same)
-        .min()
-        .unwrap_or(0)
-        .saturating_sub(VALUE / 4);
-    let ellipsis = if skipped > 0 { "…" } else { "" };
-    let rest = |text: &&str| ellipsis.chars().chain(text.chars().skip(skipped)).collect();
-    texts.iter().map(rest).collect()
-}
-
-/// Returns collections with `…` for the items that all of them have: for lists, at their start.
-fn without_common_items(groups: &[Group<'_>]) -> Vec<String> {
-    let is_list = groups[0].end != "}";
-    let is_at = |index: &usize| {
-        groups
-            .iter()
-            .all(|group| group.items.get(*index) == groups[0].items.get(*index))
-    };
-    let prefix = (0..groups[0].items.len()).take_while(is_at).count();
-    let is_common = |item: &str| groups.iter().all(|group| group.items.contains(&item));
-    let shown = groups.iter().map(|group| {
-        let mut items = group.items[prefix..].to_vec();
-        items.retain(|item| is_list || !is_common(item));
-        if items.len() < group.items.len() {
-            items.insert(0, "…");
-        }
-        format!("{}{}{}", group.start, items.join(", "), group.end)
-    });
-    shown.collect()
-}
-
-/// A string with items in brackets: `Node { term: 3, log: [] }`.
-struct Group<'a> {
-    /// The text up to and with the opening bracket.
-    start: &'a str,
-    items: Vec<&'a str>,
-    end: &'a str,
-}
-
-impl<'a> Group<'a> {
-    fn parse(text: &'a str) -> Option<Group<'a>> {
-        let open = text
-            .find(['{', '[', '(', '"'])
-            .filter(|offset| !text[*offset..].starts_with('"'))?;
-        let inner = text[open + 1..].strip_suffix(['}', ']', ')'])?;
-        let items = split(inner, ',')?.into_iter().map(str::trim);
-        Some(Group {
-            start: &text[..=open],
-            items: items.filter(|item| !item.is_empty()).collect(),
-            end: &text[text.len() - 1..],
-        })
-    }
-
-    /// Returns the names and values of the items, if all have a name.
-    fn fields(&self) -> Option<Vec<(&'a str, &'a str)>> {
-        let field = |item: &&'a str| {
-            let name = *split(item, ':')?.first()?;
-            Some((name, item.get(name.len() + 1..)?.trim()))
-        };
-        self.items.iter().map(field).collect()
-    }
-}
-
-/// Splits a string at a character outside of brackets and strings. Returns `None` if brackets do
-/// not match.
-fn split(text: &str, at: char) -> Option<Vec<&str>> {
-    let mut parts = Vec::new();
-    let mut start = 0;
-    let mut depth = 0_usize;
-    let mut in_string = false;
-    let mut is_escaped = false;
-    for (index, c) in text.char_indices() {
-        match c {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = true,
-            '"' => in_string = !in_string,
-            _ if in_string => {}
-            '{' | '[' | '(' => depth += 1,
-            '}' | ']' | ')' => depth = depth.checked_sub(1)?,
-            _ if c == at && depth == 0 => {
-                parts.push(&text[start..index]);
-                start = index + 1;
-            }
-            _ => {}
-        }
-    }
-    parts.push(&text[start..]);
-    (depth == 0 && !in_string).then_some(parts)
 }
 
 #[cfg(test)]
@@ -336,7 +184,7 @@ mod tests {
             ["1", "2"].map(|value| format!(r#"{{"a":"{long}","b":{{"c":{value}}}}}"#));
         assert_eq!(lines(&[&one, &other])[2], "  b.c: 1 at n0; 2 at n1");
         let [one, other] = ["1", "2"].map(|value| format!("Node([{long}{value}…"));
-        let start = "x".repeat(VALUE / 4);
+        let start = "x".repeat(20);
         assert_eq!(
             lines(&[&one, &other])[2],
             format!("  …{start}1… at n0; …{start}2… at n1")

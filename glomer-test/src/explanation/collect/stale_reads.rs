@@ -3,27 +3,16 @@
 use std::collections::HashMap;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::SettingExt;
 
-use super::index::Index;
-use super::store_calls::store_calls;
+use crate::explanation::draft::Focus;
+use crate::explanation::facts::StaleRead;
+use crate::explanation::index::Index;
+use crate::explanation::index::store_calls::store_calls;
 
 const SERVICE: &str = "seq-kv";
 /// The code of the error `key-does-not-exist`.
 const MISSING: i64 = 20;
-
-/// A reply of `seq-kv` with a value that the key no longer had.
-pub(crate) struct StaleRead {
-    /// The number of the reply.
-    pub(super) message: u64,
-    pub(super) node: String,
-    pub(super) time: i64,
-    pub(super) key: Edn,
-    /// `None` if the reply said that the key does not exist.
-    pub(super) returned: Option<Edn>,
-    pub(super) latest: Edn,
-}
 
 /// The values that a key has had.
 #[derive(Default)]
@@ -55,8 +44,8 @@ impl Versions {
 
 impl StaleRead {
     /// Returns the first stale read during the first operation of a reason, unless its node then got a newer value.
-    pub(super) fn find(reason: &Reason, index: &Index<'_>) -> Option<Self> {
-        let first = *reason.operations().first()?;
+    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Self> {
+        let first = *focus.operations.first()?;
         let mut pairs = index.run.pairs().into_iter();
         let (begun, ended) = pairs.find(|(op, _)| op.index == first)?;
         let time = begun.time..=ended?.time;

@@ -11,7 +11,7 @@ use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
 use super::{Messages, ValueMessage, is_request, until};
-use crate::explanation::seconds;
+use crate::explanation::text::seconds;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
 /// those that first brought the value to a node, and those to the node that lacks it.

@@ -1,242 +1,203 @@
 //! Puts facts into words.
 
+use std::time::Duration;
+
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{
     Excerpt, Prominence, ReasonExt, Subject, counted, error_in_words, listed, shortened,
 };
 use glomer_checkers_core::verdict::Reason;
-use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Epilogue;
-use glomer_engine::internal::engine::journal::{CrashEvent, NetEvent};
+use glomer_engine::internal::engine::journal::{CrashEvent, EventKind, NetEvent};
 use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
+use glomer_engine::internal::engine::{CALM_LATENCY, readable};
 use glomer_runtime::internal::SourceFunction;
-use glomer_runtime::sim::Crash;
+use glomer_runtime::sim::{Crash, Dropped};
 
-use super::copied_requests::CopiedRequest;
-use super::facts::Fact;
-use super::index::Experiments;
-use super::stale_reads::StaleRead;
-use super::stall::RestartChanges;
+use super::claims::on;
 use super::states::with_states;
-use super::stuck::{Request, on};
-use super::suspects::Suspect;
-use super::traffic::{Message, kind_of};
-use super::{follow_values, seconds};
+use crate::case::millis;
 use crate::checks::Symptom;
+use crate::checks::answers::Answers;
+use crate::explanation::experiments::{RestartChanges, Stall};
+use crate::explanation::facts::{CopiedRequest, Fact, Request, StaleRead, Suspect};
+use crate::explanation::index::traffic::{Message, kind_of};
+use crate::explanation::text::seconds;
 use crate::printable::printable;
 
-/// Maximum number of writes that a sentence cites.
-const MAX_WRITES: usize = 5;
+/// Maximum number of characters of a body.
+const MAX_BODY: usize = 90;
 /// Maximum number of characters of an old and a new value that a sentence quotes.
 const MAX_CHANGE: usize = 18;
 /// Maximum number of characters of a list of receivers.
 const MAX_RECEIVERS: usize = 40;
 
-impl Fact<'_> {
-    /// Adds the sentences of the fact to a reason.
-    pub(super) fn add_to(
-        self,
-        mut reason: Reason,
-        prominence: Prominence,
-        run: &Run,
-        experiments: &Experiments,
-    ) -> Reason {
-        let handler = |message: &Message<'_>| experiments.stall.handlers.get(&message.sent.id);
-        let reason = match self {
-            Fact::StaleRead(read) => marking(reason, &stale_read(&read), [read.message]),
-            Fact::CopiedRequest(copy) => {
-                marking(reason, &copied_request(&copy), [copy.first.request_id])
-            }
-            Fact::FinalCrash(time) => reason.conclude(&format!(
-                "At {}, all nodes {} right after an acknowledged write.",
-                seconds(time),
-                crashed(&run.epilogue)
-            )),
-            Fact::KillOfAll => reason.conclude("Faults killed all nodes at once."),
-            Fact::Crash(event) => {
-                reason.name_nodes([event.node.as_str()]);
-                let reason = reason.conclude(&crash(event));
-                if run.violation.is_some() && event.crash.was_seen {
-                    reason.conclude(Crash::ADVICE)
-                } else {
-                    reason
-                }
-            }
-            Fact::Restart(event) => reason.conclude(&format!(
-                "{} It kept only what was on its disk.",
-                crash(event)
-            )),
-            Fact::Error(event, delivery) => {
-                let when = event.time.map(|time| format!("At {}, ", seconds(time)));
-                let text = format!(
-                    "{}{} had {}",
-                    when.unwrap_or_default(),
-                    event.node,
-                    event.error
-                );
-                reason.name_nodes([&*event.node]);
-                let text = format!("{}.", text.trim_end_matches('.'));
-                reason.conclude(&text).about(delivery)
-            }
-            Fact::Suspect(suspect) => with_suspect(reason, &suspect),
+/// Adds the sentences of a fact to a reason.
+pub(in crate::explanation) fn with_fact(
+    mut reason: Reason,
+    fact: &Fact<'_>,
+    prominence: Prominence,
+    stall: &Stall,
+) -> Reason {
+    reason.name_nodes(fact.nodes());
+    reason.mark(fact.marked());
 
-            Fact::LastLine(node, line) => {
-                reason.conclude(&format!("The last log line of {node} is {}.", quoted(line)))
-            }
-            Fact::LastMessage(event) => {
-                let text = format!(
-                    "The last message that {} got was {}.",
-                    event.dest,
-                    delivery(&event)
-                );
-                reason.name_nodes([&*event.dest]);
-                reason
-                    .conclude(&text)
-                    .about([Subject::Ended(event.id, event.time)])
-            }
+    let handler = |message: &Message<'_>| stall.handlers.get(&message.sent.id);
+    let text = match fact {
+        Fact::StaleRead(read) => stale_read(read),
+        Fact::CopiedRequest(copy) => copied_request(copy),
+        Fact::FinalCrash(time, epilogue) => format!(
+            "At {}, all nodes {} right after an acknowledged write.",
+            seconds(*time),
+            crashed(epilogue)
+        ),
+        Fact::KillOfAll => "Faults killed all nodes at once.".to_owned(),
+        Fact::Shortcuts(taken) => shortcut_advice(*taken),
+        Fact::Crash(event) => crash(event),
+        Fact::UndoneState => Crash::ADVICE.to_owned(),
+        Fact::Restart(event) => format!("{} It kept only what was on its disk.", crash(event)),
+        Fact::Error(event, _) => {
+            let when = event.time.map(|time| format!("At {}, ", seconds(time)));
+            let text = format!("{}{} had {}", when.unwrap_or_default(), event.node, event.error);
+            format!("{}.", text.trim_end_matches('.'))
+        }
+        Fact::Suspect(found) => suspect(found),
+        Fact::WorksWhenHealed(answers, latency) => works_when_healed(answers, *latency),
+        Fact::NotRetried => {
+            "Inconclusive: the faults may explain this, and no probe retried it on a healed network."
+                .to_owned()
+        }
 
-            Fact::SilentSince(event) => {
-                let text = format!(
-                    "{} has sent nothing since it got {}.",
-                    event.dest,
-                    delivery(&event)
-                );
-                reason
-                    .conclude(&text)
-                    .about([Subject::Ended(event.id, event.time)])
+        Fact::BrokenTurn(incident) => {
+            let time = seconds(incident.time);
+            let node = &incident.node;
+            match &incident.step {
+                Some(step) => format!("At {time}, {node} had just handled {step}."),
+                None => format!("That turn of {node} was at {time}."),
             }
-            Fact::PassedOn { call, error } => {
-                let text = passed_on(call, error) + &within(handler(error)) + ".";
-                reason.conclude(&text).about([error, call].map(sending))
-            }
-            Fact::SentInVain(messages) => {
-                let last = messages[messages.len() - 1];
-                reason.name_nodes(messages.iter().map(|message| &*message.sent.dest));
-                let text = sent_in_vain(&messages) + &within(handler(last)) + ".";
-                reason.conclude(&text).about([sending(last)])
-            }
-            Fact::RestartChanges(restart) => reason.conclude(&restart_changes(restart)),
-            Fact::FirstFailure(node, request) => {
-                reason.name_nodes([node]);
-                let text = format!(
-                    "The first such failure at {node} was the {}.",
-                    cited(&request)
-                );
-                reason.because(text, [request.operation.index])
-            }
-            Fact::Loop(found) => reason.conclude(&format!("{found}.")),
-            Fact::Shortcuts(taken) => reason.conclude(&shortcut_advice(taken)),
-            Fact::LastEvent {
-                message,
-                unanswered,
-                until,
-            } => {
-                let named = [message].into_iter().chain(unanswered);
-                let mut text = last_event(message, unanswered, until);
-                let function = handler(unanswered.unwrap_or(message)).map(located);
-                text.extend(function.map(|function| format!(" See {function}.")));
-                let reason = reason.conclude(&text);
-                reason.about(named.map(sending))
-            }
-            Fact::LackedWrite {
-                lacks,
-                write: (begun, ended),
-                writer,
-            } => {
-                let (verb, time) = match ended.kind {
-                    OpType::Ok => ("acknowledged", ended.time),
-                    _ => ("was sent", begun.time),
-                };
-                reason.name_nodes(writer.as_deref());
-                let writer = writer.as_deref().unwrap_or("A node");
-                let text = format!("{writer} {verb} {lacks} at {}.", seconds(time));
-                reason.because(text, [begun.index])
-            }
-            Fact::LastWrites(writes) => reason.because(
-                "The reads do not show which write is missing; these were the last ones.",
-                writes.iter().copied().take(MAX_WRITES),
-            ),
-            Fact::Path(value, workload) => {
-                reason = reason.carried(value);
-                follow_values(std::slice::from_mut(&mut reason), run, workload);
-                reason
-            }
-            Fact::Tries(symptom, last) => {
-                reason.name_nodes([symptom.node.as_str()]);
-                reason.because(tries(symptom, &last, &run.epilogue), [symptom.last.index])
-            }
-            Fact::UnusualLines(node, lines) => {
-                let quoted = Vec::from_iter(lines.iter().map(|line| quoted(&line.text)));
-                reason.conclude(&format!(
-                    "Apart from routine lines, the standard error of {node} ends with {}.",
-                    quoted.join(", ")
-                ))
-            }
-            Fact::AlsoStuck(others) => {
-                let others = others
-                    .iter()
-                    .map(|other| other.node.clone() + &on(&other.scope));
-                reason.conclude(&format!(
-                    "Also stuck: {}.",
-                    Vec::from_iter(others).join(", ")
-                ))
-            }
-            Fact::States(states, nodes) => return with_states(reason, &states, nodes, prominence),
+        }
+        Fact::ErrorInTurn(event, text) => {
+            let text = shortened(&text.to_string(), 2 * MAX_BODY);
+            format!("In that turn, {} replied with an error: {text}.", event.src)
+        }
+        Fact::FirstReport(node, time) => format!("The first error of {node} was at {}.", seconds(*time)),
+        Fact::LastMessages(node, events) => return with_last_messages(reason, node, events),
 
-            Fact::CutOff(failover) => {
-                let cut = if failover.is_one_way {
-                    "could send to its peers, but received nothing from them"
-                } else {
-                    "was cut off from its peers in both directions"
-                };
-                let node = failover.node.as_str();
-                reason.name_nodes([node]);
-                reason.conclude(&format!("From {}, {node} {cut}.", seconds(failover.start)))
-            }
-            Fact::TurnedTo(message @ Message { sent, kind, .. }) => {
-                let text = format!(
-                    "{} still turned to {}: its `{kind}` of {} was dropped.",
-                    sent.src,
-                    sent.dest,
-                    seconds(sent.time)
-                );
-                reason.conclude(&text).about([sending(message)])
-            }
-            Fact::LookedAlive(message @ Message { sent, kind, .. }) => {
-                let text = format!(
-                    "{} still looked alive: {} got its `{kind}` of {}.",
-                    sent.src,
-                    sent.dest,
-                    seconds(sent.time)
-                );
-                reason.conclude(&text).about([sending(message)])
-            }
-            Fact::NoMajority => reason.conclude(
-                "One of two nodes is no majority. If the protocol needs one, test three nodes.",
-            ),
-            Fact::Recovered(node, healed) => {
-                let healed = seconds(healed);
-                let mut text = format!("Once the network healed at {healed}, {node} served again.");
-                if !run.last_states.is_empty() {
-                    text += " The states below are from after that.";
-                }
-                reason.conclude(&text)
-            }
-        };
-        reason.ranked(prominence)
+        Fact::LastLine(node, line) => format!("The last log line of {node} is {}.", quoted(line)),
+        Fact::LastMessage(event) => format!("The last message that {} got was {}.", event.dest, delivery(event)),
+
+        Fact::SilentSince(event) => format!("{} has sent nothing since it got {}.", event.dest, delivery(event)),
+        Fact::PassedOn { call, error } => passed_on(call, error) + &within(handler(error)) + ".",
+        Fact::SentInVain(messages) => sent_in_vain(messages) + &within(handler(messages[messages.len() - 1])) + ".",
+        Fact::RestartChanges(restart) => restart_changes(restart),
+        Fact::FirstFailure(node, request) => format!("The first such failure at {node} was the {}.", cited(request)),
+        Fact::Loop(found) => format!("{found}."),
+        Fact::LastEvent { message, unanswered, until } => {
+            let mut text = last_event(message, *unanswered, *until);
+            let function = handler(unanswered.unwrap_or(message)).map(located);
+            text.extend(function.map(|function| format!(" See {function}.")));
+            text
+        }
+        Fact::LackedWrite { lacks, write: (begun, ended), writer } => {
+            let (verb, time) = match ended.kind {
+                OpType::Ok => ("acknowledged", ended.time),
+                _ => ("was sent", begun.time),
+            };
+            let writer = writer.as_deref().unwrap_or("A node");
+            format!("{writer} {verb} {lacks} at {}.", seconds(time))
+        }
+        Fact::LastWrites(_) => "The reads do not show which write is missing; these were the last ones.".to_owned(),
+        Fact::Path(path) => {
+            let reason = reason.carried(path.value.clone());
+            return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
+        }
+        Fact::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
+        Fact::UnusualLines(node, lines) => format!(
+            "Apart from routine lines, the standard error of {node} ends with {}.",
+            Vec::from_iter(lines.iter().map(|line| quoted(&line.text))).join(", ")
+        ),
+        Fact::AlsoStuck(others) => {
+            let others = others.iter().map(|other| other.node.clone() + &on(&other.scope));
+            format!("Also stuck: {}.", Vec::from_iter(others).join(", "))
+        }
+        Fact::States(states, nodes) => return with_states(reason, states, *nodes, prominence),
+
+        Fact::CutOff(failover) => {
+            let how = if failover.is_one_way {
+                "could send to its peers, but received nothing from them"
+            } else {
+                "was cut off from its peers in both directions"
+            };
+            format!("From {}, {} {how}.", seconds(failover.start), failover.node)
+        }
+        Fact::TurnedTo(Message { sent, kind, .. }) => format!(
+            "{} still turned to {}: its `{kind}` of {} was dropped.",
+            sent.src, sent.dest, seconds(sent.time)
+        ),
+        Fact::LookedAlive(Message { sent, kind, .. }) => format!(
+            "{} still looked alive: {} got its `{kind}` of {}.",
+            sent.src, sent.dest, seconds(sent.time)
+        ),
+        Fact::NoMajority => "One of two nodes is no majority. If the protocol needs one, test three nodes.".to_owned(),
+        Fact::Recovered { node, healed, has_states } => {
+            let healed = seconds(*healed);
+            let mut text = format!("Once the network healed at {healed}, {node} served again.");
+            text.extend(has_states.then_some(" The states below are from after that."));
+            text
+        }
+    };
+
+    let operations = fact.operations();
+    let reason = if operations.is_empty() {
+        reason.conclude(&text)
+    } else {
+        reason.because(text, operations)
+    };
+    reason.about(fact.subjects()).ranked(prominence)
+}
+
+fn with_last_messages(mut reason: Reason, node: &str, events: &[(&NetEvent, bool)]) -> Reason {
+    if !events.is_empty() {
+        reason = reason.conclude(&format!("The last messages to {node}:"));
     }
+    for (event, is_disconnected) in events {
+        let fate = match event.kind {
+            EventKind::Drop(_) if *is_disconnected => ", lost with its connection",
+            EventKind::Drop(Dropped::Loss) => ", lost",
+            EventKind::Drop(Dropped::Partition) => ", dropped by a partition",
+            EventKind::Drop(Dropped::Down) => ", while the node was down",
+            EventKind::Send | EventKind::Recv => "",
+        };
+        let body = shortened(&readable(&event.body), MAX_BODY);
+        let time = seconds(event.time);
+        let line = format!("  {time} #{} from {}{fate}: {body}", event.id, event.src);
+        reason = reason
+            .conclude(&line)
+            .about([Subject::Ended(event.id, event.time)]);
+    }
+    reason
 }
 
-/// Adds a sentence about these messages, and marks them for the page.
-fn marking(reason: Reason, text: &str, ids: impl IntoIterator<Item = u64> + Clone) -> Reason {
-    let mut reason = reason.conclude(text);
-    reason.mark(ids.clone());
-    reason.about(ids.into_iter().map(Subject::Sent))
-}
-
-fn sending(message: &Message<'_>) -> Subject {
-    Subject::Sent(message.sent.id)
+fn works_when_healed(answers: &Answers, latency: Duration) -> String {
+    let what = if answers.has_answer {
+        "too little"
+    } else {
+        "nothing"
+    };
+    let mut cause = String::new();
+    if latency > CALM_LATENCY {
+        cause += &format!(" at a latency of {} ms", millis(latency));
+    }
+    if answers.has_faults {
+        cause += " under these faults";
+    }
+    if cause.is_empty() {
+        cause += " before the time limit";
+    }
+    format!(
+        "It works on a healed network, but {what} succeeded{cause}. So the run is inconclusive."
+    )
 }
 
 /// Names a message: `cas #5 from n0 to seq-kv`.
@@ -378,7 +339,7 @@ fn copied_request(CopiedRequest { first, second }: &CopiedRequest) -> String {
     )
 }
 
-pub(crate) fn crash(event: &CrashEvent) -> String {
+fn crash(event: &CrashEvent) -> String {
     format!(
         "At {}, {} {}.",
         seconds(event.time),
@@ -395,8 +356,8 @@ fn crashed(epilogue: &Epilogue) -> &'static str {
     }
 }
 
-fn with_suspect(reason: Reason, suspect: &Suspect<'_>) -> Reason {
-    let text = match *suspect {
+fn suspect(suspect: &Suspect<'_>) -> String {
+    match *suspect {
         Suspect::LostMemory => {
             "If the killed nodes keep their memory, the run is valid. So they fail to store \
             something on their disks, or to restore it."
@@ -425,8 +386,7 @@ fn with_suspect(reason: Reason, suspect: &Suspect<'_>) -> Reason {
             new.kind,
             new.sent.id
         ),
-    };
-    marking(reason, &text, suspect.messages())
+    }
 }
 
 fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {

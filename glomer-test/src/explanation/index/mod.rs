@@ -1,61 +1,54 @@
-//! What facts are read from: the record of a run, its messages, and what experiments showed.
+//! What facts are read from: the record of a run, and its messages.
+
+pub mod fields;
+pub mod journal_body;
+pub(super) mod messages;
+mod neighbours;
+pub(crate) mod slice;
+pub(super) mod store_calls;
+pub(crate) mod traffic;
 
 use std::cell::OnceCell;
-use std::collections::BTreeSet;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::involves_client;
 
-use super::stall::Stall;
-use super::suspects::Cause;
-use super::traffic::Traffic;
-use super::trail::Trail;
-use super::unhandled::ErrorKind;
-use super::{FEW_OPERATIONS, MAX_EVENTS};
+use self::traffic::Traffic;
+// The former path of this type.
+pub use super::experiments::Experiments;
 use crate::checks::Symptom;
 
-/// What repetitions of a failed run showed. Only its explanation uses this.
-#[derive(Clone, Debug, Default)]
-pub struct Experiments {
-    /// The events without which the run passed.
-    pub causes: Vec<Cause>,
-    /// The kinds of its errors that a passing run had, too.
-    pub routine_errors: BTreeSet<ErrorKind>,
-    /// The trails of the cited writes.
-    pub trails: Vec<Trail>,
-    /// The functions behind a stuck node, and its last restart.
-    pub stall: Stall,
+/// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
+pub(super) const FEW_OPERATIONS: usize = 10;
+/// Of a journal with more events, only the messages around the subjects are read.
+pub(crate) const MAX_EVENTS: usize = 50_000;
+
+pub(crate) fn is_small(run: &Run) -> bool {
+    !run.schedule.nodes.is_empty() && run.schedule.operations.len() <= FEW_OPERATIONS
 }
 
 /// A run that is being explained.
 pub(crate) struct Index<'a> {
-    pub(super) run: &'a Run,
-    pub(super) plan: &'a Plan,
-    pub(super) experiments: &'a Experiments,
+    pub(crate) run: &'a Run,
+    pub(crate) plan: &'a Plan,
     /// The symptom of the node that was stuck first.
-    pub(super) stuck: Option<&'a Symptom>,
+    pub(crate) stuck: Option<&'a Symptom>,
     traffic: OnceCell<Traffic<'a>>,
 }
 
 impl<'a> Index<'a> {
-    pub(crate) fn new(
-        run: &'a Run,
-        plan: &'a Plan,
-        experiments: &'a Experiments,
-        stuck: Option<&'a Symptom>,
-    ) -> Index<'a> {
+    pub(crate) fn new(run: &'a Run, plan: &'a Plan, stuck: Option<&'a Symptom>) -> Index<'a> {
         Index {
             run,
             plan,
-            experiments,
             stuck,
             traffic: OnceCell::new(),
         }
     }
 
     /// Returns the time from which [`traffic`](Index::traffic) has all messages.
-    pub(super) fn complete_since(&self) -> i64 {
+    pub(crate) fn complete_since(&self) -> i64 {
         let journal = &self.run.journal;
         let first = journal
             .all()
@@ -66,7 +59,7 @@ impl<'a> Index<'a> {
     /// Returns the messages. They are read on the first call, because shrinking judges many runs that need none.
     ///
     /// Of a long run, these are the last ones, those of the stuck node's clients, and those during its first failures.
-    pub(super) fn traffic(&self) -> &Traffic<'_> {
+    pub(crate) fn traffic(&self) -> &Traffic<'_> {
         self.traffic.get_or_init(|| {
             let last = self.complete_since();
             let failures = self

@@ -2,10 +2,10 @@
 
 use glomer_engine::internal::engine::epilogue::Failover;
 
-use super::facts::Fact;
-use super::index::Index;
-use super::traffic::Message;
 use crate::checks::Symptom;
+use crate::explanation::facts::Fact;
+use crate::explanation::index::Index;
+use crate::explanation::index::traffic::Message;
 
 /// Returns what the other nodes sent to the lost one since the last try began, what it still sent them, and
 /// whether the stuck node served again afterwards.
@@ -45,10 +45,10 @@ pub(super) fn facts<'a>(
     });
     facts.extend(heard.map(Fact::LookedAlive));
     facts.extend((nodes.len() == 2).then_some(Fact::NoMajority));
-    facts.extend(
-        failover
-            .healed
-            .map(|time| Fact::Recovered(&stuck.node, time)),
-    );
+    facts.extend(failover.healed.map(|time| Fact::Recovered {
+        node: &stuck.node,
+        healed: time,
+        has_states: !index.run.last_states.is_empty(),
+    }));
     facts
 }

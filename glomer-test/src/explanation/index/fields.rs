@@ -135,7 +135,7 @@ impl ValueFields {
     }
 
     /// Returns whether a field for values has this value.
-    pub(super) fn hold(&self, body: &JournalBody, wanted: &Edn) -> bool {
+    pub(crate) fn hold(&self, body: &JournalBody, wanted: &Edn) -> bool {
         let kind = body.kind.as_str();
         if self.asking.contains(kind) && !self.named.contains_key(kind) {
             return false;

@@ -4,29 +4,22 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_checkers_core::history::Op;
-use glomer_checkers_core::internal::listed;
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_runtime::driver::{is_client, is_service};
 
-use super::facts::Fact;
-use super::index::Index;
-use super::stderr;
-use super::traffic::{Message, Traffic};
-use crate::checks::{Scope, Symptom};
+use super::{cited, stderr};
+use crate::checks::Symptom;
+use crate::explanation::experiments::Stall;
+use crate::explanation::facts::{Fact, Request};
+use crate::explanation::index::Index;
+use crate::explanation::index::traffic::{Message, Traffic};
 
-/// Maximum number of stuck nodes that a headline names.
-const NAMED: usize = 5;
+/// Maximum number of writes that a fact cites.
+const MAX_WRITES: usize = 5;
 /// Minimum number of messages in a row that a node has *kept* sending.
 const REPEATS: usize = 3;
-
-/// An operation, with the type and the time of the request that ended it.
-pub(crate) struct Request<'a> {
-    pub(super) operation: &'a Op,
-    pub(super) kind: &'a str,
-    pub(super) time: i64,
-}
 
 impl<'a> Request<'a> {
     /// Takes the function of the operation if the messages lack its request.
@@ -41,56 +34,12 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Says which nodes are stuck like the first one, and on what.
-pub(super) fn headline(first: &Symptom, symptoms: &[Symptom]) -> String {
-    let alike = symptoms.iter().filter(|other| other.scope == first.scope);
-    let who = who(alike, ["is", "are"]);
-    match first.scope {
-        Scope::Write => format!("{who} still missing a write"),
-        _ => format!("{who} stuck{}", on(&first.scope)),
-    }
-}
-
-/// Says which error the nodes reply with, if they do not wait. Their author would not call them stuck.
-pub(super) fn refusal(first: &Symptom, symptoms: &[Symptom]) -> Option<String> {
-    let code = first.refusal?;
-    let f = &first.last.f;
-    let alike = symptoms.iter().filter(|other| {
-        (other.refusal, &other.last.f, &other.scope) == (first.refusal, f, &first.scope)
-    });
-    let key = match first.scope {
-        Scope::Key(_) => on(&first.scope),
-        _ => String::new(),
-    };
-    let who = who(alike, ["keeps", "keep"]);
-    Some(format!("{who} answering `{f}`{key} with error {code}"))
-}
-
-/// Names nodes, with the singular or the plural of a verb.
-fn who<'a>(symptoms: impl Iterator<Item = &'a Symptom>, verb: [&str; 2]) -> String {
-    let names = Vec::from_iter(symptoms.map(|symptom| &*symptom.node));
-    match names.len() {
-        1 => format!("{} {}", names[0], verb[0]),
-        ..=NAMED => format!("{} {}", listed(&names), verb[1]),
-        count => format!("{count} nodes {}", verb[1]),
-    }
-}
-
-/// Returns the end of a headline.
-pub(super) fn on(scope: &Scope) -> String {
-    match scope {
-        Scope::Node => String::new(),
-        Scope::Function(f) => format!(" on `{f}`"),
-        Scope::Key(key) => format!(" on key {key}"),
-        Scope::Write => " on a missing write".to_owned(),
-    }
-}
-
 /// Returns the facts of the node with the `first` symptom.
 pub(super) fn facts<'a>(
     first: &'a Symptom,
     symptoms: &'a [Symptom],
     index: &'a Index<'_>,
+    stall: &'a Stall,
 ) -> Vec<Fact<'a>> {
     let traffic = index.traffic();
     let mut facts = Vec::new();
@@ -105,17 +54,11 @@ pub(super) fn facts<'a>(
             facts.extend(failed_request(first, index));
         }
     }
-    facts.extend(
-        index
-            .experiments
-            .stall
-            .restart
-            .as_ref()
-            .map(Fact::RestartChanges),
-    );
+    facts.extend(stall.restart.as_ref().map(Fact::RestartChanges));
     facts.push(Fact::Tries(
         first,
         Request::new(&first.last, first, traffic),
+        &index.run.epilogue,
     ));
     facts.extend(stderr::last_lines(first, index));
     let others = Vec::from_iter(symptoms.iter().filter(|other| other.scope != first.scope));
@@ -296,7 +239,11 @@ fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) 
     let (begun, ended) = match writes[..] {
         [] => return Vec::new(),
         [(begun, Some(ended))] => (begun, ended),
-        _ => return vec![Fact::LastWrites(&symptom.writes)],
+        _ => {
+            return vec![Fact::LastWrites(
+                &symptom.writes[..symptom.writes.len().min(MAX_WRITES)],
+            )];
+        }
     };
     let cast = index.plan.setting.cast();
     let mut facts = vec![Fact::LackedWrite {
@@ -312,7 +259,7 @@ fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) 
             node: symptom.node.clone(),
             until: Duration::from_nanos(until.unsigned_abs()),
         };
-        Some(Fact::Path(value, &index.plan.workload))
+        cited::paths(vec![value], index).pop().map(Fact::Path)
     } else {
         last_event(begun, None, until, index.traffic())
     });

@@ -2,101 +2,36 @@
 //! An explanation names only those that an experiment of `search::causes` has confirmed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::discriminant;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::ReasonExt;
-use glomer_checkers_core::verdict::Reason;
 use glomer_runtime::driver::is_service;
-use serde::{Deserialize, Serialize};
 
-use super::index::Index;
-use super::traffic::{Message, Traffic};
-use super::{Explanation, MAX_EVENTS, cited_times, is_small};
+use super::cited;
+use crate::explanation::draft::Focus;
+use crate::explanation::facts::Suspect;
+use crate::explanation::index::traffic::{Message, Traffic};
+use crate::explanation::index::{Index, MAX_EVENTS, is_small};
 
 /// Maximum number of suspects of each kind.
 const MAX_OF_KIND: usize = 4;
 
-/// An event that an experiment can take out of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Cause {
-    /// The message with this number, or its reply, was lost, copied or delayed.
-    Message(u64),
-    /// Killed nodes lost their memory.
-    LostMemory,
-}
-
-/// An event that may have caused a failure. Times are in ns.
-#[derive(Debug)]
-pub(crate) enum Suspect<'a> {
-    LostMemory,
-    Timeout {
-        request: &'a Message<'a>,
-        reply: Option<&'a Message<'a>>,
-        time: i64,
-    },
-    /// A node handled a message at both times.
-    Copy {
-        message: &'a Message<'a>,
-        times: [i64; 2],
-    },
-    /// A message arrived at this time, after a newer one.
-    Overtaken {
-        old: &'a Message<'a>,
-        new: &'a Message<'a>,
-        time: i64,
-    },
-}
-
-impl Suspect<'_> {
-    pub(crate) fn cause(&self) -> Cause {
-        self.messages()
-            .first()
-            .map_or(Cause::LostMemory, |id| Cause::Message(*id))
+/// Returns the suspects for the decisive reason of a small run. Within a kind, the most likely one comes
+/// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
+pub(crate) fn suspects<'a>(
+    focus: &Focus,
+    kills_all: bool,
+    index: &'a Index<'_>,
+) -> Vec<Suspect<'a>> {
+    let run = index.run;
+    if !is_small(run) || run.journal.count() > MAX_EVENTS || run.explains_itself() {
+        return Vec::new();
     }
-
-    pub(crate) fn is_like(&self, other: &Suspect<'_>) -> bool {
-        discriminant(self) == discriminant(other)
-    }
-
-    /// Returns the numbers of its messages. An experiment changes the first one.
-    pub(super) fn messages(&self) -> Vec<u64> {
-        let messages = match *self {
-            Suspect::LostMemory => [None, None],
-            Suspect::Timeout { request, reply, .. } => [Some(request), reply],
-            Suspect::Copy { message, .. } => [Some(message), None],
-            Suspect::Overtaken { old, new, .. } => [Some(old), Some(new)],
-        };
-        messages
-            .iter()
-            .flatten()
-            .map(|message| message.sent.id)
-            .collect()
-    }
-}
-
-impl Explanation {
-    /// Returns the suspects for the decisive reason of a small run. Within a kind, the most likely one comes
-    /// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
-    pub(crate) fn suspects<'a>(&self, index: &'a Index<'_>) -> Vec<Suspect<'a>> {
-        let run = index.run;
-        if !is_small(run) || run.journal.count() > MAX_EVENTS || run.explains_itself() {
-            return Vec::new();
-        }
-        let Some(reason) = self.reasons.get(self.decisive) else {
-            return Vec::new();
-        };
-        let messages = Suspects::new(reason, index);
-        (self
-            .names_kill_of_all
-            .then_some(Suspect::LostMemory)
-            .into_iter())
+    let messages = Suspects::new(focus, index);
+    (kills_all.then_some(Suspect::LostMemory).into_iter())
         .chain(messages.timeouts().take(MAX_OF_KIND))
         .chain(messages.copies().take(MAX_OF_KIND))
         .chain(messages.overtaken().take(MAX_OF_KIND))
         .collect()
-    }
 }
 
 /// The messages that touch a failure.
@@ -114,15 +49,15 @@ struct Suspects<'a> {
 }
 
 impl<'a> Suspects<'a> {
-    fn new(reason: &Reason, index: &'a Index<'_>) -> Suspects<'a> {
+    fn new(focus: &Focus, index: &'a Index<'_>) -> Suspects<'a> {
         let run = index.run;
         let traffic = index.traffic();
-        let end = *cited_times(reason, run).end();
+        let end = *cited::times(focus, run).end();
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
-        operations.extend(reason.operations());
+        operations.extend(&focus.operations);
         let mut indices = traffic.with_consequences(&traffic.for_operations(&operations));
-        indices.extend(traffic.indices(reason.messages()));
+        indices.extend(traffic.indices(&focus.marked));
         // A timer may write to a store what an operation left in the state.
         let of_clients =
             traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
@@ -138,18 +73,18 @@ impl<'a> Suspects<'a> {
             !message.involves_client() && message.sent.time <= end
         });
         // If a value never reached its node, the order of other messages between nodes does not matter.
-        if let Some((missing, _)) = reason.missing() {
-            let is_marked = |message: &Message<'_>| reason.messages().contains(&message.sent.id);
+        if let Some(lacking) = &focus.missing_at {
+            let is_marked = |message: &Message<'_>| focus.marked.contains(&message.sent.id);
             let has_got_it = traffic.messages.iter().any(|message| {
                 is_marked(message)
                     && !message.involves_client()
-                    && *message.sent.dest == missing.node
+                    && *message.sent.dest == **lacking
                     && message.arrivals().next().is_some()
             });
             indices.retain(|index| {
                 let message = &traffic.messages[*index];
                 is_service(&message.sent.dest)
-                    || has_got_it && *message.sent.dest == missing.node
+                    || has_got_it && *message.sent.dest == **lacking
                     || is_marked(message) && message.timeout.is_some()
             });
         }
@@ -158,7 +93,7 @@ impl<'a> Suspects<'a> {
             .filter_map(|(index, message)| Some((message.request?, index)))
             .collect();
         Suspects {
-            cited: traffic.with_consequences(&traffic.for_operations(reason.operations())),
+            cited: traffic.with_consequences(&traffic.for_operations(&focus.operations)),
             traffic,
             indices,
             replies,

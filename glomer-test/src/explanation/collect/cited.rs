@@ -1,0 +1,99 @@
+//! Finds in a run what a checker cites: the nodes and messages of its operations, and the paths of missing values.
+
+use std::cell::RefCell;
+use std::ops::RangeInclusive;
+
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::verdict::Carried;
+use glomer_engine::internal::SettingExt;
+use glomer_engine::internal::drivers::run::Run;
+
+use crate::explanation::draft::{Draft, Focus};
+use crate::explanation::facts::ValuePath;
+use crate::explanation::index::Index;
+use crate::explanation::index::fields::ValueFields;
+use crate::explanation::index::messages::Messages;
+use crate::explanation::index::traffic::Traffic;
+
+/// Returns the times from the first to the last operation that a reason cites, or all times if it cites none.
+pub(crate) fn times(focus: &Focus, run: &Run) -> RangeInclusive<i64> {
+    let mut cited = run.pairs();
+    cited.retain(|(begun, _)| focus.operations.contains(&begun.index));
+    let start = cited.iter().map(|(begun, _)| begun.time).min();
+    let ends = cited
+        .iter()
+        .map(|(_, ended)| ended.map_or(i64::MAX, |op| op.time));
+    start.unwrap_or(i64::MIN)..=ends.max().unwrap_or(i64::MAX)
+}
+
+/// Returns what happened to the messages that carried these values. One search for all reads a long journal once.
+pub(super) fn paths(values: Vec<Carried>, index: &Index<'_>) -> Vec<ValuePath> {
+    if values.is_empty() {
+        return Vec::new();
+    }
+    let journal = &index.run.journal;
+    let fields = ValueFields::new(index.plan.workload.value_fields(), journal);
+    let all = Messages::new(journal, &fields, journal.faults(), values.clone());
+    let paths = values.into_iter().map(|value| {
+        let mut nodes = Vec::new();
+        let (sentence, messages) = all.describe(&value, &mut nodes);
+        ValuePath {
+            value,
+            sentence,
+            messages,
+            nodes,
+        }
+    });
+    paths.collect()
+}
+
+/// Fills in the lines that checkers have left for the paths of values.
+pub(super) fn follow_values(drafts: &mut [Draft<'_>], index: &Index<'_>) {
+    let values = |draft: &Draft<'_>| {
+        let wanted = RefCell::new(Vec::new());
+        let _ = draft.reason.clone().with_messages(|value| {
+            wanted.borrow_mut().push(value.clone());
+            (None, Vec::new())
+        });
+        wanted.into_inner()
+    };
+    let paths = paths(drafts.iter().flat_map(values).collect(), index);
+    let path = |value: &Carried| {
+        let found = paths.iter().find(|path| path.value == *value);
+        found.expect("each value has a path")
+    };
+    for draft in drafts.iter_mut().filter(|draft| !values(draft).is_empty()) {
+        for value in values(draft) {
+            draft
+                .reason
+                .name_nodes(path(&value).nodes.iter().map(String::as_str));
+        }
+        let describe =
+            |value: &Carried| (path(value).sentence.clone(), path(value).messages.clone());
+        draft.reason = draft.reason.clone().with_messages(describe);
+        draft.focus = Focus::new(&draft.reason);
+    }
+}
+
+/// Adds the nodes, the requests and the replies of the cited operations.
+pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
+    let cited = drafts.iter().flat_map(|draft| &draft.focus.operations);
+    let numbers = Traffic::numbers_by_operation(index.run, &cited.copied().collect());
+    let pairs = index.run.pairs();
+    let cast = index.plan.setting.cast();
+    for Draft { reason, focus, .. } in drafts {
+        for operation in &focus.operations {
+            if let Ok(pair) = pairs.binary_search_by_key(operation, |(begun, _)| begun.index) {
+                let (begun, ended) = pairs[pair];
+                focus
+                    .nodes
+                    .extend(cast.node_of(begun, ended).map(str::to_owned));
+            }
+            focus
+                .marked
+                .extend(numbers.get(operation).into_iter().flatten());
+        }
+        reason.name_nodes(focus.nodes.iter().map(String::as_str));
+        reason.mark(focus.marked.iter().copied());
+    }
+}

@@ -1,0 +1,62 @@
+//! Begins the draft of a finding with its claim and its evidence.
+
+use super::{incident, outages, stderr, stuck};
+use crate::checks::finding::Finding;
+use crate::explanation::draft::Draft;
+use crate::explanation::experiments::Stall;
+use crate::explanation::facts::Fact;
+use crate::explanation::index::Index;
+use crate::explanation::words::{claims, errors};
+
+pub(in crate::explanation) fn draft<'a>(
+    finding: &'a Finding,
+    index: &'a Index<'_>,
+    stall: &'a Stall,
+    is_caveat: bool,
+) -> Draft<'a> {
+    let Index { run, plan, .. } = *index;
+    let first = || finding.first_symptom().expect("a node is stuck");
+    match finding {
+        Finding::EarlyEnd {
+            problem,
+            panic: Some(panic),
+            ..
+        } => Draft::new(errors::fatal_reason(panic, problem))
+            .with_evidence(stderr::last_message(&panic.node, run)),
+        Finding::EarlyEnd { problem, .. } => incident::problem(run, problem),
+        Finding::NodeErrors { .. } => Draft::new(errors::errors_reason(&run.node_errors.causes))
+            .with_evidence(incident::first_report(run)),
+        Finding::Panicked(first) => {
+            Draft::new(errors::panics_reason(first, &run.journal.stderr.panics))
+        }
+        Finding::Stuck {
+            symptoms,
+            requires_progress,
+        } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
+            .with_evidence(stuck::facts(first(), symptoms, index, stall))
+            .with_evidence(requires_progress.then(|| stuck::states(first(), index))),
+        Finding::NoFailover { failover, symptoms } => {
+            Draft::new(claims::no_failover(&failover.node, first(), symptoms))
+                .with_evidence([Fact::CutOff(failover)])
+                .with_evidence(stuck::facts(first(), symptoms, index, stall))
+                .with_evidence(outages::facts(failover, first(), index))
+                .with_evidence([stuck::states(first(), index)])
+        }
+        Finding::Unsettled(check) if run.explains_itself() => {
+            Draft::new(errors::assertion_reason(&check.message, ""))
+        }
+        Finding::Unsettled(check) => {
+            let origin = format!(" (`eventually` at {}, after the faults ended)", check.place);
+            let states = Fact::States(check.states.clone(), plan.setting.nodes.len());
+            Draft::new(errors::assertion_reason(&check.message, &origin)).with_evidence([states])
+        }
+        Finding::Unanswered { count, first } => {
+            Draft::new(claims::unanswered(*count, first, &run.history))
+        }
+        Finding::Unusable(requests) => Draft::new(claims::unusable(requests, &run.history)),
+        Finding::RefusedMessage(error) => {
+            Draft::new(claims::refused_message(&run.unhandled[*error]))
+        }
+        _ => Draft::new(claims::claim(finding, plan)),
+    }
+}

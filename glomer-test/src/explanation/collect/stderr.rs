@@ -1,0 +1,61 @@
+//! The last words of a node that ended or fell silent.
+
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::EventKind;
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::engine::stderr::LogLine;
+
+use crate::checks::Symptom;
+use crate::explanation::facts::Fact;
+use crate::explanation::index::Index;
+
+/// Maximum number of quoted log lines.
+const SHOWN: usize = 3;
+
+/// Returns the last log line and the last message of a process that ended or fell silent.
+pub(super) fn last_words<'a>(problem: &'a Problem, run: &'a Run) -> Vec<Fact<'a>> {
+    let Some(node) = &problem.node else {
+        return Vec::new();
+    };
+    if problem.is_violation() || problem.is_refused_start() {
+        return Vec::new();
+    }
+    let line = problem.stderr.iter().rfind(|line| !line.trim().is_empty());
+    let line = line.map(|line| Fact::LastLine(node, line));
+    line.into_iter().chain(last_message(node, run)).collect()
+}
+
+pub(super) fn last_message<'a>(node: &str, run: &'a Run) -> Option<Fact<'a>> {
+    let journal = &run.journal;
+    if journal.is_truncated() {
+        return None;
+    }
+    let delivered = journal
+        .all()
+        .filter(|event| event.kind == EventKind::Recv && *event.dest == *node);
+    delivered.last().map(Fact::LastMessage)
+}
+
+/// Returns the last lines of a stuck node. A line is routine if the node wrote others like it and went on to
+/// serve a request, or has written them ever since its start.
+pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+    let node = stuck.node.as_str();
+    let stderr = &index.run.journal.stderr;
+    // A panic has a reason of its own.
+    if stderr.panics.iter().any(|panic| panic.node == node) {
+        return Vec::new();
+    }
+    let Some(lines) = stderr.last_lines.get(node) else {
+        return Vec::new();
+    };
+    let served = stuck.last_success(index.run, index.plan);
+    let is_routine = |line: &LogLine| match served {
+        Some(begun) => line.since < begun.time,
+        None => line.since <= 0 && line.recurs,
+    };
+    let mut unusual = Vec::from_iter(lines.iter().filter(|line| !is_routine(line)));
+    unusual.drain(..unusual.len().saturating_sub(SHOWN));
+    let unusual = (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual));
+    let last = lines.last().map(|line| Fact::LastLine(node, &line.text));
+    unusual.into_iter().chain(last).collect()
+}
