@@ -266,6 +266,12 @@ impl Reason {
         self
     }
 
+    /// Replaces the headline. An explicit kind stays.
+    pub(crate) fn with_headline(mut self, headline: String) -> Reason {
+        self.headline = headline;
+        self
+    }
+
     /// Cites operations that the lines already name, by the indices of their invocations.
     #[must_use]
     pub fn citing(mut self, operations: impl IntoIterator<Item = usize>) -> Reason {

@@ -89,6 +89,9 @@ impl ReplyForm {
         }
         for (field, shape) in self.fields {
             match body.get(field) {
+                None if matches!(shape, Shape::Any) => {
+                    return Err(format!("it has no field {field:?}"));
+                }
                 None => {
                     return Err(format!(
                         "it has no {field:?}, which should be {}",

@@ -350,7 +350,18 @@ impl Words<'_> {
             } else {
                 String::new()
             };
-            reason = reason.because(format!("Skipped: {}{more}.", some.join(", ")), []);
+            let text = format!("Skipped: {}{more}.", some.join(", "));
+            reason = match self.sender(case.get("key")?, &skipped[0]) {
+                Some(sender) => reason.says(phrase!(
+                    "{} Message {} was sent to {} at {} ({}).",
+                    text,
+                    some[0].as_str(),
+                    (self.who)(sender.process),
+                    sender.invoked,
+                    aside(sender.invoked.index)
+                )),
+                None => reason.because(text, []),
+            };
         }
         Some(reason)
     }
@@ -471,17 +482,19 @@ impl Words<'_> {
         )
     }
 
+    /// Returns the first acknowledged send of a message, or else its first one.
     fn sender(&self, key: &Edn, value: &Edn) -> Option<&Event<'_>> {
-        let mut sends = transactions(self.events).filter(|(event, _)| event.end == OpType::Ok);
-        let (event, _) = sends.find(|(_, transaction)| {
+        let sends = transactions(self.events).filter(|(_, transaction)| {
             transaction.sends.iter().any(|(other, messages)| {
                 self.names.value(*other) == key
                     && messages
                         .iter()
                         .any(|message| self.names.value(message.value) == value)
             })
-        })?;
-        Some(event)
+        });
+        sends
+            .map(|(event, _)| event)
+            .min_by_key(|event| event.end != OpType::Ok)
     }
 }
 

@@ -29,6 +29,7 @@
 //! of a cycle shows an anomaly that Elle does not name, the results have the short cycles.
 
 mod adya_conversion;
+mod append_order;
 mod clean;
 mod crossed;
 mod findings;

@@ -8,6 +8,7 @@ use crate::verdict::Reason;
 use crate::verdict::phrase::{Part, Phrase, aside, phrase};
 use crate::words::{capital, counted, shortened};
 
+use super::append_order::OrderingRead;
 use super::meaning::meaning;
 use super::transactions::{Entry, Transaction};
 use super::txn_history::TxnHistory;
@@ -127,12 +128,18 @@ pub(super) fn rank(kind: &str) -> (usize, usize) {
 
 /// Describes a case. `who` returns the node of a process, or else its client.
 pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Phrase) -> Reason {
+    let names = Names::new(txns, who);
     let headline = match meaning(&case.kind) {
         Some(meaning) => format!("{}: {meaning}", case.kind),
         None => case.kind.clone(),
     };
-    let names = Names::new(txns, who);
-    let reason = Reason::new(headline).with_headline_as_kind().whole();
+    let mut reason = Reason::new(headline).with_headline_as_kind().whole();
+    if let Evidence::Cycle(steps) = &case.what
+        && let Some(loss) = steps.iter().find_map(|step| names.lost_append(step))
+    {
+        let headline = format!("{}: an acknowledged append is lost", case.kind);
+        reason = reason.with_headline(headline).says(loss);
+    }
     let reason = match &case.what {
         Evidence::Text(Sentence { text, ends, keys }) => {
             let first = ends.iter().take(TRANSACTIONS);
@@ -253,7 +260,7 @@ impl<'a> Names<'a> {
                     phrase!("{} ran {} before {}", client, from.as_str(), to.as_str())
                 }
                 None if step.relation == "realtime" => self.ended_before(step, &ends),
-                None => self.rename(&step.why, &ends).into(),
+                None => self.with_evidence(step, &ends),
             };
             let line = phrase!("{}{} came before {}: {}.", but, from, to, why);
             reason = reason
@@ -261,6 +268,59 @@ impl<'a> Names<'a> {
                 .about(self.subjects(&[step.from, step.to]));
         }
         reason
+    }
+
+    /// Returns the read behind a dependency between two appends.
+    fn ordering_read<'s>(&'s self, step: &'s Dependency) -> Option<OrderingRead<'s>> {
+        if step.relation != "ww" || self.txns.write != "append" {
+            return None;
+        }
+        let entry = |end| Some(&self.by_end.get(end)?.invocation);
+        OrderingRead::find(
+            self.txns,
+            step.key.as_ref()?,
+            entry(&step.from)?,
+            entry(&step.to)?,
+        )
+    }
+
+    /// Describes the second append of a dependency, if it had succeeded before the read that lacks it began.
+    fn lost_append(&self, step: &Dependency) -> Option<Phrase> {
+        let read = self.ordering_read(step)?;
+        let element = read.unread?;
+        let writer = self.by_end.get(&step.to)?;
+        let end = writer.last_entry();
+        let start = read.reader.invocation.at;
+        (end.kind == OpType::Ok && end.at.index < start.index).then(|| {
+            phrase!(
+                "The append of {} to key {} was acknowledged ({}), but a later read ({}) returned {} without it.",
+                Excerpt(element).to_string(),
+                Excerpt(read.key).to_string(),
+                aside(writer.invocation.at.index),
+                aside(start.index),
+                end_of(read.list)
+            )
+        })
+    }
+
+    /// Says why a dependency holds. Nobody has seen the order of two appends, so it needs its read.
+    fn with_evidence(&self, step: &Dependency, ends: &[usize]) -> Phrase {
+        let why = self.rename(&step.why, ends);
+        let Some(read) = self.ordering_read(step) else {
+            return why.into();
+        };
+        let reader = aside(read.reader.invocation.at.index);
+        match read.unread {
+            None => phrase!("{}, as a read shows ({})", why, reader),
+            Some(element) => phrase!(
+                "a read of key {} has {}'s append, but not {}'s {} ({})",
+                Excerpt(read.key).to_string(),
+                self.name(step.from, ends),
+                self.name(step.to, ends),
+                Excerpt(element).to_string(),
+                reader
+            ),
+        }
     }
 
     /// Returns the process whose own order is the reason for a dependency.
