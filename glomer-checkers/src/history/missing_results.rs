@@ -42,7 +42,9 @@ pub(super) fn resolve(collected: &mut Collected, file: Option<&Path>) {
     }
 
     let bare = bare_completions(ops);
-    if let Some(path) = text_history.filter(|_| !bare.is_empty()) {
+    if let Some(path) = text_history
+        && !bare.is_empty()
+    {
         collected.warnings.extend(match take_results(ops, &bare, &path) {
             Ok(0) => None,
             Ok(count) => Some(format!(
