@@ -13,6 +13,7 @@ use glomer_engine::internal::FullSpeed;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Asks;
 
+use crate::checks::finding::Kind;
 use crate::explanation::words::sentences;
 use crate::results::tested::Tested;
 
@@ -80,7 +81,7 @@ pub fn repeat<E>(
             .judged
             .waited_in_vain_since(&tested.run, &tested.plan)
     };
-    if !first.run.epilogue.shortcuts.loop_outlasts_run
+    if !gets_short_repetition(first)
         && let Some(since) = waited(first)
     {
         let mut plan = at_full_speed(since);
@@ -108,11 +109,17 @@ pub fn repeat<E>(
     })
 }
 
+/// A loop that outlasts its run is probably endless, and then uses up any bound. So it gets only one short repetition.
+/// But only the same run shows whether what a custom checker rejects is a violation of safety.
+fn gets_short_repetition(first: &Tested) -> bool {
+    let may_be_unsafe = first.plan.workload.is_custom() && first.has_reason(Kind::BrokenPromise);
+    first.run.epilogue.shortcuts.loop_outlasts_run && !may_be_unsafe
+}
+
 fn max_work(first: &Tested) -> u64 {
     let run = &first.run;
     let work = run.timing.turns() + run.journal.total();
-    // Such a loop is probably endless, and then uses up any bound. So it gets only one short repetition.
-    if run.epilogue.shortcuts.loop_outlasts_run {
+    if gets_short_repetition(first) {
         return work;
     }
     let millis = run.end().max(0) as u64 / 1_000_000;
