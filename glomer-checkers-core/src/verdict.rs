@@ -90,6 +90,8 @@ pub fn merge_validity(verdicts: impl IntoIterator<Item = Validity>) -> Validity 
 pub struct Reason {
     headline: String,
     kind: Option<Cow<'static, str>>,
+    /// A more general kind, of which this reason is a case.
+    general_kind: Option<&'static str>,
     lines: Vec<Line>,
     phrases: Phrases,
     others: Option<String>,
@@ -159,6 +161,7 @@ impl Reason {
         Reason {
             headline: headline.into(),
             kind: None,
+            general_kind: None,
             lines: Vec::new(),
             phrases: Phrases::default(),
             others: None,
@@ -263,6 +266,19 @@ impl Reason {
     /// Makes the headline the kind, with its numbers: it names an anomaly such as `G1a`, and has no data.
     pub(crate) fn with_headline_as_kind(mut self) -> Reason {
         self.kind = Some(self.headline.clone().into());
+        self
+    }
+
+    /// Says that the reason is a case of a more general kind.
+    pub(crate) fn case_of(mut self, kind: &'static str) -> Reason {
+        self.general_kind = Some(kind);
+        self
+    }
+
+    /// Keeps only the first citation of each operation.
+    pub(crate) fn citing_each_once(mut self) -> Reason {
+        let mut cited = BTreeSet::new();
+        self.operations.retain(|index| cited.insert(*index));
         self
     }
 

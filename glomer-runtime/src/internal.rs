@@ -5,7 +5,9 @@ pub use crate::core::TraceEvent;
 pub use crate::line_limit::room_for_fields;
 pub use crate::log::self_waking::is_self_waking;
 pub use crate::message::error_fields::with_fields_of_body;
-pub use crate::node::follow::{FollowedStep, FollowedTurn, SourceFunction, WHOLE_STATE};
+pub use crate::node::follow::{
+    FollowedStep, FollowedTurn, SourceFunction, WHOLE_STATE, message_key,
+};
 pub use crate::node::holdings::{Holdings, occurrences};
 pub use crate::node::{FiredTimer, StateBudget, log_to_running_node};
 pub use crate::sim::changes::{LONGEST, up_to_a_year};

@@ -494,8 +494,16 @@ fn why<Op, Output>(
     }
     let whose = node.unwrap_or("a final read");
     let who = node.unwrap_or("The read");
-    let reason = Reason::new(format!("the sum of {whose} is {by} too {way}"))
-        .of_convergence()
+    let reason = Reason::new(format!("the sum of {whose} is {by} too {way}"));
+    // A node that is only behind lacks some acknowledged additions.
+    let min = acceptable.first()?.0 - added.iter().map(|(_, delta)| delta.max(&0)).sum::<i128>();
+    let max = acceptable.last()?.1 - added.iter().map(|(_, delta)| delta.min(&0)).sum::<i128>();
+    let reason = if (min..=max).contains(&read) {
+        reason.of_convergence()
+    } else {
+        reason.case_of(IMPOSSIBLE)
+    };
+    let reason = reason
         .of_kind(kind)
         .because(
             format!("{who} returned {read} at {at} (operation {index})."),

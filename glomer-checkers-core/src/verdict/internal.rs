@@ -63,6 +63,9 @@ pub trait ReasonExt {
     /// Returns whether the reason is [such a write](Self::of_convergence).
     fn is_of_convergence(&self) -> bool;
 
+    /// Returns whether the reason is a special case of the kind of another one.
+    fn is_case_of(&self, other: &Reason) -> bool;
+
     /// Adds subjects to the last line.
     #[must_use]
     fn about(self, subjects: impl IntoIterator<Item = Subject>) -> Reason;
@@ -105,6 +108,9 @@ pub trait ReasonExt {
     /// Returns the first value that a node lacks, and the index of the line on its messages among
     /// [`lines`](Reason::lines), if there is such a line.
     fn missing(&self) -> Option<(&Carried, Option<usize>)>;
+
+    /// Returns the values whose lines are still open.
+    fn carried_values(&self) -> Vec<Carried>;
 
     /// Replaces each [`Carried`] by the line that `describe` returns for it, if any, and cites the
     /// messages that it returns.
@@ -239,6 +245,10 @@ impl ReasonExt for Reason {
         self.is_of_convergence
     }
 
+    fn is_case_of(&self, other: &Reason) -> bool {
+        self.general_kind.is_some_and(|kind| kind == other.kind())
+    }
+
     fn is_whole(&self) -> bool {
         self.is_whole
     }
@@ -249,6 +259,14 @@ impl ReasonExt for Reason {
 
     fn missing(&self) -> Option<(&Carried, Option<usize>)> {
         self.missing.as_ref().map(|(value, line)| (value, *line))
+    }
+
+    fn carried_values(&self) -> Vec<Carried> {
+        let values = self.lines.iter().filter_map(|line| match line {
+            Line::Carried(value) => Some(value.clone()),
+            Line::Said(..) => None,
+        });
+        values.collect()
     }
 
     fn with_messages(

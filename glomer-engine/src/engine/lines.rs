@@ -9,12 +9,18 @@ use super::problem::{Problem, ProblemKind};
 use super::{Engine, wire};
 use crate::workloads::text::excerpt;
 
+/// Maximum number of lines that a run keeps after a stray one.
+const MAX_AFTER_STRAY: usize = 40;
+
 impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
         // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
         let is_last_turn = self.is_virtual() && self.problem.is_none();
-        if self.is_over() && !is_last_turn || self.crashes.withhold(node, line) {
+        if self.is_over() && !is_last_turn {
+            return self.keep_after_stray(node, line);
+        }
+        if self.crashes.withhold(node, line) {
             return;
         }
         let mut parsed = wire::parse(line);
@@ -65,6 +71,31 @@ impl Engine {
             },
         };
         self.stop(Problem::of(&self.names[node], problem));
+    }
+
+    /// Returns the node that ended the run with a line that is not a message.
+    #[doc(hidden)]
+    pub fn node_with_stray_line(&self) -> Option<usize> {
+        let Some(Problem {
+            node: Some(node),
+            kind: ProblemKind::Line { .. },
+            ..
+        }) = &self.problem
+        else {
+            return None;
+        };
+        self.names.iter().position(|name| **name == **node)
+    }
+
+    /// A stray line is often the first of a crash report.
+    fn keep_after_stray(&mut self, node: usize, line: &[u8]) {
+        if self.node_with_stray_line() == Some(node)
+            && self.journal.stderr.after_stray_line.len() < MAX_AFTER_STRAY
+            && !line.trim_ascii().is_empty()
+            && wire::parse(line).is_err()
+        {
+            self.journal.stderr.after_stray_line.push(excerpt(line));
+        }
     }
 
     /// Adds the next message of a node to its chain, and warns of the run's first loop.

@@ -296,8 +296,14 @@ impl Engine {
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
-        let services = service::defaults().into_iter();
+        let mut services = service::defaults();
+        for (name, service) in &mut services {
+            if plan.setting.experiment.has_fresh_reads && *name == "seq-kv" {
+                *service = Box::<service::LinKv>::default();
+            }
+        }
         let services = services
+            .into_iter()
             .map(|(name, service)| (network.add(name, Role::Service), service))
             .collect();
         let names = network

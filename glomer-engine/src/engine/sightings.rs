@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings, SourceFunction};
+use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings, SourceFunction, WHOLE_STATE};
 
 use super::Engine;
 use crate::workloads::experiment::Follow;
@@ -19,6 +19,11 @@ const BYTES_PER_TURN: usize = 2 << 10;
 const MAX_BYTES: usize = 2 << 30;
 /// Maximum number of sightings. Steps that change nothing may fill only half of them.
 const MAX_SIGHTINGS: usize = 200_000;
+/// Maximum number of bytes of the whole states that steps keep.
+const MAX_KEPT_BYTES: usize = 16 << 20;
+
+/// The time of all sightings before the history begins, such as those of `init`.
+pub const BEFORE_START: i64 = -1;
 
 /// What a replay saw of its markers.
 #[derive(Debug, Default)]
@@ -29,7 +34,10 @@ pub struct Sightings {
     pub gaps: Vec<RangeInclusive<i64>>,
     /// The last restart of each node that showed its state before and after it.
     pub restarts: BTreeMap<usize, Restart>,
+    /// The time from which steps or their whole states may be missing.
+    pub exact_until: Option<i64>,
     bytes: usize,
+    kept_bytes: usize,
     nodes: BTreeMap<usize, Watched>,
 }
 
@@ -100,7 +108,11 @@ impl Engine {
     #[inline]
     pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
         let follow = self.plan.setting.experiment.follow.as_ref()?;
-        let time = super::nanos(now) - super::nanos(self.origin?);
+        let time = match self.origin {
+            Some(origin) => super::nanos(now) - super::nanos(origin),
+            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
+            None => return None,
+        };
         let sightings = &mut self.journal.sightings;
         Some(Lookout {
             follow,
@@ -123,6 +135,7 @@ impl<'a> Lookout<'a> {
             &self.follow.wanted
         } else {
             watched.state = None;
+            self.sightings.exact_until.get_or_insert(self.time);
             &[]
         }
     }
@@ -145,17 +158,28 @@ impl<'a> Lookout<'a> {
             _ => {}
         }
         for mut step in turn.steps {
-            if let Some(state) = step.state.take() {
-                self.add_whole_state(node, state, &step);
-            }
+            self.add_whole_state(node, &mut step);
             let has_room = self.sightings.all.len() < MAX_SIGHTINGS / 2;
             if step.holdings.is_some() || looks_closely || has_room {
                 self.add(node, Seen::Step(step));
+            } else {
+                self.sightings.exact_until.get_or_insert(self.time);
             }
         }
     }
 
-    fn add_whole_state(&mut self, node: usize, state: String, step: &FollowedStep) {
+    /// Notes the state after a step. The step keeps it while there is room.
+    fn add_whole_state(&mut self, node: usize, step: &mut FollowedStep) {
+        let Some(state) = step.state.take() else {
+            return;
+        };
+        self.sightings.kept_bytes += state.len();
+        if self.sightings.kept_bytes <= MAX_KEPT_BYTES {
+            step.state = Some(state.clone());
+        } else {
+            self.sightings.exact_until.get_or_insert(self.time);
+        }
+
         let watched = self.sightings.nodes.entry(node).or_default();
         let before = watched.state.replace(state.clone());
         if let (true, Some(before)) = (std::mem::take(&mut watched.has_restarted), before) {
@@ -173,6 +197,14 @@ impl<'a> Lookout<'a> {
         let watched = self.sightings.nodes.entry(node).or_default();
         if watched.looked.is_some() {
             return;
+        }
+        if self.follow.wanted.contains(&WHOLE_STATE) {
+            let mut step = FollowedStep {
+                state: Some(state.to_owned()),
+                ..FollowedStep::default()
+            };
+            self.add_whole_state(node, &mut step);
+            return self.add(node, Seen::Step(step));
         }
         // The clock protocol marks a truncated state in this way.
         let is_truncated = state.ends_with('…');

@@ -10,8 +10,11 @@ use serde::{Deserialize, Serialize};
 pub struct Stderr {
     /// For each node and source location, the first panic. Those of a node are in the order of its log.
     pub panics: Vec<Panic>,
-    /// For each stuck node, its last line of each kind, oldest first.
+    /// For each node, its last line of each kind, oldest first. Only a run with a stuck node or a missing write has these.
     pub last_lines: BTreeMap<String, Vec<LogLine>>,
+    /// If a line on standard output was not a message: the next such lines of its node, which belong into its log, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub after_stray_line: Vec<String>,
     /// The ids of threads and child processes under the tracer, which the seed does not determine.
     #[serde(skip)]
     pub ids: BTreeSet<u32>,
@@ -20,7 +23,7 @@ pub struct Stderr {
 impl Stderr {
     /// Returns whether it has nothing to store.
     pub fn is_empty(&self) -> bool {
-        self.panics.is_empty() && self.last_lines.is_empty()
+        self.panics.is_empty() && self.last_lines.is_empty() && self.after_stray_line.is_empty()
     }
 }
 
@@ -37,6 +40,9 @@ pub struct Panic {
     pub message: String,
     /// Number of the node's panics at this source location.
     pub count: usize,
+    /// When the log had the first one, in ns on the scale of the history. Earlier versions did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<i64>,
 }
 
 /// The last of the lines in a log that differ only in their data.
@@ -46,6 +52,9 @@ pub struct LogLine {
     pub text: String,
     /// When the node wrote the first such line, in ns on the scale of the history.
     pub since: i64,
+    /// When it wrote the last one. Earlier versions did not store it.
+    #[serde(default)]
+    pub until: Option<i64>,
     /// Whether it wrote more than one.
     pub recurs: bool,
 }

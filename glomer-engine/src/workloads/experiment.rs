@@ -16,6 +16,8 @@ pub struct Experiment {
     pub change: Option<MessageChange>,
     /// Whether killed nodes lose only their messages, and keep their memory.
     pub keeps_memory: bool,
+    /// Whether `seq-kv` always has the latest state, like `lin-kv`.
+    pub has_fresh_reads: bool,
     /// The values that the run follows through the nodes.
     pub follow: Option<Follow>,
     /// The part of the run without [shortcuts](crate::engine::shortcuts), if any.

@@ -6,6 +6,7 @@
 use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 
 use super::Node;
 use super::holdings::{Holdings, occurrences};
@@ -14,6 +15,9 @@ use crate::message::is_client;
 
 /// The length after which a state is truncated.
 const MAX_STATE_BYTES: usize = 1 << 20;
+
+/// The number of characters of a body in the key of its message.
+const KEY_CHARS: usize = 100;
 
 /// Asks a node for the text of its states, in place of a marker.
 pub const WHOLE_STATE: u64 = u64::MAX;
@@ -44,6 +48,15 @@ pub struct FollowedStep {
     pub holdings: Option<Vec<Holdings>>,
     /// The state after the step, if the driver asked for the [`WHOLE_STATE`], and that has changed.
     pub state: Option<String>,
+    /// The [key](message_key) of each message that the step sent, if the driver asked for that state.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sent: Vec<String>,
+}
+
+/// Returns a short string by which a driver finds a message among those of its sender. A node does not know the
+/// numbers that its messages will get.
+pub fn message_key(dest: &str, body: &str) -> String {
+    dest.chars().chain(body.chars().take(KEY_CHARS)).collect()
 }
 
 /// A handler, a periodic function or a spawned task.
@@ -123,12 +136,21 @@ impl<S: 'static> Node<S> {
         }
         let output = self.core.output.borrow();
         let replies = output.step_messages().filter(|sent| is_client(sent.dest));
+        let mut sent = Vec::new();
+        if following.shown.is_some() {
+            sent.extend(
+                output
+                    .step_messages()
+                    .filter_map(|message| Some(message_key(message.dest, body(message.line)?))),
+            );
+        }
         following.turn.steps.push(FollowedStep {
             function: origin.map(SourceFunction::new),
             message: following.message,
             clients: replies.map(|sent| sent.dest.to_owned()).collect(),
             holdings,
             state,
+            sent,
         });
     }
 
@@ -166,6 +188,20 @@ fn copies_on(disk: &Contents, marker: &str) -> usize {
         Write::Remove { .. } | Write::Cut { .. } => 0,
     });
     copies.sum()
+}
+
+fn body(line: &[u8]) -> Option<&str> {
+    #[derive(Deserialize)]
+    struct WithBody<'a> {
+        #[serde(borrow)]
+        body: &'a RawValue,
+    }
+    Some(
+        serde_json::from_slice::<WithBody<'_>>(line)
+            .ok()?
+            .body
+            .get(),
+    )
 }
 
 fn message_id(line: &[u8]) -> Option<u64> {

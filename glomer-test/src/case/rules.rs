@@ -20,6 +20,9 @@ pub struct Rules {
     pub drew_latency: bool,
     /// Whether the run is one of a regression test, whose other seeds also vary the schedule.
     pub tries_neighbours: bool,
+    /// Whether each write must reach all nodes, as the target of a challenge.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requires_replication: bool,
 }
 
 /// The purpose of a run, which decides its verdict if the checks had too little to examine.

@@ -2,6 +2,7 @@
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
+use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::internal::drivers::run::Unsettled;
 use glomer_engine::internal::engine::epilogue::{
@@ -55,6 +56,8 @@ pub enum Finding {
     },
     /// A node never returned another node's write, which the workload allows.
     NotReplicated(Stuck),
+    /// The same, where a challenge has replication as its target.
+    MissedReplication(Box<Symptom>),
     /// A check of `eventually` failed.
     Unsettled(Unsettled),
     /// A check of a `Test` failed.
@@ -223,6 +226,7 @@ impl Finding {
             } => Kind::SlowReplies,
             Finding::FailedCheck(_)
             | Finding::MissedTarget(_)
+            | Finding::MissedReplication(_)
             | Finding::Stored(Validity::False) => Kind::FailedCheck,
             Finding::Stored(_) | Finding::UnreadableState(_) => Kind::Unreadable,
             Finding::IdleInvariant(_) => Kind::IdleInvariant,
@@ -262,7 +266,7 @@ impl Finding {
             Finding::Unusable(_) => "a request type never worked",
             Finding::TimedOut { .. } => "timed out",
             Finding::Refused { .. } => "refused",
-            Finding::MissedTarget(_) => "a missed target",
+            Finding::MissedTarget(_) | Finding::MissedReplication(_) => "a missed target",
             Finding::Unfinished(_) => "unfinished",
             Finding::Endless(_) => "an operation never finished",
             Finding::CrashReplies(_) => "crashed",
@@ -313,10 +317,13 @@ impl Finding {
 
     /// Returns the symptom of the node that stopped first. The others may only wait for it.
     pub(crate) fn first_symptom(&self) -> Option<&Symptom> {
-        let (Finding::Stuck { symptoms, .. } | Finding::NoFailover { symptoms, .. }) = self else {
-            return None;
-        };
-        symptoms.iter().min_by_key(|symptom| symptom.start())
+        match self {
+            Finding::Stuck { symptoms, .. } | Finding::NoFailover { symptoms, .. } => {
+                symptoms.iter().min_by_key(|symptom| symptom.start())
+            }
+            Finding::MissedReplication(symptom) => Some(symptom),
+            _ => None,
+        }
     }
 
     /// Returns the identity. If the finding has a source location, its wording is ignored.
@@ -335,6 +342,11 @@ impl Finding {
             kind: self.kind(),
             what: self.name().to_owned(),
         }
+    }
+
+    /// Returns whether the finding is a special case of another one, as an impossible sum in a final read is.
+    pub(crate) fn is_case_of(&self, other: &Finding) -> bool {
+        matches!((self, other), (Finding::Rejected { reason, .. }, Finding::Rejected { reason: other, .. }) if reason.is_case_of(other))
     }
 
     /// Returns whether the finding decides the verdict whatever the workload's checker says.

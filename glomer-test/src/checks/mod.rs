@@ -18,8 +18,8 @@ use self::answers::Answers;
 pub(crate) use self::checkers::follows_power_loss;
 use self::expectations::Expectations;
 use self::finding::Finding;
-pub(crate) use self::progress::Scope;
 pub use self::progress::Symptom;
+pub(crate) use self::progress::{Scope, missed_replication};
 use self::verdicts::Verdicts;
 
 /// A check of a `Test` or a target of a challenge that failed. Only these have its code, so a stored run keeps

@@ -24,6 +24,16 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     findings
 }
 
+/// Returns the finding for a node that a probe's write never reached.
+pub(crate) fn missed_replication(run: &Run, plan: &Plan) -> Option<Finding> {
+    let epilogue = &run.epilogue;
+    if epilogue.isolated == 0 || !epilogue.stuck.is_empty() || run.problem.is_some() {
+        return None;
+    }
+    let symptom = Symptom::new(epilogue.first_isolated.as_ref()?, run, plan)?;
+    Some(Finding::MissedReplication(Box::new(symptom)))
+}
+
 #[derive(Clone, Copy)]
 struct Request<'a> {
     invoked: &'a Op,

@@ -31,30 +31,8 @@ impl Diagram<'_> {
             };
             (begun.time, self.operation(begun, *ended) + &same)
         });
-        let of_faults = faults.iter().map(|fault| {
-            let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = words::effect(fault).map(|effect| format!(": {effect}"));
-            let effect = self.truncate(&effect.unwrap_or_default(), EFFECT);
-            let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
-            (fault.start, text + &self.early_starts(fault))
-        });
-        let changes = self.traffic.changed(&self.tested.run).into_iter();
-        let of_changes = changes.map(|(change, fate, index)| {
-            let message = &self.traffic.messages[index];
-            let kind = &message.kind;
-            let sent = &message.sent;
-            let fate = match fate {
-                ChangedFate::Drop => "gets lost".to_owned(),
-                ChangedFate::Delay(by) => format!("arrives {} s late", by.as_secs_f64()),
-                _ => "arrives".to_owned(),
-            };
-            let id = sent.id;
-            let src = &sent.src;
-            let dest = &sent.dest;
-            let text =
-                format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
-            (sent.time, text)
-        });
+        let of_faults = self.fault_lines(faults);
+        let of_changes = self.change_lines();
         // The trail has the operations, and the drawing the faults.
         if self.is_brief {
             let lines = of_changes.map(|(time, line)| format!("{:>10}  {line}", seconds(time)));
@@ -91,6 +69,50 @@ impl Diagram<'_> {
             let _ = write!(text, "\n{:>10}  and {}", "", more.join(", "));
         }
         format!("Operations and faults:{text}")
+    }
+
+    /// Returns a line for each of these faults and for each changed message.
+    pub(super) fn fault_listing(&self, faults: &[&FaultPeriod]) -> String {
+        let mut lines = Vec::from_iter(self.fault_lines(faults).chain(self.change_lines()));
+        lines.sort_by_key(|(time, _)| *time);
+        let mut text = String::from(if lines.is_empty() { "" } else { "Faults:" });
+        for (time, line) in lines {
+            let _ = write!(text, "\n{:>10}  {line}", seconds(time));
+        }
+        if let count @ 1.. = self.faults.len() - faults.len() {
+            let _ = write!(text, "\n{:>10}  and {}", "", counted(count, "other fault"));
+        }
+        text
+    }
+
+    fn fault_lines(&self, faults: &[&FaultPeriod]) -> impl Iterator<Item = (i64, String)> {
+        faults.iter().map(|fault| {
+            let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
+            let effect = words::effect(fault).map(|effect| format!(": {effect}"));
+            let effect = self.truncate(&effect.unwrap_or_default(), EFFECT);
+            let text = format!("{}{}{effect}", fault.kind, until.unwrap_or_default());
+            (fault.start, text + &self.early_starts(fault))
+        })
+    }
+
+    fn change_lines(&self) -> impl Iterator<Item = (i64, String)> {
+        let changes = self.traffic.changed(&self.tested.run).into_iter();
+        changes.map(|(change, fate, index)| {
+            let message = &self.traffic.messages[index];
+            let kind = &message.kind;
+            let sent = &message.sent;
+            let fate = match fate {
+                ChangedFate::Drop => "gets lost".to_owned(),
+                ChangedFate::Delay(by) => format!("arrives {} s late", by.as_secs_f64()),
+                _ => "arrives".to_owned(),
+            };
+            let id = sent.id;
+            let src = &sent.src;
+            let dest = &sent.dest;
+            let text =
+                format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
+            (sent.time, text)
+        })
     }
 
     /// Names the nodes that a fault stopped, and that the end of another fault started in the meantime.

@@ -94,9 +94,17 @@ impl<'a> Diagram<'a> {
         }
     }
 
-    /// Returns the text for a failure in the terminal. If a trail shows the states, it has only the subjects of the
+    /// Returns the text for a failure in the terminal. If the turns are whole, it has only the faults.
+    ///
+    /// If a trail shows the states, it has only the subjects of the
     /// first reason, the messages of the trail's turns, and the faults between them. Otherwise, it is that of [`in_lines`](Diagram::in_lines).
     pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &str) -> String {
+        if self.tested.results.why.turns.is_whole {
+            let faults = self.fault_listing(&self.faults_near(&BTreeSet::new()));
+            return format!("{faults}\nThe turns below show the main messages. {way_to_all}")
+                .trim_start()
+                .to_owned();
+        }
         let trail = self.tested.results.why.trails.first();
         if trail.is_none_or(|trail| trail.sight == Sight::Messages) {
             return self.in_lines(lines, way_to_all);
@@ -116,7 +124,7 @@ impl<'a> Diagram<'a> {
         } = Selection::new(self);
         let with_note = |shown: &BTreeSet<usize>| self.text_with_note(shown, way_to_all);
         let rows = |text: &str| crate::explanation::text::rows(text, self.width);
-        let all = self.traffic.select(|message| !selection::sets_up(message));
+        let all = self.traffic.select(|message| !message.sets_up());
         if all.len() <= lines {
             let text = with_note(&shown.iter().copied().chain(all).collect());
             if rows(&text) <= lines {
@@ -200,8 +208,8 @@ impl<'a> Diagram<'a> {
             return Some(format!("Left out: {count}."));
         }
         let messages = self.traffic.messages.iter().enumerate();
-        let hidden = messages
-            .filter(|(index, message)| !shown.contains(index) && !selection::sets_up(message));
+        let hidden =
+            messages.filter(|(index, message)| !shown.contains(index) && !message.sets_up());
         let mut types = BTreeMap::<&str, usize>::new();
         let mut all = 0;
         let mut affected = 0;

@@ -86,7 +86,7 @@ impl Selection {
         unrelated.retain(|index| !related.contains(index));
         let is_timed_out = |message: &Message<'_>| message.timeout.is_some();
         let mut affected = traffic.select(|message| {
-            (message.is_affected() || is_timed_out(message)) && !sets_up(message)
+            (message.is_affected() || is_timed_out(message)) && !message.sets_up()
         });
         affected.retain(|index| news.is_first[*index] && !unrelated.contains(index));
         sort_by_distance(diagram, &shown, &mut affected);
@@ -116,7 +116,7 @@ impl Selection {
                 .or_insert(*index);
             let has_own_story =
                 !message.is_dropped() && (message.is_affected() || !answered.contains(index));
-            !sets_up(message) && !retries.contains(index) && (first == *index || has_own_story)
+            !message.sets_up() && !retries.contains(index) && (first == *index || has_own_story)
         };
         let rest = slices
             .iter()
@@ -159,7 +159,7 @@ impl Selection {
         // A reason without subjects gets a diagram, too, even if the list of faults fills the screen.
         if shown.is_empty() {
             let last = traffic
-                .select(|message| !sets_up(message))
+                .select(|message| !message.sets_up())
                 .into_iter()
                 .rev();
             add(&mut shown, telling.iter().copied().chain(last), LAST_HEARD);
@@ -205,8 +205,8 @@ fn named(diagram: &Diagram<'_>) -> Vec<usize> {
     named
 }
 
-/// Returns the named messages, and those of the turns in the trails' main rows. A row with a reply says all about
-/// its request.
+/// Returns the named messages, those of the turns in the trails' main rows, and the last requests of the cited
+/// operations that timed out. A row with a reply says all about its request.
 pub(super) fn for_trails(diagram: &Diagram<'_>) -> BTreeSet<usize> {
     let traffic = &diagram.traffic;
     let trails = diagram.tested.results.why.trails.iter();
@@ -215,7 +215,16 @@ pub(super) fn for_trails(diagram: &Diagram<'_>) -> BTreeSet<usize> {
         let is_reply = matches!(row.event, Event::Replied { .. });
         (!is_reply || !traffic.messages[index].involves_client()).then_some(index)
     });
-    turns.chain(named(diagram)).collect()
+    let cited = diagram.why().map(Reason::operations).unwrap_or_default();
+    let of_cited = traffic.with_consequences(&traffic.for_operations(cited));
+    let timed_out = of_cited
+        .into_iter()
+        .rev()
+        .filter(|index| traffic.messages[*index].timeout.is_some());
+    turns
+        .chain(named(diagram))
+        .chain(timed_out.take(MAX_AFFECTED))
+        .collect()
 }
 
 /// The messages that caused the turns of the trails.
@@ -242,7 +251,7 @@ impl TrailMessages {
         decisive.extend(
             before_loss
                 .into_iter()
-                .filter(|index| !sets_up(&traffic.messages[*index]))
+                .filter(|index| !traffic.messages[*index].sets_up())
                 .take(BEFORE_LOSS),
         );
         decisive.extend(of_rows(|event| {
@@ -397,11 +406,6 @@ fn recovery(diagram: &Diagram<'_>, subjects: &[usize], end: Option<i64>) -> Vec<
 
 fn has_arrived(message: &Message<'_>) -> bool {
     !message.ends.is_empty() && !message.is_dropped()
-}
-
-/// Returns whether a message sets up a node, as `init` does.
-pub(super) fn sets_up(message: &Message<'_>) -> bool {
-    message.involves_client() && message.operation.is_none()
 }
 
 /// Adds up to this number of messages, and returns them.

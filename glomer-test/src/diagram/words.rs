@@ -1,28 +1,12 @@
 //! Messages and faults in words.
 
-use std::borrow::Cow;
-
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::listed;
-use glomer_engine::internal::engine::readable;
 use glomer_engine::internal::period::{Change, FaultPeriod};
 use glomer_runtime::sim::Dropped;
 
+pub(super) use crate::explanation::index::content::{content, ids};
 use crate::explanation::index::traffic::{Message, Traffic};
-
-/// The fields that only connect a reply with its request.
-const IDS: [&str; 2] = ["msg_id", "in_reply_to"];
-
-/// Returns the type of a message and its fields, without its ids: `decide tx=7 commit=true`.
-pub(super) fn content(message: &Message<'_>) -> String {
-    match readable(&message.sent.body) {
-        // The journal may have only the start of a body.
-        Cow::Borrowed(body) if body.ends_with('}') => {
-            message.kind.clone() + &fields(message, |name| !IDS.contains(&name))
-        }
-        other => other.into_owned(),
-    }
-}
 
 /// Returns a string that is equal for messages with the same content, which reply to the same
 /// content.
@@ -31,24 +15,6 @@ pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
         .request
         .map(|index| content(&traffic.messages[index]));
     content(message) + &request.unwrap_or_default()
-}
-
-/// Returns the ids of a message, each behind a space.
-pub(super) fn ids(message: &Message<'_>) -> String {
-    fields(message, |name| IDS.contains(&name))
-}
-
-fn fields(message: &Message<'_>, is_shown: impl Fn(&str) -> bool) -> String {
-    let fields = message
-        .body
-        .fields
-        .iter()
-        .filter(|(name, _)| is_shown(name));
-    let fields = fields.map(|(name, value)| {
-        let value = serde_json::to_string(value).unwrap_or_else(|_| value.to_string());
-        format!(" {name}={value}")
-    });
-    fields.collect::<String>().replace(char::is_control, " ")
 }
 
 pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {

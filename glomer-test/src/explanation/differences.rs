@@ -2,6 +2,8 @@
 //!
 //! A state is the text of `Debug`, or JSON. Both nest their parts in brackets, with commas between them.
 
+use std::collections::BTreeMap;
+
 /// Maximum nesting depth to which states are compared.
 const DEPTH: usize = 8;
 /// Number of equal characters that precede the first difference of long strings.
@@ -12,9 +14,39 @@ pub(super) fn between(states: &[&str]) -> Vec<(String, Vec<String>)> {
     differences("", states, DEPTH)
 }
 
-/// Returns each path at which two states differ, with both values.
-pub(super) fn changes([before, after]: &[String; 2]) -> Vec<(String, Vec<String>)> {
-    differences("", &[before, after], DEPTH)
+/// Returns each path at which a state has changed, with the old and the new value. Unlike [`between`], it names
+/// single entries of a map. The value of a missing entry is empty.
+pub(super) fn changes(before: &str, after: &str) -> Vec<(String, [String; 2])> {
+    changes_at("", [before, after], DEPTH)
+}
+
+fn changes_at(path: &str, values: [&str; 2], depth: usize) -> Vec<(String, [String; 2])> {
+    if values[0] == values[1] {
+        return Vec::new();
+    }
+    if let [Some(old), Some(new)] = values.map(Group::parse)
+        && depth > 0
+        && old.start == new.start
+        && let (Some(old), Some(new)) = (old.fields(), new.fields())
+    {
+        let mut old = BTreeMap::from_iter(old);
+        let mut entries = Vec::from_iter(
+            new.into_iter()
+                .map(|(name, value)| (name, [old.remove(name).unwrap_or_default(), value])),
+        );
+        entries.extend(old.into_iter().map(|(name, value)| (name, [value, ""])));
+        let changes = entries
+            .into_iter()
+            .flat_map(|(name, values)| changes_at(&joined(path, name), values, depth - 1));
+        return changes.collect();
+    }
+    if values.iter().all(|value| value.len() <= CONTEXT) {
+        return vec![(path.to_owned(), values.map(str::to_owned))];
+    }
+    let differing = differences(path, &values, depth).into_iter();
+    differing
+        .map(|(path, values)| (path, [0, 1].map(|side| values[side].clone())))
+        .collect()
 }
 
 /// Returns each path at which the strings differ, with the value that each string has there.
@@ -49,17 +81,20 @@ fn differences(path: &str, texts: &[&str], depth: usize) -> Vec<(String, Vec<Str
     };
     let of_field = |(index, (name, _)): (usize, &(&str, &str))| {
         let values: Vec<&str> = fields.iter().map(|fields| fields[index].1).collect();
-        let word = name.trim_matches('"');
-        let is_word = word.starts_with(char::is_alphabetic)
-            && word.chars().all(|c| c.is_alphanumeric() || c == '_');
-        let path = match (is_word, path) {
-            (true, "") => word.to_owned(),
-            (true, _) => format!("{path}.{word}"),
-            (false, _) => format!("{path}[{name}]"),
-        };
-        differences(&path, &values, depth - 1)
+        differences(&joined(path, name), &values, depth - 1)
     };
     fields[0].iter().enumerate().flat_map(of_field).collect()
+}
+
+fn joined(path: &str, name: &str) -> String {
+    let word = name.trim_matches('"');
+    let is_word = word.starts_with(char::is_alphabetic)
+        && word.chars().all(|c| c.is_alphanumeric() || c == '_');
+    match (is_word, path) {
+        (true, "") => word.to_owned(),
+        (true, _) => format!("{path}.{word}"),
+        (false, _) => format!("{path}[{name}]"),
+    }
 }
 
 /// Returns long strings from shortly before their first difference.

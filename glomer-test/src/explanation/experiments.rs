@@ -9,8 +9,9 @@ use glomer_engine::internal::engine::sightings::Seen;
 use glomer_runtime::internal::SourceFunction;
 use serde::{Deserialize, Serialize};
 
-use super::differences::changes;
+use super::differences;
 use super::trail::Trail;
+use super::turns::Turns;
 
 /// Maximum number of changed fields, and of the characters of a field's path or value.
 const MAX_CHANGES: usize = 12;
@@ -27,6 +28,8 @@ pub struct Experiments {
     pub trails: Vec<Trail>,
     /// The functions behind a stuck node, and its last restart.
     pub stall: Stall,
+    /// The turns that led to the failure.
+    pub turns: Turns,
 }
 
 /// An event that an experiment can take out of a run.
@@ -37,6 +40,8 @@ pub enum Cause {
     Message(u64),
     /// Killed nodes lost their memory.
     LostMemory,
+    /// `seq-kv` returned old values.
+    StaleReads,
 }
 
 /// What the errors of one kind have in common.
@@ -63,6 +68,9 @@ pub struct Stall {
     /// The function that handled a message, by the number of the message.
     pub(super) handlers: BTreeMap<u64, SourceFunction>,
     pub(super) restart: Option<RestartChanges>,
+    /// The last restarts of the other nodes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) peer_restarts: Vec<RestartChanges>,
 }
 
 /// The fields that a node had otherwise after a restart than before its crash.
@@ -78,8 +86,8 @@ pub(crate) struct RestartChanges {
 }
 
 impl Stall {
-    /// Reads a replay, for the stuck node with this index and the messages with these numbers.
-    pub(crate) fn new(replay: &Run, node: usize, messages: &[u64]) -> Stall {
+    /// Reads a replay, for this stuck node and the messages with these numbers.
+    pub(crate) fn new(replay: &Run, stuck: &str, messages: &[u64]) -> Stall {
         let sightings = &replay.journal.sightings;
         let mut handlers = BTreeMap::new();
         for sighting in &sightings.all {
@@ -91,8 +99,8 @@ impl Stall {
             }
         }
 
-        let restart = sightings.restarts.get(&node).map(|restart| {
-            let changes = changes(&restart.states);
+        let restarts = sightings.restarts.iter().map(|(&node, restart)| {
+            let changes = differences::between(&restart.states.each_ref().map(String::as_str));
             let short = |text: &str| shortened(text, MAX_CHARS);
             let fields = changes.iter().take(MAX_CHANGES);
             let fields =
@@ -105,9 +113,13 @@ impl Stall {
                 left_out: changes.len().saturating_sub(MAX_CHANGES),
             }
         });
+        let (mut own, peer_restarts): (Vec<_>, _) = restarts
+            .filter(|restart| !restart.fields.is_empty())
+            .partition(|restart| restart.node == stuck);
         Stall {
             handlers,
-            restart: restart.filter(|restart| !restart.fields.is_empty()),
+            restart: own.pop(),
+            peer_restarts,
         }
     }
 

@@ -45,6 +45,8 @@ pub(crate) enum Fact<'a> {
     WorksWhenHealed(&'a Answers, Duration),
     /// Too little succeeded under faults, and the run has no probes.
     NotRetried,
+    /// The first operation that did not succeed, with its end and its node.
+    FirstError(&'a Op, &'a Op, Option<String>),
 
     /// The turn in which an invariant broke.
     BrokenTurn(&'a Incident),
@@ -57,6 +59,8 @@ pub(crate) enum Fact<'a> {
 
     /// The last line of a node's log.
     LastLine(&'a str, &'a str),
+    /// What a node wrote to standard output after a stray line.
+    AfterStrayLine(&'a [String]),
     /// The last delivery to a process that ended.
     LastMessage(Cow<'a, NetEvent>),
 
@@ -67,8 +71,12 @@ pub(crate) enum Fact<'a> {
         call: &'a Message<'a>,
         error: &'a Message<'a>,
     },
-    /// Messages of one type that a stuck node kept sending, and that caused none. Those of a receiver are in a row.
-    SentInVain(Vec<&'a Message<'a>>),
+    /// Messages that a node kept sending while the cluster was stuck. They are equal and got equal replies, or have one
+    /// type and caused no message. Those of a receiver are in a row.
+    Repeated {
+        requests: Vec<&'a Message<'a>>,
+        reply: Option<&'a Message<'a>>,
+    },
     RestartChanges(&'a RestartChanges),
     /// The first request that a stuck node failed like the probes.
     FirstFailure(&'a str, Request<'a>),
@@ -88,6 +96,9 @@ pub(crate) enum Fact<'a> {
     /// The last writes, if the reads do not show which one is missing.
     LastWrites(&'a [usize]),
     Path(ValuePath),
+    NoPeerMessage,
+    /// What a node logged since it got a write that another one lacks.
+    LogAfterWrite(String, Vec<&'a LogLine>),
     /// The probes of a stuck node, and the last one.
     Tries(&'a Symptom, Request<'a>, &'a Epilogue),
     /// The last lines of a node's log that are not routine.
@@ -118,8 +129,21 @@ impl Fact<'_> {
                 vec![request.operation.index]
             }
             Fact::LackedWrite { write, .. } => vec![write.0.index],
+            Fact::FirstError(begun, ..) => vec![begun.index],
             Fact::LastWrites(writes) => writes.to_vec(),
             _ => Vec::new(),
+        }
+    }
+
+    /// If the fact is about a key of a service, returns that key, and the cause that would confirm the fact.
+    pub(super) fn in_store(&self) -> Option<(&Edn, Cause)> {
+        match self {
+            Fact::StaleRead(read) => Some((&read.key, Cause::StaleReads)),
+            Fact::CopiedRequest(copy) => Some((
+                copy.first.request.field("key")?,
+                Cause::Message(copy.first.request_id),
+            )),
+            _ => None,
         }
     }
 
@@ -136,9 +160,10 @@ impl Fact<'_> {
                     .chain([&**node])
                     .collect()
             }
-            Fact::SentInVain(messages) => {
-                messages.iter().map(|message| &*message.sent.dest).collect()
-            }
+            Fact::Repeated { requests, .. } => requests
+                .iter()
+                .flat_map(|request| [&*request.sent.src, &*request.sent.dest])
+                .collect(),
             Fact::FirstFailure(node, _) => vec![node],
             Fact::LackedWrite { writer, .. } => Vec::from_iter(writer.as_deref()),
             Fact::Path(path) => path.nodes.iter().map(String::as_str).collect(),
@@ -159,7 +184,13 @@ impl Fact<'_> {
             Fact::LastMessage(event) | Fact::SilentSince(event) => vec![end(event)],
             Fact::LastMessages(_, events) => events.iter().map(|(event, _)| end(event)).collect(),
             Fact::PassedOn { call, error } => vec![sending(error), sending(call)],
-            Fact::SentInVain(messages) => Vec::from_iter(messages.last().copied().map(sending)),
+            Fact::Repeated { requests, reply } => requests
+                .last()
+                .into_iter()
+                .chain(reply)
+                .copied()
+                .map(sending)
+                .collect(),
             Fact::LastEvent {
                 message,
                 unanswered,

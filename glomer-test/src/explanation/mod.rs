@@ -17,6 +17,7 @@ pub mod index;
 mod select;
 pub mod text;
 pub mod trail;
+pub mod turns;
 pub(crate) mod words;
 
 use std::collections::BTreeSet;
@@ -34,16 +35,19 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::workloads::Setting;
 
 use self::draft::{Draft, Drafts, MAX_REASONS};
-use self::experiments::{Experiments, Stall};
+use self::experiments::{Cause, Experiments, Stall};
 use self::facts::{Fact, Suspect};
 use self::index::Index;
 use self::select::select;
 use self::trail::{Row, Trail};
+use self::turns::Turns;
 pub use self::words::errors::without_backtraces;
 use self::words::sentences::with_fact;
 use crate::checks::finding::Finding;
 use crate::results::judged::Judged;
 
+/// Number of columns of the turns, where the terminal is not known.
+const WIDTH: usize = 100;
 /// Maximum number of lines in a terminal.
 const LINES: usize = 8;
 /// Maximum number of reasons that have only their headline in a terminal, and of its characters.
@@ -66,6 +70,8 @@ pub struct Explanation {
     pub decisive: usize,
     /// Whether the first reason says that all nodes were killed at once.
     pub(crate) names_kill_of_all: bool,
+    /// The possible causes that only `glomer explain` shows, unless an experiment confirms them.
+    pub(crate) unconfirmed: Vec<Cause>,
     /// The message that a newer one overtook, if that reason names it.
     #[doc(hidden)]
     pub race: Option<Subject>,
@@ -75,6 +81,9 @@ pub struct Explanation {
     /// The trails of the writes that the decisive reason cites.
     #[doc(hidden)]
     pub trails: Vec<Trail>,
+    /// The turns that led to the decisive reason.
+    #[doc(hidden)]
+    pub turns: Turns,
 }
 
 impl Explanation {
@@ -145,10 +154,14 @@ impl Explanation {
             ..Explanation::default()
         };
         for (position, draft) in drafts.all.into_iter().enumerate() {
-            let selected = select(draft.candidates, experiments);
+            let selected = select(draft.candidates, &draft.focus, experiments);
             let mut reason = draft.reason;
             for (fact, prominence) in &selected {
                 why.note(fact);
+                if *prominence == Prominence::Detail {
+                    why.unconfirmed
+                        .extend(fact.in_store().map(|(_, cause)| cause));
+                }
                 reason = with_fact(reason, fact, *prominence, &experiments.stall);
             }
             // The facts follow the evidence of a checker, and a brief explanation must not truncate them.
@@ -240,13 +253,20 @@ impl Explanation {
         self.trails.iter().flat_map(|trail| &trail.rows)
     }
 
-    /// Returns the trails as text, each after a line break.
+    /// Returns the trails and the turns as text, each after a line break.
     #[doc(hidden)]
     pub fn trail_lines(&self) -> String {
-        self.trails
-            .iter()
-            .map(|trail| format!("\n{trail}"))
-            .collect()
+        let trails = self.trails.iter().map(|trail| format!("\n{trail}"));
+        trails.chain([self.turns.lines(WIDTH)]).collect()
+    }
+
+    /// Returns the trails for the end of a failure. A trail of messages only repeats the turns, if these are whole.
+    pub(crate) fn main_trails(&self) -> &[Trail] {
+        if self.turns.is_whole {
+            &[]
+        } else {
+            &self.trails
+        }
     }
 
     /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the
@@ -261,7 +281,7 @@ impl Explanation {
         };
         main.forget_maelstrom();
         let is_in_trail = |subject: &Subject| {
-            let mut operations = self.trails.iter().flat_map(Trail::operations);
+            let mut operations = self.main_trails().iter().flat_map(Trail::operations);
             operations.any(|index| *subject == Subject::Operation(index))
         };
         for reason in &mut main.reasons {

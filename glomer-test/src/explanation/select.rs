@@ -2,8 +2,11 @@
 
 use std::mem::discriminant;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Prominence;
+use glomer_runtime::Error;
 
+use super::draft::Focus;
 use super::experiments::{ErrorKind, Experiments};
 use super::facts::Fact;
 
@@ -12,9 +15,12 @@ const MAX_ALIKE: usize = 2;
 
 /// Keeps the facts that say something new, in their order.
 pub(super) fn select<'a>(
-    candidates: Vec<Fact<'a>>,
+    mut candidates: Vec<Fact<'a>>,
+    focus: &Focus,
     experiments: &Experiments,
 ) -> Vec<(Fact<'a>, Prominence)> {
+    // Facts outside the focus must not take the room of those within it.
+    candidates.sort_by_key(|fact| is_unrelated(fact, focus, experiments));
     let mut kept: Vec<Fact<'_>> = Vec::new();
     for fact in candidates {
         if is_wanted(&fact, &kept, experiments) && !kept.iter().any(|earlier| fact.repeats(earlier))
@@ -24,7 +30,7 @@ pub(super) fn select<'a>(
     }
 
     let prominences = Vec::from_iter(kept.iter().map(|fact| {
-        if is_detail(fact, &kept, experiments) {
+        if is_unrelated(fact, focus, experiments) || is_displaced(fact, &kept, experiments) {
             Prominence::Detail
         } else {
             Prominence::Main
@@ -40,32 +46,58 @@ fn is_wanted(fact: &Fact<'_>, earlier: &[Fact<'_>], experiments: &Experiments) -
     let has_room = alike.count() < MAX_ALIKE;
     match fact {
         Fact::Suspect(suspect) => experiments.causes.contains(&suspect.cause()),
-        // A trail shows by itself what a plain restart lost.
-        Fact::Restart(_) => experiments.trails.is_empty(),
+        // A trail and the turns show by themselves what a plain restart lost.
+        Fact::Restart(_) => experiments.trails.is_empty() && !experiments.turns.is_whole,
         // A routine error still matters if it is the fate of a cited message.
         Fact::Error(event, delivery) => {
             let is_routine = experiments.routine_errors.contains(&ErrorKind::new(event));
             has_room && (delivery.is_some() || !is_routine)
         }
-        Fact::TurnedTo(_) | Fact::PassedOn { .. } => has_room,
+        Fact::StaleRead(_)
+        | Fact::CopiedRequest(_)
+        | Fact::Repeated { .. }
+        | Fact::RestartChanges(_)
+        | Fact::TurnedTo(_)
+        | Fact::PassedOn { .. } => has_room,
         _ => true,
     }
 }
 
-/// A cause makes the general facts of a stuck node details.
-fn is_detail(fact: &Fact<'_>, all: &[Fact<'_>], experiments: &Experiments) -> bool {
-    let passes_on = all.iter().any(|fact| matches!(fact, Fact::PassedOn { .. }));
-    let has_cause = passes_on || all.iter().any(|fact| matches!(fact, Fact::SentInVain(_)));
+/// Returns whether a fact is about another key than the cited ones, and no experiment has confirmed it.
+fn is_unrelated(fact: &Fact<'_>, focus: &Focus, experiments: &Experiments) -> bool {
+    let Some((key, cause)) = fact.in_store() else {
+        return false;
+    };
+    let is_cited = focus.keys.iter().any(|cited| is_named_after(key, cited));
+    !focus.keys.is_empty() && !is_cited && !experiments.causes.contains(&cause)
+}
+
+/// Returns whether the key of a service has a client's key as a word, as `log/7` has 7.
+fn is_named_after(key: &Edn, cited: &Edn) -> bool {
+    let words = |key: &Edn| format!(" {key} ").replace(|c: char| !c.is_alphanumeric(), " ");
+    words(key).contains(&format!(" {} ", words(cited).trim()))
+}
+
+/// Returns whether another fact is nearer to the cause.
+fn is_displaced(fact: &Fact<'_>, all: &[Fact<'_>], experiments: &Experiments) -> bool {
+    // A timeout that was passed on only says that another node is stuck, too.
+    let timeout = Edn::Int(Error::TIMEOUT.into());
+    let passes_on = all.iter().any(|fact| matches!(fact, Fact::PassedOn { error, .. } if error.body.field("code") != Some(&timeout)));
+    let repeats = all.iter().any(|fact| matches!(fact, Fact::Repeated { .. }));
+    let repeats_reply = all
+        .iter()
+        .any(|fact| matches!(fact, Fact::Repeated { reply: Some(_), .. }));
     match fact {
-        Fact::Tries(..) | Fact::States(..) => has_cause,
+        Fact::Tries(..) => passes_on || repeats,
+        Fact::States(..) => (passes_on || repeats) && experiments.turns.is_whole,
+        Fact::PassedOn { .. } => repeats && !passes_on,
         // A message in vain may be harmless, so it does not replace the fate of the request.
-        Fact::SentInVain(_) | Fact::FirstFailure(..) | Fact::LastEvent { .. } => passes_on,
-        Fact::Crash(event) | Fact::Restart(event) => {
-            let restart = experiments.stall.restart.as_ref();
-            restart.is_some_and(|restart| restart.node == event.node)
-                && event.crash.lost.is_empty()
-                && event.crash.unsynced.is_empty()
-        }
+        Fact::Repeated { reply: None, .. } | Fact::FirstFailure(..) => passes_on,
+        Fact::LastEvent { unanswered, .. } => passes_on || repeats_reply && unanswered.is_none(),
+        Fact::Crash(event) | Fact::Restart(event) => all.iter().any(
+            |other| matches!(other, Fact::RestartChanges(restart) if restart.node == event.node),
+        ) && event.crash.lost.is_empty()
+            && event.crash.unsynced.is_empty(),
         _ => false,
     }
 }
@@ -81,10 +113,21 @@ impl Fact<'_> {
                 (&one.sent.dest, one.body.field("key"))
                     == (&other.sent.dest, other.body.field("key"))
             }
-            (Fact::TurnedTo(one), Fact::TurnedTo(other)) => one.kind == other.kind,
-            (Fact::LastLine(_, last), Fact::UnusualLines(_, lines)) => {
-                lines.iter().any(|line| line.text == *last)
+            (
+                Fact::Repeated { requests: one, .. },
+                Fact::Repeated {
+                    requests: other, ..
+                },
+            ) => one[0].kind == other[0].kind,
+            (Fact::RestartChanges(one), Fact::RestartChanges(other)) => {
+                let mut paths = one.fields.iter().map(|(path, _)| path);
+                paths.all(|path| other.fields.iter().any(|(known, _)| known == path))
             }
+            (Fact::TurnedTo(one), Fact::TurnedTo(other)) => one.kind == other.kind,
+            (
+                Fact::LastLine(_, last),
+                Fact::UnusualLines(_, lines) | Fact::LogAfterWrite(_, lines),
+            ) => lines.iter().any(|line| line.text == *last),
             _ => false,
         }
     }

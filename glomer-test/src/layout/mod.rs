@@ -180,10 +180,11 @@ impl fmt::Display for Layout<'_> {
         );
         why.extend(
             explanation
-                .trails
+                .main_trails()
                 .iter()
                 .map(|trail| format!("\n{}", trail.brief(self.width))),
         );
+        why += &explanation.turns.lines(self.width);
         write!(
             f,
             "{}\n{}\n{}",

@@ -39,7 +39,13 @@ impl Judged {
         remarks: &Remarks,
     ) -> Judged {
         let answers = Answers::new(run, plan, &checked.workload);
-        let findings = checks::findings(run, plan, expected, checked, &answers);
+        let mut findings = checks::findings(run, plan, expected, checked, &answers);
+        if rules.requires_replication
+            && let Some(missed) = checks::missed_replication(run, plan)
+        {
+            findings.retain(|finding| !matches!(finding, Finding::NotReplicated(_)));
+            findings.push(missed);
+        }
         let findings = remarks.findings(findings);
         let kinds: Vec<Kind> = findings.iter().map(Finding::kind).collect();
         Judged {

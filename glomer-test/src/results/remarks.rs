@@ -77,6 +77,7 @@ impl Remarks {
         }
         if results.validity == Validity::False {
             results.why.trails.clone_from(&self.experiments.trails);
+            results.why.turns.clone_from(&self.experiments.turns);
         }
         for key in MEASURED {
             if let Some(figures) = self.results.get(key) {

@@ -50,7 +50,9 @@ impl Judged {
             .at(&self.judgement.failures)
             .chain(self.at(&self.judgement.caveats));
         let times = findings.filter_map(|finding| match finding {
-            Finding::Stuck { .. } | Finding::NoFailover { .. } => probes,
+            Finding::Stuck { .. } | Finding::NoFailover { .. } | Finding::MissedReplication(_) => {
+                probes
+            }
             Finding::Unsettled(_) | Finding::Endless(_) => recovery,
             _ if finding.kind() != Kind::BrokenPromise => None,
             _ if has_caught_up(run) || self.answers.checked_no_success() => None,
@@ -86,6 +88,7 @@ impl Judged {
             | Finding::NoFailover { .. }
             | Finding::Unsettled(_)
             | Finding::MissedTarget(_)
+            | Finding::MissedReplication(_)
             | Finding::IdleInvariant(_)
             | Finding::Late(_)
             | Finding::Unanswered { .. }

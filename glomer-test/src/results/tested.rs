@@ -208,7 +208,7 @@ impl Tested {
     }
 
     /// Returns the failure that shrinking must preserve. A merely inconclusive run has none,
-    /// because a small enough run is inconclusive with any node. A target holds only for a whole run.
+    /// because a small enough run is inconclusive with any node. A figure holds only for a whole run.
     #[doc(hidden)]
     pub fn failure(&self) -> Option<&Finding> {
         let answers = &self.judged.answers;
@@ -425,12 +425,24 @@ impl Tested {
     }
 
     /// Returns whether the failure deserves a regression test. Any test shows a handler that is missing or
-    /// always fails.
+    /// always fails, and none has the targets of a challenge.
     #[doc(hidden)]
     pub fn is_worth_keeping(&self) -> bool {
         let answers = &self.judged.answers;
         let always_fails = self.shows_only_errors() && !answers.failed.is_empty();
-        !always_fails && !answers.is_rejected()
+        !always_fails && !answers.is_rejected() && !self.misses_only_targets()
+    }
+
+    /// Returns whether the run would be valid without the targets of its challenge.
+    #[doc(hidden)]
+    pub fn misses_only_targets(&self) -> bool {
+        self.has_failed()
+            && self.failures().all(|finding| {
+                matches!(
+                    finding,
+                    Finding::MissedTarget(_) | Finding::MissedReplication(_)
+                )
+            })
     }
 
     /// Returns the warnings of the run, without those that only follow from its errors.

@@ -30,10 +30,7 @@ pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause
         let mut experiment = Experiment::default();
         for suspect in of_kind {
             let without_earlier = experiment.clone();
-            match suspect.cause() {
-                Cause::Message(id) => experiment.prompt.extend(on_link(&tested.run, id)),
-                Cause::LostMemory => experiment.keeps_memory = true,
-            }
+            take_out(suspect.cause(), &mut experiment, &tested.run);
             if !nodes.is_interrupted()
                 && passes(tested, experiment.clone(), nodes)?
                 && order_matters(suspect, tested, without_earlier, nodes)?
@@ -43,7 +40,23 @@ pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause
             }
         }
     }
+    for cause in &tested.results.why.unconfirmed {
+        let mut experiment = Experiment::default();
+        take_out(*cause, &mut experiment, &tested.run);
+        if !causes.contains(cause) && !nodes.is_interrupted() && passes(tested, experiment, nodes)?
+        {
+            causes.push(*cause);
+        }
+    }
     Ok(causes)
+}
+
+fn take_out(cause: Cause, experiment: &mut Experiment, run: &Run) {
+    match cause {
+        Cause::Message(id) => experiment.prompt.extend(on_link(run, id)),
+        Cause::LostMemory => experiment.keeps_memory = true,
+        Cause::StaleReads => experiment.has_fresh_reads = true,
+    }
 }
 
 /// A run that passes with a prompt message shows only that its delay matters, or that any change hides the failure.

@@ -20,6 +20,7 @@ use crate::case::Case;
 use crate::checks::finding::Identity;
 use crate::explanation::experiments::{Cause, ErrorKind, Stall};
 use crate::explanation::trail::Trail;
+use crate::explanation::turns::Turns;
 use crate::results::tested::Tested;
 use crate::results::{self, Results};
 use crate::stored::observations::Observations;
@@ -68,6 +69,9 @@ pub struct RunSummary {
     /// What a replay showed of a stuck node.
     #[serde(default, skip_serializing_if = "Stall::is_empty")]
     pub stall: Stall,
+    /// The turns that led to the failure.
+    #[serde(default, skip_serializing_if = "Turns::is_empty")]
+    pub turns: Turns,
     /// Requests to which nodes wrote something other than a reply.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_replies: Vec<MissingReply>,
@@ -165,6 +169,7 @@ impl RunSummary {
             routine_errors: tested.remarks.experiments.routine_errors.clone(),
             trails: tested.remarks.experiments.trails.clone(),
             stall: tested.remarks.experiments.stall.clone(),
+            turns: tested.remarks.experiments.turns.clone(),
             missing_replies: run.journal.missing_replies().to_vec(),
             objections: tested.objections.clone(),
             findings: Some(Observations::new(tested)),

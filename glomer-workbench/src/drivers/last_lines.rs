@@ -61,6 +61,7 @@ pub(super) fn of_each_kind(log: &str, time: impl Fn(u64) -> i64) -> Vec<LogLine>
     let lines = last.map(|seen| LogLine {
         text: excerpt(seen.last.trim().as_bytes()),
         since: time(seen.first_end),
+        until: Some(time(seen.last_end)),
         recurs: seen.first_end < seen.last_end,
     });
     lines.collect()

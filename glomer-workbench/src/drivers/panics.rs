@@ -285,14 +285,19 @@ pub(super) enum Fate {
     EndedByItself,
 }
 
-/// Returns the first panic at each source location in the log of a node.
-pub(super) fn find(node: &str, log: &str, fate: Fate) -> Vec<Panic> {
+/// Returns the first panic at each source location in the log of a node. `time` says when the log had reached a length.
+pub(super) fn find(
+    node: &str,
+    log: &str,
+    fate: Fate,
+    time: impl Fn(u64) -> Option<i64>,
+) -> Vec<Panic> {
     let reports = reports(log);
     let last_ambiguous = reports
         .iter()
         .rposition(|(_, language, _)| language.is_ambiguous);
     let mut panics: Vec<Panic> = Vec::new();
-    for (index, (_, language, (place, message))) in reports.into_iter().enumerate() {
+    for (index, (offset, language, (place, message))) in reports.into_iter().enumerate() {
         // A main thread that wrote anything later has handled its exception.
         let has_stopped_node = match fate {
             Fate::Served => false,
@@ -314,6 +319,7 @@ pub(super) fn find(node: &str, log: &str, fate: Fate) -> Vec<Panic> {
                 place,
                 message: excerpt(message.as_bytes()),
                 count: 1,
+                time: time(offset as u64 + 1),
             });
         }
     }
@@ -401,8 +407,12 @@ mod tests {
                 "/a/n.js:1:9 Error: no",
             ),
         ] {
-            let [panic] = &find("n0", &format!("begin\n{log}\nmore\n{log}"), Fate::Stuck)[..]
-            else {
+            let [panic] = &find(
+                "n0",
+                &format!("begin\n{log}\nmore\n{log}"),
+                Fate::Stuck,
+                |_| None,
+            )[..] else {
                 panic!("{log}");
             };
             let place = panic.place.as_deref().unwrap();
@@ -415,7 +425,7 @@ mod tests {
             "dump\n\ngoroutine 1 [running]:\n",
             "java.lang.Error: no\n\tat Node.read(Node.java:16)\n",
         ] {
-            assert_eq!(find("n0", handled, Fate::Stuck), []);
+            assert_eq!(find("n0", handled, Fate::Stuck, |_| None), []);
         }
     }
 
@@ -425,7 +435,7 @@ mod tests {
             "Exception in thread a:\n{TRACEBACK}  File \"/usr/lib/python3.11/threading.py\", line 975, in run\n\
              Exception in thread b:\n{TRACEBACK}"
         );
-        let panics = find("n0", &log, Fate::Served);
+        let panics = find("n0", &log, Fate::Served, |_| None);
         assert_eq!(
             Vec::from_iter(panics.iter().map(|panic| &panic.place)),
             [&None]
@@ -437,11 +447,13 @@ mod tests {
         let log = format!(
             "{TRACEBACK}  File \"/a/node.py\", line 5, in <module>\n    read()\nKeyError: 7\n"
         );
-        assert_eq!(find("n0", &log, Fate::Served), []);
+        assert_eq!(find("n0", &log, Fate::Served, |_| None), []);
         let later = format!("{log}fatal: no configuration\n");
-        assert_eq!(find("n0", &later, Fate::EndedByItself), []);
+        assert_eq!(find("n0", &later, Fate::EndedByItself, |_| None), []);
         assert_eq!(
-            find("n0", &log, Fate::EndedByItself)[0].place.as_deref(),
+            find("n0", &log, Fate::EndedByItself, |_| None)[0]
+                .place
+                .as_deref(),
             Some("/a/node.py:5")
         );
     }

@@ -33,6 +33,8 @@ const UNREAD_LIMIT: usize = 64 << 20;
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 /// Time in which a process must end after it closed its output.
 const CLOSED_LIMIT: Duration = Duration::from_secs(2);
+/// Time in which a node may finish the report that began with a stray line.
+const STRAY_LIMIT: Duration = Duration::from_millis(100);
 /// Token of the alarm. The tokens of nodes count from zero.
 const ALARM: Token = Token(usize::MAX);
 
@@ -136,6 +138,10 @@ impl ProcessDriver<'_> {
             self.perform_actions();
             self.flush();
             if self.engine.is_over() {
+                if let Some(node) = self.engine.node_with_stray_line() {
+                    std::thread::sleep(STRAY_LIMIT);
+                    self.read(node);
+                }
                 // A node may have died since the last look.
                 self.check_processes(&mut closed);
                 return Ok(());

@@ -10,6 +10,7 @@ use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::node_errors::Cause;
 use glomer_test::internal::explanation::trail::Trail;
+use glomer_test::internal::explanation::turns::Turns;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, html};
 
@@ -47,12 +48,13 @@ pub(super) fn view(run: &ReportInput<'_>, shown: &PageParts<'_>) -> Markup {
         } else {
             None
         };
-        let trails = if reasons.len() == why.decisive {
-            &why.trails[..]
-        } else {
-            &[]
+        let replay = html! {
+            @if reasons.len() == why.decisive {
+                @for trail in &why.trails { (trail_view(trail, shown)) }
+                @if !why.turns.is_empty() { (turns_view(&why.turns, shown)) }
+            }
         };
-        reasons.push(reason_view(reason, shown, remedy, trails));
+        reasons.push(reason_view(reason, shown, remedy, &replay));
     }
     html! {
         @if let Some(problem) = &run.problem {
@@ -130,12 +132,12 @@ fn limited(parts: Vec<Markup>) -> Markup {
 }
 
 /// Returns a reason, with links to its operations and messages, and to the subjects of its sentences.
-/// `remedy` is the change to a message that the last sentence names.
+/// `remedy` is the change to a message that the last sentence names. `replay` has its trails and turns.
 fn reason_view(
     reason: &Reason,
     shown: &PageParts<'_>,
     remedy: Option<&MessageChange>,
-    trails: &[Trail],
+    replay: &Markup,
 ) -> Markup {
     let first = (reason.messages().iter()).find_map(|message| shown.diagram.marked.get(message));
     let address = |subject: &Subject| match subject {
@@ -155,7 +157,7 @@ fn reason_view(
                     " are marked in the diagram."
                 }
             }
-            @for trail in trails { (trail_view(trail, shown)) }
+            (replay)
         }
     }
 }
@@ -174,6 +176,25 @@ fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
                 }
             }
             @if let Some(limits) = trail.limits() { p.note { (limits) } }
+        }
+    }
+}
+
+/// Returns the turns. A row leads to the delivery of its message, if the diagram has that.
+fn turns_view(turns: &Turns, shown: &PageParts<'_>) -> Markup {
+    html! {
+        div.trail {
+            p { b { (turns.heading()) } }
+            @for turn in &turns.rows {
+                @let [time, node, call, location, effect] = turn.cells();
+                @let step = turn.cause().and_then(|cause| shown.diagram.step_of(Subject::Ended(cause.id, turn.time)));
+                @let moment = step.map(|(step, _)| format!("#moment-{step}"));
+                p.because {
+                    (linked(&format!("{time}: {node}"), moment.as_deref()))
+                    " " (printable(&call)) ": " (printable(&effect)) " " span.note { (printable(&location)) }
+                }
+            }
+            @if let Some(limits) = turns.limits() { p.note { (printable(&limits)) } }
         }
     }
 }

@@ -267,7 +267,7 @@ impl<'a> Names<'a> {
                 .says(line)
                 .about(self.subjects(&[step.from, step.to]));
         }
-        reason
+        reason.citing_each_once()
     }
 
     /// Returns the read behind a dependency between two appends.

@@ -1,6 +1,5 @@
 //! Finds in a run what a checker cites: the nodes and messages of its operations, and the paths of missing values.
 
-use std::cell::RefCell;
 use std::ops::RangeInclusive;
 
 use glomer_checkers_core::internal::ReasonExt;
@@ -49,14 +48,7 @@ pub(super) fn paths(values: Vec<Carried>, index: &Index<'_>) -> Vec<ValuePath> {
 
 /// Fills in the lines that checkers have left for the paths of values.
 pub(super) fn follow_values(drafts: &mut [Draft<'_>], index: &Index<'_>) {
-    let values = |draft: &Draft<'_>| {
-        let wanted = RefCell::new(Vec::new());
-        let _ = draft.reason.clone().with_messages(|value| {
-            wanted.borrow_mut().push(value.clone());
-            (None, Vec::new())
-        });
-        wanted.into_inner()
-    };
+    let values = |draft: &Draft<'_>| draft.reason.carried_values();
     let paths = paths(drafts.iter().flat_map(values).collect(), index);
     let path = |value: &Carried| {
         let found = paths.iter().find(|path| path.value == *value);
@@ -75,7 +67,7 @@ pub(super) fn follow_values(drafts: &mut [Draft<'_>], index: &Index<'_>) {
     }
 }
 
-/// Adds the nodes, the requests and the replies of the cited operations.
+/// Adds the nodes, the keys, the requests and the replies of the cited operations.
 pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
     let cited = drafts.iter().flat_map(|draft| &draft.focus.operations);
     let numbers = Traffic::numbers_by_operation(index.run, &cited.copied().collect());
@@ -85,6 +77,8 @@ pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
         for operation in &focus.operations {
             if let Ok(pair) = pairs.binary_search_by_key(operation, |(begun, _)| begun.index) {
                 let (begun, ended) = pairs[pair];
+                let keys = index.plan.workload.keys_of(begun).into_iter();
+                focus.keys.extend(keys.filter(|key| reason.concerns(key)));
                 focus
                     .nodes
                     .extend(cast.node_of(begun, ended).map(str::to_owned));

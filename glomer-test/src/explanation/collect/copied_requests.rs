@@ -15,9 +15,9 @@ use crate::explanation::index::{FEW_OPERATIONS, Index};
 const SERVICES: &[&str] = &["lin-kv", "seq-kv", "lww-kv"];
 
 impl CopiedRequest {
-    /// Returns the last such request that first arrived while its node handled an operation of a reason, or any
+    /// Returns such requests, the latest first, that first arrived while its node handled an operation of a reason, or any
     /// operation of a small run. A copy that arrived after all of them does not count.
-    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Self> {
+    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Vec<Self>> {
         let journal = &index.run.journal;
         let cast = index.plan.setting.cast();
         let pairs = index.run.history.pairs();
@@ -35,7 +35,7 @@ impl CopiedRequest {
         }
         let mut originals: HashMap<u64, StoreCall> = HashMap::new();
         let mut values: HashMap<(Arc<str>, Edn), Edn> = HashMap::new();
-        let mut found = None;
+        let mut found = Vec::new();
         for call in store_calls(journal, SERVICES, until) {
             let has_changed = match (call.request.field("key"), call.stored()) {
                 (Some(key), Some(value)) => {
@@ -53,13 +53,14 @@ impl CopiedRequest {
                     second: call,
                 };
                 if is_suspect && (has_changed || copy.hides_success(journal)) {
-                    found = Some(copy);
+                    found.push(copy);
                 }
             } else if copied.contains(&call.request_id) {
                 originals.insert(call.request_id, call);
             }
         }
-        found
+        found.reverse();
+        Some(found)
     }
 
     /// Returns whether the request succeeded, but the node first got the error of its copy.

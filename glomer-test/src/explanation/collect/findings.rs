@@ -1,7 +1,10 @@
 //! Begins the draft of a finding with its claim and its evidence.
 
+use glomer_checkers_core::history::OpType;
+use glomer_engine::internal::SettingExt;
+
 use super::{incident, outages, stderr, stuck};
-use crate::checks::finding::Finding;
+use crate::checks::finding::{Finding, Kind};
 use crate::explanation::draft::Draft;
 use crate::explanation::experiments::Stall;
 use crate::explanation::facts::Fact;
@@ -42,6 +45,12 @@ pub(in crate::explanation) fn draft<'a>(
                 .with_evidence(outages::facts(failover, first(), index))
                 .with_evidence([stuck::states(first(), index)])
         }
+        Finding::MissedReplication(symptom) => Draft::new(claims::missed_replication(symptom))
+            .with_evidence(stuck::facts(symptom, &[], index, stall)),
+        Finding::Rejected {
+            kind: Kind::TooFewSucceeded,
+            ..
+        } => Draft::new(claims::claim(finding, plan)).with_evidence(first_error(index)),
         Finding::Unsettled(check) if run.explains_itself() => {
             Draft::new(errors::assertion_reason(&check.message, ""))
         }
@@ -59,4 +68,20 @@ pub(in crate::explanation) fn draft<'a>(
         }
         _ => Draft::new(claims::claim(finding, plan)),
     }
+}
+
+/// Returns the first operation that failed. An error that may be the right answer counts only if there is no other.
+fn first_error<'a>(index: &Index<'a>) -> Option<Fact<'a>> {
+    let Index { run, plan, .. } = *index;
+    let pairs = run.history.pairs().into_iter();
+    let failed =
+        pairs.filter_map(|(begun, ended)| Some((begun, ended.filter(|op| op.kind != OpType::Ok)?)));
+    let (begun, ended) =
+        failed.min_by_key(|(begun, ended)| plan.workload.answer(begun, Some(ended)).is_result())?;
+    let node = plan
+        .setting
+        .cast()
+        .node_of(begun, Some(ended))
+        .map(str::to_owned);
+    Some(Fact::FirstError(begun, ended, node))
 }

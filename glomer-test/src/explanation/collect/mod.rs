@@ -1,11 +1,12 @@
 //! Collects the drafts of a run's reasons in their final order, each with all facts that may explain it.
 
-pub(super) mod cited;
+pub(crate) mod cited;
 mod copied_requests;
 pub(crate) mod crashes;
 pub(super) mod findings;
 pub(crate) mod incident;
 mod outages;
+mod repeats;
 mod replies;
 mod stale_reads;
 mod stderr;
@@ -13,21 +14,24 @@ mod stuck;
 pub(crate) mod suspects;
 mod unhandled;
 
+use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::SettingExt;
+use glomer_engine::internal::drivers::run::Run;
 
-use super::draft::{Draft, Drafts, MAX_REASONS};
+use super::draft::{Draft, Drafts, Focus, MAX_REASONS};
 use super::facts::{CopiedRequest, Fact, StaleRead};
 use super::index::Index;
 use crate::checks::answers::{Missing, Probes};
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::follows_power_loss;
+use crate::judge::Judgement;
 use crate::results::judged::Judged;
 
 pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a> {
     let judgement = &judged.judgement;
-    let order = &judgement.reasons;
-    let reasons = Vec::from_iter(judged.at(order));
+    let order = order(judged, index.run);
+    let reasons = Vec::from_iter(order.iter().map(|index| &judged.findings[*index]));
     let leading = reasons
         .iter()
         .take_while(|finding| is_of_driver(finding))
@@ -92,6 +96,40 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
     }
 }
 
+/// Returns the indices of the reasons. A tolerated panic or error leads as a possible cause, unless it came after the
+/// violation.
+fn order(judged: &Judged, run: &Run) -> Vec<usize> {
+    let Judgement {
+        reasons, failures, ..
+    } = &judged.judgement;
+    let mut order = reasons.clone();
+    // A write stays lost until the end, even if its reason cites no read.
+    if let Some(Finding::Rejected {
+        kind: Kind::BrokenPromise,
+        reason,
+        ..
+    }) = judged.at(failures).next()
+        && !reason.is_of_convergence()
+    {
+        order.sort_by_cached_key(|index| {
+            let time = match &judged.findings[*index] {
+                Finding::Panicked(_) => run
+                    .journal
+                    .stderr
+                    .panics
+                    .iter()
+                    .map(|panic| panic.time)
+                    .min()
+                    .flatten(),
+                Finding::NodeErrors { .. } => incident::first_error(run).map(|turn| turn.time),
+                _ => None,
+            };
+            time.is_some_and(|time| time > *cited::times(&Focus::new(reason), run).end())
+        });
+    }
+    order
+}
+
 fn is_of_driver(finding: &Finding) -> bool {
     finding.kind() < Kind::BrokenPromise
         || matches!(finding.kind(), Kind::NoProgress | Kind::FailedCheck)
@@ -118,14 +156,17 @@ pub(super) fn with_messages<'a>(
     cited::locate_operations(&mut drafts, index);
 
     let Draft {
-        focus, candidates, ..
+        reason,
+        focus,
+        candidates,
     } = &mut drafts[0];
-    candidates.extend(StaleRead::find(focus, index).map(Fact::StaleRead));
-    candidates.extend(
-        CopiedRequest::find(focus, index)
-            .map(Box::new)
-            .map(Fact::CopiedRequest),
-    );
+    let stale = StaleRead::find(focus, index).into_iter().flatten();
+    candidates.extend(stale.map(Fact::StaleRead));
+    let copied = CopiedRequest::find(focus, index).into_iter().flatten();
+    candidates.extend(copied.map(Box::new).map(Fact::CopiedRequest));
+    if reason.is_of_convergence() {
+        candidates.extend(stderr::of_unsent_write(focus, index));
+    }
     drafts
 }
 

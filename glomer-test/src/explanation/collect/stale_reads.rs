@@ -43,8 +43,8 @@ impl Versions {
 }
 
 impl StaleRead {
-    /// Returns the first stale read during the first operation of a reason, unless its node then got a newer value.
-    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Self> {
+    /// Returns the stale reads during the first operation of a reason, unless its node then got a newer value.
+    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Vec<Self>> {
         let first = *focus.operations.first()?;
         let mut pairs = index.run.pairs().into_iter();
         let (begun, ended) = pairs.find(|(op, _)| op.index == first)?;
@@ -90,6 +90,6 @@ impl StaleRead {
                 _ => {}
             }
         }
-        stale.into_iter().next()
+        Some(stale)
     }
 }

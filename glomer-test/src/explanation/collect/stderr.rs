@@ -1,11 +1,14 @@
-//! The last words of a node that ended or fell silent.
+//! What nodes said: their last words, and their log beside a write that went nowhere.
 
+use glomer_checkers_core::history::Op;
+use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::LogLine;
 
 use crate::checks::Symptom;
+use crate::explanation::draft::Focus;
 use crate::explanation::facts::Fact;
 use crate::explanation::index::Index;
 
@@ -17,6 +20,10 @@ pub(super) fn last_words<'a>(problem: &'a Problem, run: &'a Run) -> Vec<Fact<'a>
     let Some(node) = &problem.node else {
         return Vec::new();
     };
+    let later = &run.journal.stderr.after_stray_line;
+    if !later.is_empty() {
+        return vec![Fact::AfterStrayLine(later)];
+    }
     if problem.is_violation() || problem.is_refused_start() {
         return Vec::new();
     }
@@ -58,4 +65,34 @@ pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fa
     let unusual = (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual));
     let last = lines.last().map(|line| Fact::LastLine(node, &line.text));
     unusual.into_iter().chain(last).collect()
+}
+
+/// Returns the first kinds of lines that a node logged since it got a write. Routine lines recur later.
+pub(super) fn after_write<'a>(
+    begun: &Op,
+    ended: Option<&Op>,
+    index: &'a Index<'_>,
+) -> Option<Fact<'a>> {
+    let cast = index.plan.setting.cast();
+    let node = cast.node_of(begun, ended)?;
+    let lines = index.run.journal.stderr.last_lines.get(node)?.iter();
+    let lines = Vec::from_iter(
+        lines
+            .filter(|line| line.until >= Some(begun.time))
+            .take(SHOWN),
+    );
+    (!lines.is_empty()).then(|| Fact::LogAfterWrite(node.to_owned(), lines))
+}
+
+/// Returns the log beside the cited write, if a node lacks it and no message reached a peer or a service.
+pub(super) fn of_unsent_write<'a>(focus: &Focus, index: &'a Index<'_>) -> Option<Fact<'a>> {
+    if index.run.journal.servers().sent > 0 {
+        return None;
+    }
+    let mut writes = index.run.pairs();
+    writes.retain(|(begun, _)| index.plan.workload.is_write(begun));
+    let (begun, ended) = writes
+        .into_iter()
+        .min_by_key(|(begun, _)| !focus.operations.contains(&begun.index))?;
+    after_write(begun, ended, index)
 }

@@ -1,6 +1,5 @@
 //! The facts of a stuck node: the request or the write with which the trouble began, and how far it got.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_checkers_core::history::Op;
@@ -9,17 +8,15 @@ use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_runtime::driver::{is_client, is_service};
 
-use super::{cited, stderr};
+use super::{cited, repeats, stderr};
 use crate::checks::Symptom;
 use crate::explanation::experiments::Stall;
 use crate::explanation::facts::{Fact, Request};
-use crate::explanation::index::Index;
 use crate::explanation::index::traffic::{Message, Traffic};
+use crate::explanation::index::{Index, is_small};
 
 /// Maximum number of writes that a fact cites.
 const MAX_WRITES: usize = 5;
-/// Minimum number of messages in a row that a node has *kept* sending.
-const REPEATS: usize = 3;
 
 impl<'a> Request<'a> {
     /// Takes the function of the operation if the messages lack its request.
@@ -50,11 +47,16 @@ pub(super) fn facts<'a>(
             if first.error.is_none() {
                 facts.extend(silenced_by(&first.node, index));
             }
-            facts.extend(sent_in_vain(first, symptoms, index));
+            facts.extend(repeats::exchanges(first, index));
+            facts.extend(repeats::sent_in_vain(first, symptoms, index));
             facts.extend(failed_request(first, index));
         }
     }
     facts.extend(stall.restart.as_ref().map(Fact::RestartChanges));
+    // A long run has many harmless restarts, but a smallest one needs each.
+    if is_small(index.run) {
+        facts.extend(stall.peer_restarts.iter().map(Fact::RestartChanges));
+    }
     facts.push(Fact::Tries(
         first,
         Request::new(&first.last, first, traffic),
@@ -115,65 +117,6 @@ fn silenced_by<'a>(node: &str, index: &'a Index<'_>) -> Option<Fact<'a>> {
     }
     let of_peer = first.filter(|event| !is_client(&event.src));
     of_peer.map(Fact::SilentSince)
-}
-
-/// Returns the messages that the node kept sending during its probes, and that made no receiver send anything.
-/// A type is routine, like a heartbeat, if nodes that still serve send it in vain, too, or the node did so while it served.
-fn sent_in_vain<'a>(stuck: &Symptom, symptoms: &[Symptom], index: &'a Index<'_>) -> Vec<Fact<'a>> {
-    let messages = &index.traffic().messages;
-    let mut has_effect = vec![false; messages.len()];
-    for message in messages {
-        for cause in &message.causes {
-            // What follows the timeout of a request is no effect at its receiver.
-            has_effect[*cause] |= message.sent.src == messages[*cause].sent.dest;
-        }
-    }
-
-    // For each type and link, the last messages in a row without an effect.
-    let mut streaks: BTreeMap<_, Vec<&Message<'_>>> = BTreeMap::new();
-    let healed = index
-        .run
-        .epilogue
-        .failed_failover()
-        .and_then(|failover| failover.healed);
-    let times = stuck.first_try.max(index.complete_since())..healed.unwrap_or(i64::MAX);
-    let served = stuck.last_success(index.run, index.plan).map(|op| op.time);
-    // For each type that the node sent until then, whether any such message had an effect.
-    let mut while_serving: BTreeMap<&str, bool> = BTreeMap::new();
-    for (message, has_effect) in messages.iter().zip(has_effect) {
-        let sent = &*message.sent;
-        if *sent.src == stuck.node
-            && Some(sent.time) < served
-            && message.arrivals().next().is_some()
-        {
-            *while_serving.entry(&message.kind).or_default() |= has_effect;
-        }
-        let is_own =
-            message.request.is_none() && !message.involves_client() && sent.src != sent.dest;
-        if is_own && times.contains(&sent.time) && message.arrivals().next().is_some() {
-            let streak = streaks
-                .entry((&*message.kind, &*sent.src, &*sent.dest))
-                .or_default();
-            streak.push(message);
-            if has_effect {
-                streak.clear();
-            }
-        }
-    }
-    streaks.retain(|_, streak| streak.len() >= REPEATS);
-
-    let serves = |node: &str| symptoms.iter().all(|symptom| symptom.node != node);
-    let mut types: BTreeMap<&str, Vec<&Message<'_>>> = BTreeMap::new();
-    for ((kind, src, _), streak) in &streaks {
-        let is_routine = while_serving.get(kind) == Some(&false)
-            || streaks
-                .keys()
-                .any(|(other, src, _)| other == kind && serves(src));
-        if *src == stuck.node && !is_routine {
-            types.entry(kind).or_default().extend(streak);
-        }
-    }
-    types.into_values().map(Fact::SentInVain).collect()
 }
 
 fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
@@ -260,9 +203,12 @@ fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) 
             until: Duration::from_nanos(until.unsigned_abs()),
         };
         cited::paths(vec![value], index).pop().map(Fact::Path)
+    } else if index.run.journal.servers().sent == 0 && index.plan.setting.nodes.len() > 1 {
+        Some(Fact::NoPeerMessage)
     } else {
         last_event(begun, None, until, index.traffic())
     });
+    facts.extend(stderr::after_write(begun, Some(ended), index));
     facts
 }
 

@@ -58,13 +58,12 @@ impl<'a> Suspects<'a> {
         operations.extend(&focus.operations);
         let mut indices = traffic.with_consequences(&traffic.for_operations(&operations));
         indices.extend(traffic.indices(&focus.marked));
-        // A timer may write to a store what an operation left in the state.
+        // A timer may send what an operation left in the state.
         let of_clients =
             traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
-        let writes =
-            traffic.select(|message| is_service(&message.sent.dest) && message.kind != "read");
+        let updates = traffic.select(|message| message.request.is_none() && message.kind != "read");
         indices.extend(
-            writes
+            updates
                 .into_iter()
                 .filter(|index| !of_clients.contains(index)),
         );

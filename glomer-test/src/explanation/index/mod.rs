@@ -1,5 +1,6 @@
 //! What facts are read from: the record of a run, and its messages.
 
+pub(crate) mod content;
 pub mod fields;
 pub mod journal_body;
 pub(super) mod messages;

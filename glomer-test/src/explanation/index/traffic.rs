@@ -123,6 +123,11 @@ impl Message<'_> {
         involves_client(&self.sent.src, &self.sent.dest)
     }
 
+    /// Returns whether the message sets up a node, as `init` does.
+    pub(crate) fn sets_up(&self) -> bool {
+        self.involves_client() && self.operation.is_none()
+    }
+
     pub(crate) fn is_dropped(&self) -> bool {
         let first = self.ends.first();
         first.is_some_and(|end| end.kind != EventKind::Recv)

@@ -87,6 +87,13 @@ pub(crate) fn stuck(first: &Symptom, symptoms: &[Symptom], is_caveat: bool) -> R
     Reason::new(headline).of_kind(Symptom::name_of_all(symptoms))
 }
 
+pub(crate) fn missed_replication(Symptom { node, lacks, .. }: &Symptom) -> Reason {
+    let lacks = lacks.as_deref().unwrap_or("another node's write");
+    Reason::new(format!(
+        "a target is missed: each write must reach all nodes, but {node} never returned {lacks}"
+    ))
+}
+
 pub(crate) fn no_failover(node: &str, first: &Symptom, symptoms: &[Symptom]) -> Reason {
     let stuck = headline(first, symptoms);
     Reason::new(format!("the cluster cannot do without {node}: {stuck}")).of_kind(NO_FAILOVER)

@@ -11,21 +11,25 @@ use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::journal::{CrashEvent, EventKind, NetEvent};
 use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
+use glomer_engine::internal::engine::stderr::LogLine;
 use glomer_engine::internal::engine::{CALM_LATENCY, readable};
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::{Crash, Dropped};
 
 use super::claims::on;
-use super::states::with_states;
+use super::states;
 use crate::case::millis;
 use crate::checks::Symptom;
 use crate::checks::answers::Answers;
 use crate::explanation::experiments::{RestartChanges, Stall};
 use crate::explanation::facts::{CopiedRequest, Fact, Request, StaleRead, Suspect};
+use crate::explanation::index::content::content;
 use crate::explanation::index::traffic::{Message, kind_of};
 use crate::explanation::text::seconds;
 use crate::printable::printable;
 
+/// Maximum number of quoted lines after a stray one.
+const MAX_LATER_LINES: usize = 12;
 /// Maximum number of characters of a body.
 const MAX_BODY: usize = 90;
 /// Maximum number of characters of an old and a new value that a sentence quotes.
@@ -68,6 +72,14 @@ pub(in crate::explanation) fn with_fact(
             "Inconclusive: the faults may explain this, and no probe retried it on a healed network."
                 .to_owned()
         }
+        Fact::FirstError(begun, ended, node) => format!(
+            "The first failure was the `{}` of {} at {} (operation {}): {}.",
+            begun.f,
+            seconds(begun.time),
+            node.as_deref().unwrap_or("a node"),
+            begun.index,
+            ended.error.as_ref().map_or("no result".to_owned(), error_in_words)
+        ),
 
         Fact::BrokenTurn(incident) => {
             let time = seconds(incident.time);
@@ -85,11 +97,27 @@ pub(in crate::explanation) fn with_fact(
         Fact::LastMessages(node, events) => return with_last_messages(reason, node, events),
 
         Fact::LastLine(node, line) => format!("The last log line of {node} is {}.", quoted(line)),
+        Fact::AfterStrayLine(lines) => return with_later_output(reason, lines),
         Fact::LastMessage(event) => format!("The last message that {} got was {}.", event.dest, delivery(event)),
 
         Fact::SilentSince(event) => format!("{} has sent nothing since it got {}.", event.dest, delivery(event)),
         Fact::PassedOn { call, error } => passed_on(call, error) + &within(handler(error)) + ".",
-        Fact::SentInVain(messages) => sent_in_vain(messages) + &within(handler(messages[messages.len() - 1])) + ".",
+        Fact::Repeated { requests, reply } => {
+            let last = requests[requests.len() - 1];
+            match reply {
+                None => sent_in_vain(requests) + &within(handler(last)) + ".",
+                Some(reply) => format!(
+                    "{} kept sending `{}`{}, and {} answered `{}` {} times{}.",
+                    last.sent.src,
+                    shortened(&content(last), MAX_BODY),
+                    within(handler(reply)),
+                    last.sent.dest,
+                    shortened(&content(reply), MAX_BODY),
+                    requests.len(),
+                    within(handler(last))
+                ),
+            }
+        }
         Fact::RestartChanges(restart) => restart_changes(restart),
         Fact::FirstFailure(node, request) => format!("The first such failure at {node} was the {}.", cited(request)),
         Fact::Loop(found) => format!("{found}."),
@@ -112,16 +140,21 @@ pub(in crate::explanation) fn with_fact(
             let reason = reason.carried(path.value.clone());
             return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
         }
+        Fact::NoPeerMessage => "The nodes sent each other no message.".to_owned(),
+        Fact::LogAfterWrite(node, lines) => format!("After a write, {node} logged {}.", all_quoted(lines)),
         Fact::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
         Fact::UnusualLines(node, lines) => format!(
             "Apart from routine lines, the standard error of {node} ends with {}.",
-            Vec::from_iter(lines.iter().map(|line| quoted(&line.text))).join(", ")
+            all_quoted(lines)
         ),
         Fact::AlsoStuck(others) => {
             let others = others.iter().map(|other| other.node.clone() + &on(&other.scope));
             format!("Also stuck: {}.", Vec::from_iter(others).join(", "))
         }
-        Fact::States(states, nodes) => return with_states(reason, states, *nodes, prominence),
+        Fact::States(states, nodes) => {
+let lines = states::lines(states, *nodes).into_iter();
+return lines.fold(reason, |reason, line| reason.conclude(&line).ranked(prominence));
+}
 
         Fact::CutOff(failover) => {
             let how = if failover.is_one_way {
@@ -179,6 +212,21 @@ fn with_last_messages(mut reason: Reason, node: &str, events: &[(&NetEvent, bool
     reason
 }
 
+/// A crash report has its error at the start or at the end.
+fn with_later_output(reason: Reason, lines: &[String]) -> Reason {
+    let mut lines = Vec::from_iter(lines.iter().map(|line| quoted(line)));
+    if lines.len() > MAX_LATER_LINES {
+        lines.splice(
+            MAX_LATER_LINES / 2..lines.len() - MAX_LATER_LINES / 2,
+            ["…".to_owned()],
+        );
+    }
+    let reason = reason.conclude("Its standard output continues with:");
+    lines
+        .iter()
+        .fold(reason, |reason, line| reason.conclude(&format!("  {line}")))
+}
+
 fn works_when_healed(answers: &Answers, latency: Duration) -> String {
     let what = if answers.has_answer {
         "too little"
@@ -231,6 +279,10 @@ fn quoted(line: &str) -> String {
         shown.splice(MAX_LOG_LINE / 3..shown.len() - MAX_LOG_LINE * 2 / 3, ['…']);
     }
     format!("`{}`", String::from_iter(shown))
+}
+
+fn all_quoted(lines: &[&LogLine]) -> String {
+    Vec::from_iter(lines.iter().map(|line| quoted(&line.text))).join(", ")
 }
 
 /// Names a function: `` `join` at src/main.rs:17 ``.

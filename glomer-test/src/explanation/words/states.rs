@@ -2,46 +2,24 @@
 //!
 //! Only states of one type are compared, because the roles of a cluster differ anyway.
 
-use glomer_checkers_core::internal::{Prominence, ReasonExt, counted, shortened};
-use glomer_checkers_core::verdict::Reason;
+use glomer_checkers_core::internal::{counted, shortened};
 
 use crate::explanation::differences;
-use crate::explanation::text::columns;
 
 /// Maximum number of characters of a state that is shown whole.
 const WHOLE: usize = 160;
 /// In states up to this length, a reader sees the differences without help.
 const OBVIOUS: usize = 40;
-/// Maximum number of characters of a differing value.
+/// Maximum number of characters of a differing value, and of all values at one path.
 const VALUE: usize = 80;
-/// Maximum number of characters of a line that fits a row of a terminal.
-const ROW: usize = 76;
+const VALUES: usize = 200;
 /// Maximum number of differences shown.
 const MAX_DIFFERENCES: usize = 10;
 /// Drivers record at most this many states, and truncate each after this number of bytes, or later.
 const RECORDED: (usize, usize) = (5, 16 << 10);
 
-/// Adds states to a reason, and says what they lack of a cluster with this number of nodes. Lines that are longer
-/// than a row get the prominence `long`.
-pub(crate) fn with_states(
-    reason: Reason,
-    states: &[(String, String)],
-    nodes: usize,
-    long: Prominence,
-) -> Reason {
-    let reason = with_differences(reason, states, long);
-    let count = states.len();
-    if count >= RECORDED.0 && count < nodes {
-        reason.because(
-            format!("That covers only {count} of the {nodes} nodes."),
-            [],
-        )
-    } else {
-        reason
-    }
-}
-
-fn with_differences(reason: Reason, states: &[(String, String)], long: Prominence) -> Reason {
+/// Returns the lines for the states of a cluster with this number of nodes.
+pub(super) fn lines(states: &[(String, String)], nodes: usize) -> Vec<String> {
     let mut roles: Vec<Vec<(String, String)>> = Vec::new();
     for state in states {
         let mut earlier = roles.iter_mut();
@@ -50,15 +28,12 @@ fn with_differences(reason: Reason, states: &[(String, String)], long: Prominenc
             None => roles.push(vec![state.clone()]),
         }
     }
-    let lines = roles.iter().flat_map(|role| compared("State", role));
-    lines.fold(reason, |reason, line| {
-        let prominence = if columns(&line) > ROW {
-            long
-        } else {
-            Prominence::Main
-        };
-        reason.because(line, []).ranked(prominence)
-    })
+    let mut lines = Vec::from_iter(roles.iter().flat_map(|role| compared("State", role)));
+    let count = states.len();
+    if count >= RECORDED.0 && count < nodes {
+        lines.push(format!("That covers only {count} of the {nodes} nodes."));
+    }
+    lines
 }
 
 /// Returns the name with which `Debug` begins a struct or a variant. Numbers, collections and JSON have none.
@@ -110,9 +85,10 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
                 None => groups.push((vec![node], value)),
             }
         }
+        let room = VALUE.min(VALUES / groups.len());
         let groups = groups.iter();
         let groups = groups
-            .map(|(nodes, value)| format!("{} at {}", shortened(value, VALUE), nodes.join(", ")));
+            .map(|(nodes, value)| format!("{} at {}", shortened(value, room), nodes.join(", ")));
         let colon = if path.is_empty() { "" } else { ": " };
         let values = groups.collect::<Vec<_>>().join("; ");
         lines.push(format!("  {path}{colon}{values}"));
@@ -126,20 +102,12 @@ pub(crate) fn compared(noun: &str, states: &[(String, String)]) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-
     fn lines(states: &[&str]) -> Vec<String> {
         let named = states.iter().enumerate();
         let named: Vec<_> = named
             .map(|(n, state)| (format!("n{n}"), (*state).to_owned()))
             .collect();
-        with_states(
-            Reason::new("the states differ"),
-            &named,
-            8,
-            Prominence::Main,
-        )
-        .lines()
+        super::lines(&named, 8)
     }
 
     #[test]

@@ -1,12 +1,14 @@
 //! Runs the experiments that explain a failure. None of them changes its verdict.
 
 mod stall;
+mod turns;
 
 use std::io;
 
 use glomer_checkers_core::verdict::Validity;
 
 use self::stall::stall;
+use self::turns::turns;
 use super::Nodes;
 use super::causes::causes;
 use super::routine_errors::routine_errors;
@@ -14,8 +16,8 @@ use super::trail::trails;
 use crate::explanation::experiments::Experiments;
 use crate::results::tested::Tested;
 
-/// Returns the run with the causes of its failure, its routine errors, the trails of its writes, and the
-/// functions behind a stuck node.
+/// Returns the run with the causes of its failure, its routine errors, the trails of its writes, the
+/// functions behind a stuck node, and its turns.
 pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
     // If runs differ, a second one says nothing about the first.
     let is_repeatable = tested.can_run_again() && tested.run.timing.unrepeatable().is_none();
@@ -30,9 +32,16 @@ pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
         routine_errors: or_default(routine_errors(&tested, nodes), &mut error),
         trails: or_default(trails(&tested, nodes), &mut error),
         stall: or_default(stall(&tested, nodes), &mut error).unwrap_or_default(),
+        ..Experiments::default()
     };
+    // The turns need the trails, and the messages of the confirmed causes.
+    let tested = tested.amended(|_, remarks| remarks.experiments = experiments);
+    let turns = or_default(turns(&tested, nodes), &mut error);
+    if turns.is_none() && error.is_none() {
+        return tested;
+    }
     tested.amended(|_, remarks| {
-        remarks.experiments = experiments;
+        remarks.experiments.turns = turns.unwrap_or_default();
         remarks.warnings.extend(error.map(|error| {
             format!("the run could not be repeated, so its explanation may lack a cause: {error}")
         }));

@@ -15,9 +15,7 @@ use crate::search::trail::replay;
 /// Returns `None` if the failure is not that of a stuck node, or the replay differs.
 pub(super) fn stall(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Stall>> {
     let symptom = tested.failures().next().and_then(Finding::first_symptom);
-    let mut names = tested.plan.setting.nodes.iter();
-    let node = symptom.and_then(|symptom| names.position(|name| *name == symptom.node));
-    let Some((node, reason)) = node.zip(tested.decisive_reason()) else {
+    let Some((symptom, reason)) = symptom.zip(tested.decisive_reason()) else {
         return Ok(None);
     };
     let messages = reason.named_messages();
@@ -31,5 +29,5 @@ pub(super) fn stall(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Sta
         closely: named.map(|event| event.time..=event.time).collect(),
     };
     let replayed = replay(tested, &follow, nodes)?;
-    Ok(replayed.map(|run| Stall::new(&run, node, &messages)))
+    Ok(replayed.map(|run| Stall::new(&run, &symptom.node, &messages)))
 }

@@ -3,7 +3,8 @@
 //! Each attempt costs a whole run, so the cheap, large steps come first:
 //!
 //! 1. Cut the run: keep what the reason cites, and find the shortest failing prefix.
-//! 2. If much remains, look for the same failure in short runs with fewer nodes. In a consensus
+//! 2. If much remains, try the cited operations alone with other seeds. Then look
+//!    for the same failure in short runs with fewer nodes. In a consensus
 //!    protocol, each removal shifts all later elections, so a long run hardly shrinks.
 //! 3. Remove faults, operations, clients and nodes by delta debugging (Zeller and Hildebrandt, Simplifying and
 //!    Isolating Failure-Inducing Input, 2002). Each accepted candidate is cut at its violation.
@@ -14,7 +15,7 @@
 //! operations alone do not.
 //!
 //! Invariant: a candidate replaces the best script only after it has run and failed in the same
-//! way, with the same ending and the same [`Identity`](crate::checks::finding::Identity). So
+//! way, with the same ending and the same [`Identity`](crate::checks::finding::Identity), or a special case of it. So
 //! shrinking can stop at any time and still return a counterexample to the same check. The result
 //! is at best a local minimum: no single removal failed with the seeds that were tried.
 //!
@@ -65,6 +66,9 @@ fn shrink<'a, T: Send>(
 ) -> Shrinker<'a, T> {
     let mut best = original;
     best.cut(budget);
+    if best.script().operations.len() > SOME_OPERATIONS {
+        best.redraw_cited(budget);
+    }
     let is_short = best.script().operations.len() <= SOME_OPERATIONS
         || best.script().time_limit < short_runs::LENGTH / 2;
     if is_short {

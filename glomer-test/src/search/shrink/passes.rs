@@ -13,6 +13,8 @@ use super::{FEW_PARTS, REMAINING_TIME, SOME_PARTS, parts};
 const LARGE_PARTS: usize = 8;
 /// Number of seeds with which a smaller script must pass before it counts as passing.
 const REDRAWS: usize = 8;
+/// Maximum number of seeds for the cited operations alone.
+const RACE_SEEDS: usize = 2_000;
 /// The shortest prefix that is tried has the length of the run, halved this many times, or more often if it would still
 /// have many parts.
 const HALVINGS: u32 = 6;
@@ -101,6 +103,18 @@ impl<'a, T: Send> Shrinker<'a, T> {
             .reduce(reduction, self.script(), self.workload);
         if let Some(smaller) = smaller.filter(|script| *script != *self.script()) {
             self.fails(budget, &smaller);
+        }
+    }
+
+    /// Tries the cited operations alone with many seeds. A rare race needs the other operations only because they
+    /// decide its latencies.
+    pub(super) fn redraw_cited(&mut self, budget: &mut Budget<'_>) {
+        let cited = self.smallest.suspects.as_race(self.script());
+        if let Some(cited) = cited.filter(|cited| parts(cited) < self.parts()) {
+            budget.allow(budget.patience());
+            self.race(budget, |index| {
+                (index < RACE_SEEDS).then(|| redrawn(cited.clone(), index))
+            });
         }
     }
 

@@ -107,8 +107,12 @@ impl Runner<'_> {
         // A smaller run whose main failure is another one would explain the wrong bug.
         // With all nodes dead, correct ones may lose data, too.
         let is_as_telling = |failure: &Finding| failure.all_dead() <= self.failure.all_dead();
+        let is_same_kind = tested.identity() == self.whole.identity()
+            || tested
+                .failure()
+                .is_some_and(|failure| failure.is_case_of(self.failure));
         let fails = tested.ending() == self.whole.ending()
-            && tested.identity() == self.whole.identity()
+            && is_same_kind
             && unknown_name(&tested) == unknown_name(self.whole)
             && tested.failure().is_some_and(is_as_telling);
         Ok(Tried {

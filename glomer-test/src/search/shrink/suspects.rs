@@ -11,7 +11,7 @@ use glomer_engine::internal::{AnyWorkload, Script};
 use super::REMAINING_TIME;
 use crate::results::tested::Tested;
 
-/// What the first reason of a run says about its script.
+/// What the decisive reason of a run says about its script.
 #[derive(Debug, Default)]
 pub(super) struct Suspects {
     /// The operations of the script that the reason cites.
@@ -54,7 +54,7 @@ impl Reduction {
 impl Suspects {
     pub(super) fn new(tested: &Tested) -> Suspects {
         let run = &tested.run;
-        let cited = tested.reasons().next().map(Reason::operations);
+        let cited = tested.decisive_reason().map(Reason::operations);
         let cited = cited.unwrap_or_default();
         // Later operations belong to the final phase.
         let scheduled = run.history.pairs().into_iter();
@@ -71,6 +71,23 @@ impl Suspects {
             end,
             has_probes: run.epilogue.has_probed,
         }
+    }
+
+    /// Returns the cited operations alone, moved to the start and without faults. One operation is no race.
+    pub(super) fn as_race(&self, script: &Script) -> Option<Script> {
+        let [first, .., last] = &self.operations[..] else {
+            return None;
+        };
+        let moved = self.operations.iter().map(|op| Planned {
+            at: op.at - first.at,
+            ..op.clone()
+        });
+        Some(Script {
+            operations: moved.collect(),
+            time_limit: last.at - first.at + REMAINING_TIME,
+            choices: script.choices.clone(),
+            ..script.without_faults(0..script.removable_faults())
+        })
     }
 
     /// Returns the reduced script, or `None` if the reason does not say what to keep.

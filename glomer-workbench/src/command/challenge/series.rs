@@ -137,6 +137,7 @@ impl Series<'_> {
 
         let verdict = match last.tested.ending() {
             Ending::Broken => BROKEN.to_owned(),
+            _ if last.tested.misses_only_targets() => Validity::True.to_string(),
             _ => last.tested.validity().to_string(),
         };
         // The official run stays the latest one, unless a later run fails.
@@ -166,6 +167,7 @@ impl Series<'_> {
             recovery_time: Some(Duration::from_secs(10)),
             rules: Rules {
                 errors: ErrorRule::Fail,
+                requires_replication: self.targets().iter().any(|target| target.is_replication),
                 ..Rules::default()
             },
             ..(challenge.case)()

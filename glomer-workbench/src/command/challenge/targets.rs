@@ -16,6 +16,8 @@ pub(super) struct Target {
     explain: fn(&Tested, &TargetResult) -> String,
     below: f64,
     unit: &'static str,
+    /// Whether the judge checks it, so that a miss is shrunk and explained like any failure.
+    pub(super) is_replication: bool,
 }
 
 /// A target, and the figure of the run.
@@ -36,6 +38,7 @@ pub(super) const fn messages(below: f64) -> Target {
         explain: |tested, _| explain_messages(tested),
         below,
         unit: "",
+        is_replication: false,
     }
 }
 
@@ -46,6 +49,7 @@ pub(super) const fn median(below: f64) -> Target {
         explain: explain_latency,
         below,
         unit: " ms",
+        is_replication: false,
     }
 }
 
@@ -56,6 +60,7 @@ pub(super) const fn maximum(below: f64) -> Target {
         explain: explain_latency,
         below,
         unit: " ms",
+        is_replication: false,
     }
 }
 
@@ -65,9 +70,12 @@ pub(super) const REPLICATION: Target = Target {
         let epilogue = &tested.run.epilogue;
         (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
     },
-    explain: |tested, _| explain_replication(tested),
+    explain: |_, _| {
+        "A node must send each write to all other nodes, and these must apply it.".to_owned()
+    },
     below: 1.0,
     unit: "",
+    is_replication: true,
 };
 
 /// Returns the numbers of acknowledged writes and of all writes.
@@ -138,15 +146,6 @@ fn excusing_lateness(timing: &Timing, link_ms: f64, result: &TargetResult) -> Op
     let hops = result.below / link_ms;
     let delay = late_ms(1.0) + hops * late_ms(0.99);
     (result.figure? - delay < result.below).then(|| late_ms(1.0))
-}
-
-fn explain_replication(tested: &Tested) -> String {
-    let first = tested.run.epilogue.first_isolated.as_ref();
-    let lack = first.and_then(|stuck| Some((stuck.lacks.as_ref()?, &stuck.node)));
-    let lack =
-        lack.map(|(write, node)| format!("On a healed network, {node} never returned {write}.\n"));
-    lack.unwrap_or_default()
-        + "A node must send each write to all other nodes, and these must apply it."
 }
 
 impl Target {

@@ -150,6 +150,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         .clone_from(&summary.routine_errors);
     remarks.experiments.trails.clone_from(&summary.trails);
     remarks.experiments.stall.clone_from(&summary.stall);
+    remarks.experiments.turns.clone_from(&summary.turns);
     remarks.remedy = summary
         .remedy
         .as_ref()

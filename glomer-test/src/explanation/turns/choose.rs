@@ -1,0 +1,221 @@
+//! Chooses the turns that may have led to a failure.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use glomer_checkers_core::history::Op;
+use glomer_runtime::internal::SourceFunction;
+
+use super::{Input, Turn, Turns};
+use crate::explanation::draft::Focus;
+use crate::explanation::index::Index;
+use crate::explanation::index::content::content;
+use crate::explanation::trail::Trail;
+
+/// Maximum number of rows.
+pub(crate) const MAX_ROWS: usize = 25;
+/// Beyond this number of rows, turns that changed nothing are left out.
+const FEW_ROWS: usize = 12;
+
+/// The claim of a turn to a row, the strongest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// It has a message that the reason cites.
+    Cited,
+    Change,
+    /// It worked on a cited operation.
+    Work,
+    /// It changed nothing, but handled or sent something new.
+    Message,
+}
+
+/// Chooses among all turns up to the failure. `lacks_write` says whether the failure is that something did not happen.
+/// With `trails`, only the functions that these do not show get a row.
+pub(crate) fn choose(
+    all: &[Turn],
+    focus: &Focus,
+    lacks_write: bool,
+    trails: &[Trail],
+    index: &Index<'_>,
+) -> Turns {
+    let mut ranked = rank(all, focus, index);
+    // The first state matters if it keeps a write from leaving, as a wrong list of peers does.
+    ranked.retain(|(_, turn)| lacks_write || all[*turn].time >= 0 || !all[*turn].sent.is_empty());
+    // A node that waits does so because of its own state, or of those that it asked.
+    if index.stuck.is_some() && !lacks_write {
+        ranked.retain(|(rank, turn)| {
+            matches!(rank, Rank::Cited | Rank::Work) || focus.nodes.contains(&all[*turn].node)
+        });
+    }
+    let count = ranked.len();
+    let essential = ranked
+        .iter()
+        .filter(|(rank, _)| *rank <= Rank::Change)
+        .count();
+    // In a consensus protocol, each heartbeat changes a number, and a sample of these turns is only noise.
+    let is_noisy = essential > 2 * MAX_ROWS;
+    let in_trails = trails.iter().flat_map(Trail::main_rows);
+    let in_trails = Vec::from_iter(in_trails.map(|row| &row.function));
+    ranked.retain(|(rank, turn)| {
+        (!is_noisy || *rank == Rank::Cited) && !in_trails.contains(&&all[*turn].function)
+    });
+
+    // Each function gets a row before any gets its second. A late turn at a cited node is nearer to the failure.
+    ranked.sort_by_key(|(rank, turn)| {
+        (
+            *rank,
+            !focus.nodes.contains(&all[*turn].node),
+            Reverse(*turn),
+        )
+    });
+    let mut functions = HashSet::new();
+    let (mut kept, others): (Vec<_>, Vec<_>) = ranked
+        .into_iter()
+        .partition(|(_, turn)| functions.insert(location(&all[*turn])));
+    let lists_all = trails.is_empty() && !is_noisy;
+    if lists_all {
+        for (rank, turn) in others {
+            kept.extend((rank <= Rank::Change || kept.len() < FEW_ROWS).then_some((rank, turn)));
+        }
+    }
+    let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
+    let kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
+
+    let rows = Vec::from_iter(kept.into_iter().map(|turn| all[turn].clone()));
+    Turns {
+        left_out: if lists_all { count - rows.len() } else { 0 },
+        idle: if lacks_write { idle(all) } else { Vec::new() },
+        is_whole: has_all_changes && rows.iter().any(|turn| turn.function.is_some()),
+        rows,
+    }
+}
+
+fn location(turn: &Turn) -> Option<&str> {
+    Some(&turn.function.as_ref()?.location)
+}
+
+/// Returns the indices of the turns that may matter, each with its rank.
+fn rank(all: &[Turn], focus: &Focus, index: &Index<'_>) -> Vec<(Rank, usize)> {
+    let traffic = index.traffic();
+    let message = |id: u64| Some(&traffic.messages[traffic.index(id)?]);
+    let related = related_operations(focus, index);
+    let start = related.values().next().map_or(0, |op| op.time);
+
+    // The operation on whose behalf each message was sent.
+    let mut owners: HashMap<u64, usize> = HashMap::new();
+    let mut seen = HashSet::new();
+    let mut shown_functions = HashSet::new();
+    let mut ranked = Vec::new();
+    for (position, turn) in all.iter().enumerate() {
+        let request = turn.cause().and_then(|cause| message(cause.id)?.request);
+        let causes = [
+            turn.cause().map(|cause| cause.id),
+            request.map(|request| traffic.messages[request].sent.id),
+        ];
+        let inherited = causes
+            .iter()
+            .flatten()
+            .find_map(|id| owners.get(id).copied());
+        let owner = turn
+            .messages()
+            .find_map(|quote| quote.operation)
+            .or(inherited);
+        owners.extend(turn.sent.iter().filter_map(|sent| Some((sent.id, owner?))));
+
+        // After a write, the same gossip as before is news.
+        let begins = turn
+            .cause()
+            .and_then(|cause| related.get(&cause.operation?));
+        if begins.is_some_and(|op| index.plan.workload.is_write(op)) {
+            seen.clear();
+        }
+        let contents = turn.messages().map(|quote| {
+            (
+                &quote.peer,
+                quote.operation,
+                quote.is_dropped,
+                message(quote.id).map(content),
+            )
+        });
+        let is_new = seen.insert((&turn.node, location(turn), Vec::from_iter(contents)));
+        let is_cited = turn.messages().any(|quote| {
+            focus.named.contains(&quote.id)
+                || is_new
+                    && quote
+                        .operation
+                        .is_some_and(|op| focus.operations.contains(&op))
+        });
+        let is_unrelated = turn.time < 0 || owner.is_some_and(|op| !related.contains_key(&op));
+
+        let rank = if is_cited {
+            Rank::Cited
+        } else if is_unrelated {
+            // One example shows how the nodes start, or that a read changes the state.
+            let has_effect = !turn.changes.is_empty() || turn.time < 0 && turn.has_effect();
+            if !has_effect || turn.function.is_none() || shown_functions.contains(&location(turn)) {
+                continue;
+            }
+            Rank::Message
+        } else if !turn.changes.is_empty()
+            || turn.input == Input::Restart
+            || is_new && begins.is_some()
+        {
+            Rank::Change
+        } else if is_new
+            && turn.time >= start
+            && (turn.has_effect() || turn.cause().is_some() && request.is_none())
+        {
+            if owner.is_some_and(|op| focus.operations.contains(&op)) {
+                Rank::Work
+            } else {
+                Rank::Message
+            }
+        } else {
+            continue;
+        };
+        shown_functions.insert(location(turn));
+        ranked.push((rank, position));
+    }
+    ranked
+}
+
+/// Returns the cited operations, those of the schedule, and the probes that wrote a cited key, by their indices.
+fn related_operations<'a>(focus: &Focus, index: &Index<'a>) -> BTreeMap<usize, &'a Op> {
+    let workload = &index.plan.workload;
+    let all = Vec::from_iter(index.run.pairs().into_iter().map(|(begun, _)| begun));
+    let is_cited = |op: &Op| focus.operations.contains(&op.index);
+    let keys = Vec::from_iter(
+        all.iter()
+            .filter(|op| is_cited(op))
+            .flat_map(|op| workload.keys_of(op)),
+    );
+    let shares_key =
+        |op: &Op| keys.is_empty() || workload.keys_of(op).iter().any(|key| keys.contains(key));
+    // The tries of a stuck node only repeat each other.
+    let failed = index
+        .run
+        .epilogue
+        .stuck
+        .iter()
+        .flat_map(|stuck| &stuck.tries);
+    let failed = BTreeSet::from_iter(failed);
+
+    let related = all.into_iter().enumerate().filter(|(position, op)| {
+        *position < index.run.schedule.operations.len()
+            || is_cited(op)
+            || workload.is_write(op) && shares_key(op) && !failed.contains(&op.index)
+    });
+    related.map(|(_, op)| (op.index, op)).collect()
+}
+
+/// Returns the functions that never had a visible effect, and so have no row.
+fn idle(all: &[Turn]) -> Vec<SourceFunction> {
+    let active = all
+        .iter()
+        .filter(|turn| turn.has_effect() || turn.input != Input::None);
+    let mut known: HashSet<_> = active.map(location).collect();
+    let idle = all.iter().filter(|turn| known.insert(location(turn)));
+    idle.filter_map(|turn| turn.function.clone())
+        .take(FEW_ROWS)
+        .collect()
+}

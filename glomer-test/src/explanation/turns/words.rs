@@ -1,0 +1,181 @@
+//! The turns in words.
+
+use std::collections::HashSet;
+
+use glomer_checkers_core::internal::{counted, shortened};
+use glomer_runtime::internal::SourceFunction;
+
+use super::{Input, Quote, Turn, Turns};
+use crate::explanation::text::{columns, seconds, wrap};
+
+/// Maximum number of different messages that a row quotes, and of the characters of their receivers.
+const MAX_SENT: usize = 3;
+const MAX_RECEIVERS: usize = 50;
+
+impl Turns {
+    /// Returns the heading of the rows.
+    pub fn heading(&self) -> &'static str {
+        if self.is_whole {
+            "The turns before the failure"
+        } else {
+            "Some turns before the failure"
+        }
+    }
+
+    /// Says what the rows do not show, if anything.
+    pub fn limits(&self) -> Option<String> {
+        let mut limits = Vec::new();
+        if self.left_out > 0 {
+            limits.push(format!("Left out: {}.", counted(self.left_out, "turn")));
+        }
+        if !self.idle.is_empty() {
+            let idle = self
+                .idle
+                .iter()
+                .map(|function| format!("{} at {}", name(function), function.location));
+            limits.push(format!(
+                "Ran without a visible effect: {}.",
+                Vec::from_iter(idle).join(", ")
+            ));
+        }
+        (!limits.is_empty()).then(|| limits.join(" ").replace(char::is_control, " "))
+    }
+
+    /// Returns the lines for a terminal of this width, each after a line break. Only the first row of a function has
+    /// its source location.
+    pub fn lines(&self, width: usize) -> String {
+        let rows = Vec::from_iter(self.rows.iter().map(Turn::cells));
+        let [times, nodes] = [0, 1].map(|column| {
+            rows.iter()
+                .map(|cells| columns(&cells[column]))
+                .max()
+                .unwrap_or(0)
+        });
+
+        let mut text = String::new();
+        text.extend((!rows.is_empty()).then(|| format!("\n{}:", self.heading())));
+        let mut located = HashSet::new();
+        for [time, node, cause, location, effect] in &rows {
+            let start = format!("  {time:>times$}  {node:nodes$}  ");
+            let indent = columns(&start) + 2;
+            let room = width.saturating_sub(indent);
+            let cause = if !location.is_empty() && located.insert(location) {
+                format!("{cause}, {location}:")
+            } else {
+                format!("{cause}:")
+            };
+            text += &format!("\n{start}");
+            if columns(&cause) + columns(effect) <= room {
+                text += &format!("{cause} {effect}");
+            } else {
+                let lines = [&cause, effect].map(|part| wrap(part, room, &[' ']));
+                text += &lines.concat().join(&format!("\n{:indent$}", ""));
+            }
+        }
+        text.extend(self.limits().map(|limits| format!("\n  {limits}")));
+        text
+    }
+}
+
+impl Turn {
+    /// Returns the time, the node, the function with its input, the function's source location, and the effect.
+    pub fn cells(&self) -> [String; 5] {
+        let time = if self.time < 0 {
+            "start".to_owned()
+        } else {
+            seconds(self.time)
+        };
+        let location = self
+            .function
+            .as_ref()
+            .map(|function| function.location.clone());
+        let cells = [
+            time,
+            self.node.clone(),
+            self.call(),
+            location.unwrap_or_default(),
+            self.effect(),
+        ];
+        cells.map(|cell| cell.replace(char::is_control, " "))
+    }
+
+    /// Names the function and its input: `add delta=3 (operation 2)`, `read, on read_ok value=3 #7 from seq-kv`, or `tick`.
+    fn call(&self) -> String {
+        let input = match &self.input {
+            Input::None => return self.function.as_ref().map_or("a turn", name).to_owned(),
+            Input::Restart => "restart".to_owned(),
+            Input::Timeout(request) => format!("timeout of {} #{}", request.kind, request.id),
+            Input::Message(Quote {
+                content,
+                operation: Some(index),
+                ..
+            }) => format!("{content} (operation {index})"),
+            Input::Message(Quote {
+                content, id, peer, ..
+            }) => format!("{content} #{id} from {peer}"),
+        };
+        match (self.function.as_ref().map(name), &self.input) {
+            (Some(name), Input::Message(message)) if name == message.kind => input,
+            (Some(name), _) => format!("{name}, on {input}"),
+            (None, _) => input,
+        }
+    }
+
+    fn effect(&self) -> String {
+        let changes = self.changes.iter().map(|(path, [old, new])| {
+            let path = if path.is_empty() { "state" } else { path };
+            match (old.is_empty(), new.is_empty()) {
+                (true, _) => format!("{path} = {new}"),
+                (_, true) => format!("removed {path}"),
+                _ => format!("{path} {old} → {new}"),
+            }
+        });
+        let mut parts = Vec::from_iter(changes);
+        parts.extend((self.more_changes > 0).then(|| counted(self.more_changes, "more change")));
+
+        let mut groups = self
+            .sent
+            .chunk_by(|one, next| (&one.content, one.operation) == (&next.content, next.operation));
+        parts.extend(
+            groups
+                .by_ref()
+                .take(MAX_SENT)
+                .map(|group| self.sending(group)),
+        );
+        let more = groups.flatten().count();
+        parts.extend((more > 0).then(|| counted(more, "more message")));
+        if parts.is_empty() {
+            return "no visible effect".to_owned();
+        }
+        parts.join("; ")
+    }
+
+    /// Describes messages with the same content.
+    fn sending(&self, group: &[Quote]) -> String {
+        let Quote {
+            content, operation, ..
+        } = &group[0];
+        match operation {
+            Some(_)
+                if self
+                    .cause()
+                    .is_some_and(|cause| cause.operation == *operation) =>
+            {
+                format!("answered {content}")
+            }
+            Some(index) => format!("answered {content} (operation {index})"),
+            None => {
+                let receivers = group.iter().map(|sent| {
+                    let fate = if sent.is_dropped { " (dropped)" } else { "" };
+                    format!("{}{fate}", sent.peer)
+                });
+                let receivers = shortened(&Vec::from_iter(receivers).join(", "), MAX_RECEIVERS);
+                format!("sent {content} to {receivers}")
+            }
+        }
+    }
+}
+
+fn name(function: &SourceFunction) -> &str {
+    function.name.as_deref().unwrap_or("a task")
+}

@@ -1,0 +1,69 @@
+//! Replays a small run that no trail explains, to see its [`Turns`].
+
+use std::io;
+
+use glomer_checkers_core::internal::ReasonExt;
+use glomer_engine::internal::Follow;
+use glomer_engine::internal::engine::sightings::BEFORE_START;
+use glomer_engine::workloads::Markers;
+use glomer_runtime::internal::WHOLE_STATE;
+
+use crate::explanation::collect::{cited, incident};
+use crate::explanation::draft::Focus;
+use crate::explanation::index::{Index, MAX_EVENTS};
+use crate::explanation::trail::{Sight, Trail};
+use crate::explanation::turns::choose::{MAX_ROWS, choose};
+use crate::explanation::turns::{Turns, read};
+use crate::results::tested::Tested;
+use crate::search::Nodes;
+use crate::search::trail::replay;
+
+/// Returns `None` if the run needs no turns, is too large for them, or its replay differs.
+pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Turns>> {
+    let run = &tested.run;
+    let mut trails = &tested.results.why.trails[..];
+    let is_large = run.schedule.operations.len() > MAX_ROWS || run.journal.count() > MAX_EVENTS;
+    // The error of a handler that always fails has its source location.
+    let is_explained = run.explains_itself()
+        || trails.first().is_some_and(Trail::reaches_witnesses)
+        || tested.detailed_problem().is_some()
+        || tested.shows_only_errors() && !tested.is_worth_keeping();
+    let Some((failure, reason)) = tested.failure().zip(tested.decisive_reason()) else {
+        return Ok(None);
+    };
+    if is_large || is_explained {
+        return Ok(None);
+    }
+
+    let focus = Focus::new(reason);
+    let failed_turn = incident::explained_by(run, reason);
+    let end = failed_turn.map_or(*cited::times(&focus, run).end(), |turn| turn.time);
+    let follow = Follow {
+        markers: Markers::default(),
+        unmarked: Vec::new(),
+        wanted: vec![WHOLE_STATE],
+        during: BEFORE_START..=end,
+        closely: Vec::new(),
+    };
+    let sightings = replay(tested, &follow, nodes)?.map(|replay| replay.journal.sightings);
+    // After a gap, a function would get the changes of others.
+    let Some(sightings) = sightings.filter(|seen| seen.exact_until.is_none_or(|time| time > end))
+    else {
+        return Ok(None);
+    };
+
+    let index = Index::new(run, &tested.plan, failure.first_symptom());
+    let all = read::turns(&sightings.all, &run.schedule.nodes, index.traffic());
+    let lacks_write = reason.is_of_convergence()
+        || run.unsettled.is_some()
+        || failure
+            .first_symptom()
+            .is_some_and(|stuck| stuck.lacks.is_some());
+    if trails
+        .first()
+        .is_some_and(|trail| trail.sight == Sight::Messages)
+    {
+        trails = &[];
+    }
+    Ok(Some(choose(&all, &focus, lacks_write, trails, &index)))
+}
