@@ -7,8 +7,10 @@ mod bugs;
 mod crashes;
 mod layout;
 mod loops;
+mod quotes;
 mod shortcuts;
 mod speed;
+mod turns;
 
 use std::os::unix::fs::symlink;
 use std::panic::{AssertUnwindSafe, catch_unwind};

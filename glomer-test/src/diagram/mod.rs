@@ -100,10 +100,7 @@ impl<'a> Diagram<'a> {
     /// first reason, the messages of the trail's turns, and the faults between them. Otherwise, it is that of [`in_lines`](Diagram::in_lines).
     pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &str) -> String {
         if self.tested.results.why.turns.is_whole {
-            let faults = self.fault_listing(&self.faults_near(&BTreeSet::new()));
-            return format!("{faults}\nThe turns below show the main messages. {way_to_all}")
-                .trim_start()
-                .to_owned();
+            return self.fault_listing(&self.faults_near(&BTreeSet::new()));
         }
         let trail = self.tested.results.why.trails.first();
         if trail.is_none_or(|trail| trail.sight == Sight::Messages) {

@@ -71,9 +71,14 @@ impl Layout<'_> {
 
         let mut details = vec![heading.join("\n")];
         details.extend(
-            [self.end_of_node(), self.diagram(), self.figures()]
-                .into_iter()
-                .flatten(),
+            [
+                self.end_of_node(),
+                self.diagram(),
+                Some(self.turns()),
+                self.figures(),
+            ]
+            .into_iter()
+            .flatten(),
         );
         details.push(shown.remarks.notes.join("\n"));
         details
@@ -130,6 +135,16 @@ impl Layout<'_> {
             .then(|| self.fitted(&diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)))
     }
 
+    /// Whole turns stand in for the diagram, and so say where the other messages are.
+    fn turns(&self) -> String {
+        let turns = &self.shown().results.why.turns;
+        let mut text = turns.lines(self.width);
+        if turns.is_whole {
+            text += &format!("\nThe run has further messages. {}", self.way_to_all);
+        }
+        self.fitted(text.trim_start())
+    }
+
     fn fitted(&self, text: &str) -> String {
         let width = if self.breaks_lines {
             self.width
@@ -184,7 +199,6 @@ impl fmt::Display for Layout<'_> {
                 .iter()
                 .map(|trail| format!("\n{}", trail.brief(self.width))),
         );
-        why += &explanation.turns.lines(self.width);
         write!(
             f,
             "{}\n{}\n{}",

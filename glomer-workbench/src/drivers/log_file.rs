@@ -298,7 +298,7 @@ mod tests {
         assert!(log.len() as u64 <= LIMIT);
         assert!(log.starts_with("line 0\n") && log.ends_with("line 99999\n"));
         assert_eq!(log.matches("\nglomer error: ").count(), 100);
-        let first = &panics::find("n0", &log, panics::Fate::Served)[0];
+        let first = &panics::find("n0", &log, panics::Fate::Served, |_| None)[0];
         assert_eq!(
             (first.place.as_deref(), &*first.message),
             (Some("a.rs:29999"), "no")

@@ -66,7 +66,7 @@ fn explains_a_malformed_reply_before_its_consequences() {
     let why = why::<Misnamed>(test.time_limit(secs(2)));
     assert_eq!(why.lines().take(3).collect::<Vec<_>>().join("\n"), "\
 Why: a client of n0 got a malformed reply to `generate`.
-  It has no \"id\", which should be anything, and the reply is {\"guid\":7,\"in_reply_to\":1,\"type\":\"generate_ok\"} (operation 0).
+  It has no field \"id\", and the reply is {\"guid\":7,\"in_reply_to\":1,\"type\":\"generate_ok\"} (operation 0).
 Also: no `generate` succeeded.");
 }
 

@@ -142,7 +142,7 @@ Why: message 6 of key \"7\" is lost (lost-write).
   No poll ever returned it. The same holds for 3 other cases.
 Also: polls of key \"9\" skipped messages (int-poll-skip).
   n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.004 s (operation 200).
-  Skipped: 13. The same holds for 6 other cases.
+  Skipped: 13. Message 13 was sent to n0 at 2.417 s (operation 96). The same holds for 6 other cases.
 Also: acknowledged messages were never polled (unseen).
 Also: polls of key \"7\" skipped messages (poll-skip).
   The report and --json have the rest."

@@ -428,3 +428,27 @@ fn threads_stay_with_their_client_nodes_when_another_node_is_removed() {
         [(1, 0, 0), (3, 1, 0), (5, 2, 0), (7, 0, 0)]
     );
 }
+
+#[test]
+fn a_rare_race_shrinks_to_its_cited_operations_with_another_seed() {
+    let cited = script().operations[398..].to_vec();
+    let suspects = Suspects {
+        operations: cited,
+        ..Suspects::default()
+    };
+    let attempt = |script: &Script| {
+        (script.seed == 500 && script.operations.len() == 2).then(Suspects::default)
+    };
+    let workload = AnyWorkload::new(Broadcast::default());
+    let smallest = shrink_script(script(), suspects, &workload, LIMITS, attempt)
+        .unwrap()
+        .schedule;
+    let operations = Vec::from_iter(
+        smallest
+            .operations
+            .iter()
+            .map(|op| (op.at, op.value.as_int())),
+    );
+    assert_eq!(operations, [(second(0), Some(398)), (second(1), Some(399))]);
+    assert_eq!(smallest.faults, []);
+}

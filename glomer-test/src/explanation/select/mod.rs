@@ -132,3 +132,6 @@ impl Fact<'_> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;
