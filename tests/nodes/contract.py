@@ -83,10 +83,18 @@ def in_order(entries):
     return list(entries)[:: -1 if has("backwards") else 1]
 
 
+def until_unused(keys, variant):
+    keys = in_order(keys)
+    ends = [index for index, key in enumerate(keys) if key not in logs and has(variant)]
+    return keys[: min(ends, default=None)]
+
+
 def poll(body):
+    if has("refuses-unused-keys") and any(key not in logs for key in body["offsets"]):
+        return error(20)
     found = {}
-    for key, start in in_order(body["offsets"].items()):
-        start = 0 if has("polls-from-0") else start + has("skips-first")
+    for key in until_unused(body["offsets"], "poll-stops-at-unused-key"):
+        start = 0 if has("polls-from-0") else body["offsets"][key] + has("skips-first")
         found[key] = [entry for entry in logs.get(key, []) if entry[0] >= start][: 1 if has("one-message") else None]
         if not found[key] and has("stops-at-empty-key"):
             break
@@ -107,7 +115,8 @@ def commit_offsets(body):
 def list_committed_offsets(body):
     if has("lists-log-ends"):
         return {"offsets": {key: len(logs[key]) - 1 for key in body["keys"] if key in logs}}
-    keys = committed if has("lists-all") else in_order(body["keys"])[: 1 if has("lists-one-key") else None]
+    keys = [key for key in until_unused(body["keys"], "list-stops-at-unused-key") if committed.get(key) or not has("omits-0")]
+    keys = committed if has("lists-all") else keys[: 1 if has("lists-one-key") else None]
     return {"offsets": {key: committed.get(key, 0) for key in keys if key in committed or has("lists-0")}}
 
 
@@ -131,6 +140,8 @@ def txn(body):
     for number, (key, value) in enumerate(in_order(writes.items())):
         if number and has("stores-one-key") or key in store and has("first-write-stays"):
             continue
+        if has("name-decides") and versions.get(key, [0, me])[1] > me:
+            continue
         store[key] = max(value, store.get(key, 0)) if has("larger-wins") else value
         if not (number and has("replicates-one-key") or steps[-1][0] == "r" and has("last-step-decides")):
             versions[key] = [now + GOSSIP * (has("skewed-clocks") and me == "n0"), me]
@@ -151,7 +162,8 @@ def merge(body):
     for node, entry in body["sums"].items():
         sums[node] = max(tuple(entry), sums.get(node, (0, 0)))
     for key, value, version in body["store"]:
-        if key not in versions or version > versions[key] and not has("replica-keeps-first"):
+        order = -1 if has("name-decides") else 1
+        if key not in versions or version[::order] > versions[key][::order] and not has("replica-keeps-first"):
             store[key], versions[key] = value, version
 
 

@@ -61,6 +61,10 @@ const CONTRACT: &[Row] = &[
     ("a poll repeats nothing, and may omit keys", LOG, "polls-from-0", Invalid("nonmonotonic-poll"), "one-key"),
     ("an empty key hides no other", LOG, "stops-at-empty-key", Invalid("lacks offset 2 of key "), "one-key"),
     ("in either order", LOG, "backwards stops-at-empty-key", Invalid("lacks offset 1 of key "), "backwards one-key sparse"),
+    ("an unused key hides no other", LOG, "poll-stops-at-unused-key", Invalid("beside an unused key"), "one-message"),
+    ("in either order, and in a listing", LOG, "backwards list-stops-at-unused-key", Invalid("beside an unused key"), "lists-0"),
+    ("an unused key should be no error", LOG, "refuses-unused-keys", Caveat("beside an unused key"), "lists-all"),
+    ("the offset 0 should count as committed", LOG, "omits-0", Caveat("the committed offset 0 "), "sparse omits-0"),
     ("all nodes have the same logs", LOGS, "keeps-to-itself", Invalid("inconsistent-offsets"), "sparse one-message one-key"),
     ("each key has a committed offset", LOG, "commit-replaces", Invalid("after the commit of another key"), "lists-0"),
     ("a commit may have several keys", LOG, "commits-one-key", Invalid("lacks the committed offset 1 "), "lists-all"),
@@ -84,6 +88,7 @@ const CONTRACT: &[Row] = &[
     ("a result keeps the order", LISTS, "sorts-steps", Invalid(ALTERED), "numbers-replies"),
     ("writes should survive a partition", PARTITIONED_STORES, "sends-once", Caveat(" never returned n"), "larger-wins"),
     ("nodes should agree in the end", STORES, "sends-once skewed-clocks", Caveat("'s value "), "larger-wins"),
+    ("each node should be able to overwrite", STORES, "name-decides", Caveat("n0's write over another node's value"), "through-n0"),
     // In 6b and 6c, these caveats miss the target.
     ("each write reaches other nodes", STORES, "replicates-one-key", Caveat("'s write to key "), "through-n0"),
     ("even if its transaction ends with a read", STORES, "last-step-decides", Caveat("'s write to key "), "conflicts"),
@@ -229,11 +234,13 @@ fn slow_a_replica_must_apply_each_write_but_need_not_resend() {
     let why = result["why"].to_string();
     assert!(why.contains("'s second write to key "), "{why}");
 
-    let (code, text) = glomer(&Sandbox::new(), "challenge 6b", "sends-once");
-    assert!(
-        code == Some(0) && text.contains("Challenge 6b is done, but n"),
-        "{text}"
-    );
+    for variant in ["sends-once", "name-decides"] {
+        let (code, text) = glomer(&Sandbox::new(), "challenge 6b", variant);
+        assert!(
+            code == Some(0) && text.contains("Challenge 6b is done, but n"),
+            "{text}"
+        );
+    }
 }
 
 #[test]

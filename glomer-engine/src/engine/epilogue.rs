@@ -70,7 +70,7 @@ pub struct Epilogue {
     /// guarantee that they do.
     #[doc(hidden)]
     pub isolated: usize,
-    /// The first node that lacked such a write, or one of the main phase.
+    /// The first node that lacked such a write or one of the main phase, or that missed an edge case.
     #[doc(hidden)]
     pub first_isolated: Option<Stuck>,
     /// The liveness caveats, if the run was stored by a version without an epilogue.
@@ -161,6 +161,10 @@ pub struct Stuck {
     #[serde(default)]
     #[doc(hidden)]
     pub has_unique_value: bool,
+    /// Whether the tries tested an edge case, such as an unused key. Then `lacks` is known even if they failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[doc(hidden)]
+    pub is_edge_case: bool,
 }
 
 /// A final read that was complete only when it was retried.

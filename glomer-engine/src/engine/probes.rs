@@ -256,11 +256,13 @@ impl Engine {
                 prober.due = tries_next.then_some(now + TICK);
                 prober.has_given_up = true;
                 prober.passed += 1;
-                let unseen = if answer.is_result() { unseen } else { None };
+                let is_edge_case = unseen.as_ref().is_some_and(|unseen| unseen.is_edge_case);
+                let unseen = unseen.filter(|_| answer.is_result() || is_edge_case);
                 let is_old = unseen
                     .as_ref()
                     .is_some_and(|unseen| unseen.is_of_main_phase);
                 let is_allowed = is_old && had_fault
+                    || is_edge_case && !answer.is_result()
                     || unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);
                 let stuck = Stuck {
                     node: node.clone(),
@@ -272,10 +274,11 @@ impl Engine {
                     has_unique_value: unseen
                         .as_ref()
                         .is_some_and(|unseen| unseen.has_unique_value),
+                    is_edge_case,
                     lacks: unseen.and_then(|unseen| unseen.example),
                 };
                 if is_allowed {
-                    epilogue.isolated += usize::from(!is_old);
+                    epilogue.isolated += usize::from(!is_old && !is_edge_case);
                     epilogue.first_isolated.get_or_insert(stuck);
                 } else if epilogue.stuck.iter().all(|other| other.node != *node) {
                     epilogue.stuck.push(stuck);

@@ -39,7 +39,8 @@ pub(super) enum Step {
     Probe,
     /// These clients read until they see what the probes wrote.
     ReadBack,
-    /// These clients change one of their new keys again. Another `ReadBack` follows.
+    /// These clients write again, for example to one of their new keys. Another `ReadBack` follows, and may lead
+    /// to further writes.
     SecondWrite,
     /// The run waits for late replies.
     AwaitReplies,

@@ -11,6 +11,7 @@
 //! With Maelstrom's rare `assign` alone, nearly all polls at a low rate would be empty. So a client
 //! that has kept its keys for a second gets those of the last messages, if it lacks most of them.
 
+mod edge_cases;
 mod readback;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

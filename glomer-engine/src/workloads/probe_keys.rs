@@ -24,6 +24,8 @@ pub(super) struct ProbeKeys<F> {
     changed: BTreeSet<(u64, F)>,
     /// The first key above all others.
     new: u64,
+    /// The same, including the keys of the probes so far.
+    unused: u64,
     /// Whether each node gets a second new key in this round.
     has_second_keys: bool,
     is_probing: bool,
@@ -40,6 +42,7 @@ impl<F> Default for ProbeKeys<F> {
             failed: Vec::new(),
             changed: BTreeSet::new(),
             new: 0,
+            unused: 0,
             has_second_keys: false,
             is_probing: false,
             last: None,
@@ -74,6 +77,7 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         value: Option<&Edn>,
         has_result: bool,
     ) {
+        self.unused = self.unused.max(access.0.wrapping_add(1));
         if let Some(thread) = self.cast.thread(process)
             && !self.is_probing
         {
@@ -110,7 +114,8 @@ impl<F: Copy + Ord> ProbeKeys<F> {
         } else {
             nodes
         };
-        self.new = self.new.wrapping_add(used + rng.below(nodes));
+        let unused = self.new.wrapping_add(used).max(self.unused);
+        self.new = unused.wrapping_add(rng.below(nodes));
         self.has_second_keys = false;
         self.previous = self.last;
         self.failed.iter_mut().for_each(BTreeSet::clear);

@@ -37,7 +37,7 @@ pub trait Readback<Op, Output> {
     /// Prepares another round of probes, which belongs to an outage.
     fn repeat_probes(&mut self) {}
 
-    /// Returns the write with which a thread changes one of its new keys again, until a node has acknowledged it.
+    /// Returns the next write with which a thread follows up on its probes, until a node has acknowledged it.
     /// The run first waits until reads show the probes, so that nodes have no conflict to resolve.
     fn second_write(&self, _thread: usize) -> Option<Op> {
         None
@@ -62,6 +62,8 @@ pub struct Unseen {
     pub(crate) is_guaranteed: bool,
     /// Whether they are writes of the main phase that the workload lets a fault or a conflict undo.
     pub(crate) is_of_main_phase: bool,
+    /// Whether the read tests an edge case, which a node may refuse, and which says nothing about replication.
+    pub(crate) is_edge_case: bool,
     /// Whether one of them is older than the probes, for a checker whose reasons cannot name the lost write.
     pub(crate) has_old_write: bool,
 }
@@ -75,6 +77,7 @@ impl Unseen {
         has_unique_value: false,
         is_guaranteed: true,
         is_of_main_phase: false,
+        is_edge_case: false,
         has_old_write: false,
     };
 
@@ -90,6 +93,7 @@ impl Unseen {
             has_unique_value: false,
             is_guaranteed: true,
             is_of_main_phase: false,
+            is_edge_case: false,
             has_old_write: false,
         }
     }

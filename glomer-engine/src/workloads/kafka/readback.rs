@@ -2,13 +2,15 @@
 //!
 //! Each poll commits what it returns. So a thread polls its two new keys, and its node must then list both offsets.
 //! After another message to the second key, the thread polls the last message of each key while the other key has
-//! none to return. The node must then list the new offset beside the old one of the first key.
+//! none to return. The node must then list the new offset beside the old one of the first key. If the run requires
+//! progress, the [edge cases](super::edge_cases) follow.
 
 use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, Outcome};
 
+use super::edge_cases::EdgeCases;
 use super::{
     KEYS_AT_ONCE, Offsets, Op, Output, PROBE_MESSAGES, assign, key_of, merge, name, poll,
     polled_offsets, send_op, sent, sent_offset,
@@ -41,6 +43,7 @@ struct Reader {
     unlisted: Option<(u64, i64)>,
     /// Number of its messages to these keys.
     sent: usize,
+    edge_cases: Option<EdgeCases>,
 }
 
 impl Reader {
@@ -49,6 +52,10 @@ impl Reader {
     }
 
     fn note_probe(&mut self, key: u64, offset: i64) {
+        if self.has_written_again() {
+            self.edge_cases = Some(EdgeCases::new(key, offset, self.probed[0]));
+            return;
+        }
         if self.probed.len() < 2 && self.probed.iter().all(|(probed, _)| *probed != key) {
             self.probed.push((key, offset));
         }
@@ -66,6 +73,9 @@ impl Reader {
 
     fn note_poll(&mut self, offsets: &Offsets) {
         merge(&mut self.polled, offsets);
+        if let Some(edge_cases) = &mut self.edge_cases {
+            edge_cases.note_poll(offsets);
+        }
         // Its client has skipped to the end of the other key.
         if self.has_written_again() {
             self.assigned.clear();
@@ -80,6 +90,9 @@ impl Reader {
         if self.unlisted.is_some() {
             let mut probed = self.probed.iter().copied();
             self.unlisted = probed.find(|(key, offset)| committed.get(key) < Some(offset));
+        }
+        if let Some(edge_cases) = &mut self.edge_cases {
+            edge_cases.note_listing(&committed);
         }
         merge(&mut self.listed, &committed);
         self.assigned.clear();
@@ -119,8 +132,8 @@ impl LogReads {
         writers.filter(is_unlisted).collect()
     }
 
-    /// Returns the next listing of a reader that has polled all it should.
-    fn listing(&self, reader: &Reader, count: u64) -> Option<(Op, Unseen)> {
+    /// Returns the next read of a reader that has polled its two new keys.
+    fn after_polls(&self, reader: &Reader, count: u64) -> Option<(Op, Unseen)> {
         if let Some((key, offset)) = reader.unlisted {
             let is_forgotten = reader.listed.get(&key) >= Some(&offset);
             let when = if is_forgotten {
@@ -134,6 +147,11 @@ impl LogReads {
             );
             let keys = reader.probed.iter().map(|(key, _)| *key);
             return Some((assign(keys), Unseen::new(count, example, [])));
+        }
+        if let Some(edge_cases) = &reader.edge_cases
+            && let Some(read) = edge_cases.unseen(&reader.assigned, count)
+        {
+            return Some(read);
         }
 
         // Each node may keep its own committed offsets, so this comes after all that is guaranteed.
@@ -193,6 +211,7 @@ impl Readback<Op, Output> for LogReads {
             reader.probed.clear();
             reader.unlisted = None;
             reader.sent = 0;
+            reader.edge_cases = None;
         }
     }
 
@@ -202,17 +221,25 @@ impl Readback<Op, Output> for LogReads {
             return None;
         };
         let message = self.last_message.wrapping_add(1);
-        (!reader.has_written_again()).then(|| send_op(key, message.into()))
+        if !reader.has_written_again() {
+            return Some(send_op(key, message.into()));
+        }
+
+        let probed = self.threads.iter().flat_map(|reader| &reader.probed);
+        let third = EdgeCases::key(probed.max()?.0, thread)?;
+        (self.requires_progress && reader.edge_cases.is_none())
+            .then(|| send_op(third, message.into()))
     }
 
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)> {
         let reader = &self.threads[thread];
         let mut lacking = self.lacking(reader);
         let listings = usize::from(reader.unlisted.is_some()) + self.unlisted_writers(reader).len();
+        let edge_cases = reader.edge_cases.as_ref().map_or(0, EdgeCases::remaining);
         let counts = lacking
             .iter()
             .map(|(_, polled, last)| last.abs_diff(*polled));
-        let count: u64 = counts.fold(listings as u64, u64::saturating_add);
+        let count: u64 = counts.fold((listings + edge_cases) as u64, u64::saturating_add);
         // The poll of another thread would commit, and so hide that a node lacks a commit.
         let follows_commits =
             |reader: &Reader| reader.unlisted.is_some() || reader.has_written_again();
@@ -220,7 +247,7 @@ impl Readback<Op, Output> for LogReads {
             lacking.retain(|(key, ..)| reader.probed.iter().any(|(probed, _)| probed == key));
         }
         let Some((key, polled, last)) = lacking.first() else {
-            return self.listing(reader, count);
+            return self.after_polls(reader, count);
         };
 
         let is_assigned = reader.assigned.contains(key);

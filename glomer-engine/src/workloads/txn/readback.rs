@@ -1,7 +1,8 @@
 //! Follows which writes of the probes each node has shown.
 //!
 //! Each thread writes two new keys. Once reads have shown both, it overwrites the first twice in one transaction, and reads must show
-//! both keys again. Last, the nodes must agree on the [old keys](super::old_keys).
+//! both keys again. Then the nodes must agree on the [old keys](super::old_keys). Last, each thread overwrites the first key
+//! of the next thread, and all nodes should show that.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,8 @@ pub(super) struct TxnReads {
     /// Pairs of a thread and a key that it need not read again.
     seen: BTreeSet<(usize, u64)>,
     old_keys: OldKeys,
+    /// The overwrite of each thread. `None` if the run needs none.
+    overwrites: Option<BTreeMap<usize, Overwrite>>,
     /// Whether a write must reach the other nodes. Weaker models allow reads that lag behind for ever.
     is_strict: bool,
     requires_progress: bool,
@@ -45,17 +48,30 @@ struct Write {
     is_second: bool,
 }
 
+/// A write to a key that another node wrote first.
+#[derive(Default)]
+struct Overwrite {
+    /// The keys and values of all tries.
+    values: Vec<(Edn, Edn)>,
+    /// The index of the acknowledged try.
+    index: Option<usize>,
+    seen_by: BTreeSet<usize>,
+}
+
 impl TxnReads {
     pub(super) fn new(setting: &Setting) -> TxnReads {
+        let is_strict = setting
+            .consistency_models
+            .contains(&ConsistencyModel::STRICT_SERIALIZABLE);
         TxnReads {
             written: BTreeMap::new(),
             values: BTreeSet::new(),
             highest: 0,
             seen: BTreeSet::new(),
             old_keys: OldKeys::new(setting),
-            is_strict: setting
-                .consistency_models
-                .contains(&ConsistencyModel::STRICT_SERIALIZABLE),
+            // The checker of a strict model finds an ignored write in the main phase.
+            overwrites: (setting.requires_progress && !is_strict).then(BTreeMap::new),
+            is_strict,
             requires_progress: setting.requires_progress,
             nodes: setting.client_nodes().to_vec(),
             max_length: setting.max_txn_length,
@@ -81,7 +97,13 @@ impl TxnReads {
             self.values.extend(values.iter().cloned());
             self.highest = self.highest.max(value);
 
-            if operation.output().is_some() {
+            if self.key_to_overwrite(thread) == Some(key)
+                && let Some(overwrites) = &mut self.overwrites
+            {
+                let overwrite = overwrites.entry(thread).or_default();
+                overwrite.values.extend(values);
+                overwrite.index = operation.output().map(|_| operation.invoked.index);
+            } else if operation.output().is_some() {
                 let write = Write {
                     key,
                     index: operation.invoked.index,
@@ -122,11 +144,22 @@ impl TxnReads {
             } else {
                 self.seen.extend(keys);
                 self.old_keys.give_up();
+                self.overwrites = None;
             }
         }
     }
 
     fn note_read<Mop: FromMicroOp>(&mut self, thread: usize, mops: &[Mop]) {
+        for overwrite in self.overwrites.iter_mut().flat_map(BTreeMap::values_mut) {
+            let is_shown = |(key, value): &(Edn, Edn)| {
+                mops.iter()
+                    .any(|mop| mop.key() == key && mop.found().contains(value))
+            };
+            if overwrite.values.iter().any(is_shown) {
+                overwrite.seen_by.insert(thread);
+            }
+        }
+
         let own = self.written.get(&thread).and_then(|writes| writes.first());
         let intermediate = own.map_or(&[][..], |write| &write.intermediate);
         let shows_write = |mop: &&Mop| {
@@ -150,6 +183,44 @@ impl TxnReads {
             }
         }
     }
+
+    fn key_to_overwrite(&self, thread: usize) -> Option<u64> {
+        let next = (thread + 1).checked_rem(self.written.len())?;
+        let write = self.written.get(&next)?.first()?;
+        (next != thread && write.is_second).then_some(write.key)
+    }
+
+    /// Returns the overwrite of a thread, once all nodes have shown all earlier writes.
+    fn overwrite<Mop: FromMicroOp>(&self, thread: usize) -> Option<Txn<Mop>> {
+        let tried = self.overwrites.as_ref()?.get(&thread);
+        let has_seen_all = |reader: &usize| {
+            let mut writes = self.written.values().flatten();
+            writes.all(|write| self.seen.contains(&(*reader, write.key)))
+                && self.old_keys.count(*reader) == 0
+        };
+        let is_due = tried.is_none_or(|tried| tried.index.is_none())
+            && self.written.keys().all(has_seen_all);
+        let key = self.key_to_overwrite(thread)?;
+        let value = self.highest + 1;
+        is_due.then(|| Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value })]))
+    }
+
+    fn unseen_overwrite<Mop: FromMicroOp>(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
+        let overwrites = self.overwrites.as_ref()?.iter();
+        let mut lacking = overwrites.filter(|(_, write)| !write.seen_by.contains(&thread));
+        let (writer, write) = lacking.next()?;
+        let key = self.key_to_overwrite(*writer)?;
+        let example = format!(
+            "{}'s write over another node's value of key {key}",
+            self.nodes[*writer]
+        );
+        let unseen = Unseen {
+            is_guaranteed: false,
+            is_edge_case: true,
+            ..Unseen::new(1 + lacking.count() as u64, example, write.index)
+        };
+        Some((Txn(vec![Mop::from_micro_op(MicroOp::Read { key })]), unseen))
+    }
 }
 
 impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
@@ -169,11 +240,14 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
         let [first, _] = &self.written.get(&thread)?[..] else {
             return None;
         };
+        if first.is_second {
+            return self.overwrite(thread);
+        }
         let writes = (1..=2).take(self.max_length).map(|step| MicroOp::Write {
             key: first.key,
             value: self.highest + step,
         });
-        (!first.is_second).then(|| Txn(writes.map(Mop::from_micro_op).collect()))
+        Some(Txn(writes.map(Mop::from_micro_op).collect()))
     }
 
     fn unseen(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
@@ -192,7 +266,10 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
             if !own.1.first()?.is_second {
                 return None;
             }
-            return self.old_keys.unseen(thread);
+            return self
+                .old_keys
+                .unseen(thread)
+                .or_else(|| self.unseen_overwrite(thread));
         };
         let is_guaranteed = self.is_strict || writer == thread;
         let whose = if is_guaranteed {

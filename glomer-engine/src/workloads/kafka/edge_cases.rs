@@ -1,0 +1,100 @@
+//! The last reads of a thread's probes, on a third key with a single message. Its poll commits the first offset of a
+//! log, which is usually 0. The thread then polls and lists it between two keys that nobody has sent to.
+
+use super::{Offsets, Op, assign, name, poll};
+use crate::workloads::Unseen;
+
+#[derive(Clone)]
+pub(super) struct EdgeCases {
+    key: u64,
+    offset: i64,
+    /// Another key, with a committed offset that the node has already listed.
+    listed: (u64, i64),
+    awaited: Awaited,
+}
+
+/// What the node must return next.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Awaited {
+    /// A node may refuse unused keys, and the checker must not take the message for lost then.
+    Message,
+    MessageBesideUnused,
+    OffsetBesideUnused,
+    FirstOffset,
+    Nothing,
+}
+
+impl EdgeCases {
+    /// Returns the third key of a thread. It ends with 1, so that it sorts between its neighbours even as a string.
+    pub(super) fn key(highest_used: u64, thread: usize) -> Option<u64> {
+        let tens = highest_used / 10 + 1 + thread as u64;
+        Some(tens.checked_mul(10)? + 1)
+    }
+
+    pub(super) fn new(key: u64, offset: i64, listed: (u64, i64)) -> EdgeCases {
+        EdgeCases {
+            key,
+            offset,
+            listed,
+            awaited: Awaited::Message,
+        }
+    }
+
+    pub(super) fn remaining(&self) -> usize {
+        Awaited::Nothing as usize - self.awaited as usize
+    }
+
+    pub(super) fn note_poll(&mut self, polled: &Offsets) {
+        let has_message = polled.get(&self.key) >= Some(&self.offset);
+        self.awaited = match self.awaited {
+            Awaited::Message if has_message => Awaited::MessageBesideUnused,
+            Awaited::MessageBesideUnused if has_message => Awaited::OffsetBesideUnused,
+            other => other,
+        };
+    }
+
+    pub(super) fn note_listing(&mut self, committed: &Offsets) {
+        let has = |(key, offset): (u64, i64)| committed.get(&key) >= Some(&offset);
+        self.awaited = match self.awaited {
+            Awaited::OffsetBesideUnused if has(self.listed) => Awaited::FirstOffset,
+            Awaited::FirstOffset if has((self.key, self.offset)) => Awaited::Nothing,
+            other => other,
+        };
+    }
+
+    /// Returns the next read of a client with the `assigned` keys.
+    pub(super) fn unseen(&self, assigned: &[u64], count: u64) -> Option<(Op, Unseen)> {
+        let EdgeCases { key, offset, .. } = *self;
+        let poll_of = |keys: &[u64]| {
+            if assigned.contains(&key) {
+                return poll();
+            }
+            Op::assign_at(keys.iter().map(|key| (name(*key), 0_i64.into())).collect())
+        };
+        let message = format!("offset {offset} of key {}", name(key));
+        let (op, example) = match self.awaited {
+            Awaited::Message => (poll_of(&[key]), message),
+            Awaited::MessageBesideUnused => (
+                poll_of(&[key - 1, key, key + 1]),
+                format!("{message} beside an unused key"),
+            ),
+            Awaited::OffsetBesideUnused => (
+                assign([key - 1, self.listed.0, key + 1]),
+                format!(
+                    "the committed offset {} of key {} beside an unused key",
+                    self.listed.1,
+                    name(self.listed.0)
+                ),
+            ),
+            Awaited::FirstOffset => (assign([key]), format!("the committed {message}")),
+            Awaited::Nothing => return None,
+        };
+        let unseen = Unseen {
+            // Without a committed offset, a client begins at the first one anyway.
+            is_guaranteed: self.awaited != Awaited::FirstOffset,
+            is_edge_case: self.awaited != Awaited::Message,
+            ..Unseen::new(count, example, [])
+        };
+        Some((op, unseen))
+    }
+}
