@@ -195,7 +195,11 @@ fn with_latency(reason: Reason, plan: &Plan) -> Reason {
 
 fn not_replicated(
     Stuck {
-        node, tries, lacks, ..
+        node,
+        tries,
+        lacks,
+        is_edge_case,
+        ..
     }: &Stuck,
 ) -> Reason {
     let lacks = lacks.as_deref().unwrap_or("another node's write");
@@ -206,7 +210,11 @@ fn not_replicated(
     Reason::new(format!("{node} never returned {lacks}"))
         .because(text, tries.last().copied())
         .because(
-            "The workload allows that, but replication seems to be incomplete.",
+            if *is_edge_case {
+                "The workload allows that, but it looks like a bug."
+            } else {
+                "The workload allows that, but replication seems to be incomplete."
+            },
             [],
         )
 }
