@@ -214,7 +214,7 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
             .unwrap()
     };
     let command = line("To repeat this run:\n");
-    let change = line("Try it: ");
+    let change = line("Try it:\n");
     for option in ["--nodes", "--time-limit", "--rate", "--nemesis", "--seed"] {
         assert!(!command.contains(option), "{command}");
     }
@@ -228,7 +228,7 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
     };
     assert_eq!(run(command).status.code(), Some(1), "{command}");
     assert_eq!(sandbox.kept("history.edn"), history);
-    let saved = run(&format!("{command} {change}"));
+    let saved = run(change);
     assert_eq!(saved.status.code(), Some(0), "{saved:?}");
 }
 

@@ -80,8 +80,8 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
         .arg(schedule.parent().unwrap())
         .output();
     let text = String::from_utf8(explained.unwrap().stdout).unwrap();
-    let saving = text.split("Try it: --what-if ").nth(1).expect(&text);
-    let change = saving.lines().next().unwrap();
+    let saving = text.split(" --what-if ").nth(1).expect(&text);
+    let change = saving.split(' ').next().unwrap();
     assert!(change.starts_with("deliver:n"), "{text}");
     let page = |name| std::fs::read_to_string(schedule.with_file_name(name)).unwrap();
     let small = page("index.html");

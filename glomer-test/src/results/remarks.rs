@@ -63,7 +63,7 @@ impl Remarks {
     }
 
     /// Returns today's results with the stored words and figures. The verdict stays.
-    pub(crate) fn results(&self, mut results: Results, is_of_command: bool) -> Results {
+    pub(crate) fn results(&self, mut results: Results) -> Results {
         let mut new = std::mem::replace(&mut results.warnings, self.warnings.clone());
         if let Some(verdict) = &self.verdict {
             results.why = Explanation::of_history([("workload", verdict)]);
@@ -73,7 +73,7 @@ impl Remarks {
         } else if let Some(why) = &self.why {
             results.why = why.clone();
         } else if let Some(change) = &self.remedy {
-            change.explain(&mut results.why, is_of_command);
+            change.explain(&mut results.why);
         }
         if results.validity == Validity::False {
             results.why.trails.clone_from(&self.experiments.trails);

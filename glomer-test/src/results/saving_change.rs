@@ -1,10 +1,9 @@
 //! The change to a message with which a failing run is valid.
 
-use glomer_checkers_core::internal::{Prominence, ReasonExt, Subject};
+use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
-use glomer_runtime::internal::quoted;
 
 use crate::explanation::Explanation;
 use crate::explanation::index::traffic::{Message, Traffic};
@@ -49,19 +48,13 @@ impl SavingChange {
             .find(|saving| saving.change.to_string() == text)
     }
 
-    /// Adds the change to the explanation of a run. For a run of the command, names the option that tries it.
-    /// A test needs its schedule, too, which `glomer explain` adds.
-    pub(crate) fn explain(&self, why: &mut Explanation, is_of_command: bool) {
+    /// Adds the change to the explanation of a run. `glomer explain` says how to try it, which needs the stored schedule.
+    pub(crate) fn explain(&self, why: &mut Explanation) {
         why.amend(why.decisive, |mut reason| {
             reason.name_nodes([&*self.change.from, &*self.change.to]);
-            let reason = reason
+            reason
                 .conclude(&self.sentence)
-                .about([Subject::Sent(self.message)]);
-            if !is_of_command {
-                return reason;
-            }
-            let option = format!("Try it: --what-if {}", quoted(&self.change.to_string()));
-            reason.conclude(&option).ranked(Prominence::Detail)
+                .about([Subject::Sent(self.message)])
         });
         why.remedy = Some(self.change.clone());
     }

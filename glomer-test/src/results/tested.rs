@@ -95,7 +95,7 @@ impl Tested {
                 .chain(&remarks.notes)
                 .cloned(),
         );
-        let mut results = remarks.results(results, !case.program.is_empty());
+        let mut results = remarks.results(results);
         if run.explains_itself() {
             results.why.keep_first_whole();
         }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use glomer_engine::internal::Workloads;
+use glomer_test::internal::case::option;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::diagram::Diagram;
 use glomer_test::internal::results::Ending;
@@ -19,6 +20,7 @@ use crate::command::stored::{self, StoredRun, has_related, is_run};
 use crate::command::terminal::brief::{Paint, brief};
 use crate::command::terminal::layout::{self, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
+use crate::command::test::saving;
 use crate::drivers::terminal;
 use crate::report::store::RunDir;
 
@@ -86,6 +88,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         paint.print_why(&why.brief())?;
         if let Some(way) = tested.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
+        } else if let Some(change) = &why.remedy {
+            let command = saving::command(&tested, &args.dir, &option("what_if", change));
+            print(&format!("Try it:\n  {command}"))?;
         }
         paint.print_why(why.trail_lines().trim_start())?;
         if !diagram.is_empty() {

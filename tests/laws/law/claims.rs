@@ -52,10 +52,7 @@ fn check_remedy(trial: &Trial<'_>, tally: &mut Tally) -> Option<()> {
             trial.sandbox.run_test(&variables),
         )
     } else {
-        let mut commands = terminal::commands(&trial.outcome.text, "test").into_iter();
-        let replay = commands.find(|command| command.contains(" --schedule "))?;
-        let option = format!(" test --what-if {change} ");
-        let command = without_shrinking(replay).replacen(" test ", &option, 1);
+        let command = without_shrinking(terminal::commands(text, "test").first().expect(text));
         (Check::ChangeMakesRunValid, trial.sandbox.run(&command))
     };
     tally.check(check, changed.code == 0 && text.contains(change), || {
