@@ -95,15 +95,16 @@ fn a_test_says_how_to_keep_the_run_that_it_explains() {
     };
     fs::write(&main, wrong(&solution)).unwrap();
     let (_, printed) = test(dir, "-p kept-test");
-    copy_schedule(dir, &printed);
+    let new = copy_schedule(dir, &printed);
+    let new = &new[..new.find("\n  }").expect(new) + 4];
 
-    let call = &printed[printed.find(".regression(").expect(&printed)..];
-    let call = call.split(' ').next().unwrap();
-    let kept = solution.replace(".run::<super", &format!("{call}.run::<super"));
+    let kept = solution.replacen("#[test]", &format!("{new}\n#[test]"), 1);
     fs::write(&main, wrong(&kept)).unwrap();
-    assert!(!test(dir, "-p kept-test").0);
+    let (passed, printed) = test(dir, "-p kept-test regression");
+    assert!(!passed && !printed.contains("no effect"), "{printed}");
     fs::write(&main, kept).unwrap();
-    let (passed, printed) = test(dir, "-p kept-test");
+    let (passed, printed) = test(dir, "-p kept-test regression -- --nocapture");
+    assert!(printed.contains("200 runs: "), "{printed}");
     assert!(passed, "{printed}");
 }
 

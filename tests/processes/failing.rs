@@ -187,7 +187,7 @@ fn a_test_names_its_page() {
         "{text}"
     );
     assert!(
-        text.contains(r#"call .regression("tests/failure.json") in a copy"#),
+        text.contains(r#"Broadcast::default()).regression("tests/failure.json").run::<Flood>()"#),
         "{text}"
     );
     let page = fs::read_to_string(page).unwrap();
@@ -249,4 +249,21 @@ fn a_failure_has_no_control_characters() {
     let failed = catch_unwind(AssertUnwindSafe(|| test.run::<Flood>().assert_valid()));
     let text = failed.unwrap_err().downcast::<String>().unwrap();
     assert!(text.contains("ring") && !text.contains('\x07'), "{text:?}");
+}
+
+#[test]
+fn the_copy_of_a_test_with_its_own_check_omits_what_the_schedule_replaces() {
+    let tests = Test::new(workloads::Broadcast::default())
+        .nodes(2)
+        .p_loss(1.0)
+        .time_limit(secs(1))
+        .seeds(0..20)
+        .judge(|_| {})
+        .run::<Flood>();
+    let failed = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
+    let text = failed.downcast_ref::<String>().unwrap();
+    assert!(
+        text.contains(" without `nodes`, `time_limit` and `seeds`:"),
+        "{text}"
+    );
 }

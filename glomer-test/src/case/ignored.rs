@@ -136,6 +136,14 @@ impl Case {
         all
     }
 
+    /// Returns the names of the given settings that choose the size, the operations or the fault times of a run.
+    pub(crate) fn replaced_by_any_schedule(&self) -> impl Iterator<Item = &'static str> {
+        self.entries()
+            .into_iter()
+            .filter(|entry| !matches!(entry.in_replay, InReplay::Applies | InReplay::FaultKinds))
+            .map(|entry| entry.name)
+    }
+
     /// Returns a warning for each setting that a schedule replaces with another value. `plan` is that of these
     /// settings alone.
     pub fn replaced(

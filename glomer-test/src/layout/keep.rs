@@ -40,4 +40,10 @@ impl KeptSchedule {
             command,
         }
     }
+
+    /// Returns the test with this line, indented for a terminal.
+    pub fn test(&self, imports: &str, line: &str) -> String {
+        let name = &self.test_name;
+        format!("  #[test]\n  fn {name}() {{\n      use {imports};\n      {line}\n  }}")
+    }
 }

@@ -1,6 +1,7 @@
 //! Tests of nodes in this process, for `cargo test`.
 
 mod exhaustive;
+mod keep;
 mod nodes;
 mod paths;
 mod progress;

@@ -11,6 +11,7 @@ use glomer_runtime::internal::{chosen_seed, warn};
 use glomer_runtime::sim::command_for;
 use terminal_size::{Width, terminal_size_of};
 
+use super::keep::Recipe;
 use super::stored_run;
 use crate::case::rules::ErrorRule;
 use crate::checks::finding::Kind;
@@ -42,6 +43,7 @@ pub struct Tests {
     pub(super) coverage: Option<String>,
     /// Whether the test replays a file once, as it is.
     pub(super) is_single_replay: bool,
+    pub(super) recipe: Recipe,
     /// How many variants fail, if this is a regression test that fails.
     pub(super) strength: Option<Strength>,
     pub(super) refused: Option<Box<Tested>>,
@@ -219,23 +221,14 @@ impl Tests {
         hints
     }
 
-    /// Says how to keep the smallest run. A copy of the test has the nodes, the invariants and the custom faults,
-    /// which no printed test could name.
+    /// Says how to keep the smallest run.
     fn way_to_keep(&self, whole: &Tested) -> Option<String> {
         if whole.rules().tries_neighbours || !whole.is_worth_keeping() {
             return None;
         }
         let schedule = stored_run::smallest_schedule()?;
         let kept = KeptSchedule::new(&schedule, &env::current_dir().ok()?);
-        let instead = if self.coverage.is_some() {
-            " instead of `exhaustive`"
-        } else {
-            ""
-        };
-        Some(format!(
-            "To keep it as a test, run this command, and call .regression({:?}){instead} in a copy of this test:\n  {}",
-            kept.file, kept.command
-        ))
+        Some(self.recipe.advice(whole, &kept))
     }
 }
 

@@ -10,6 +10,7 @@ use glomer_runtime::Init;
 use glomer_runtime::internal::{ProgramExt, chosen_seed, state_budget};
 use glomer_runtime::sim::{Latency, Program};
 
+use super::keep::{Recipe, StateType};
 use super::nodes::{InProcess, NewPrograms, cores};
 use super::status::Status;
 use super::{Test, Tests};
@@ -25,7 +26,9 @@ impl Test {
     /// Runs nodes whose handlers have the state type `S`. The state starts with its default value.
     #[track_caller]
     pub fn run<S: Default + 'static>(self) -> Tests {
-        self.run_programs(|_| Program::of::<S>())
+        let mut tests = self.run_programs(|_| Program::of::<S>());
+        tests.recipe.state = Some(StateType::new::<S>());
+        tests
     }
 
     /// Runs nodes like [`run`](Test::run), with a state made from the `init` message.
@@ -265,6 +268,7 @@ impl Test {
             summary,
             coverage: None,
             is_single_replay: false,
+            recipe: Recipe::new(self),
             strength: None,
             refused: refused.map(Box::new),
             drawn: Vec::new(),

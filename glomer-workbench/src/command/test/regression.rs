@@ -54,8 +54,9 @@ impl Job<'_> {
             _ => "{crate::*, glomer_test::{Test, workloads}}",
         };
         Some(format!(
-            "To keep it as a test, run this command, and {step}:\n  {}\n  #[test]\n  fn {}() {{\n      use {imports};\n      {line}\n  }}",
-            kept.command, kept.test_name
+            "To keep it as a test, run this command, and {step}:\n  {}\n{}",
+            kept.command,
+            kept.test(imports, &line)
         ))
     }
 }
