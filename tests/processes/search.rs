@@ -237,3 +237,17 @@ fn an_option_of_check_changes_only_its_own_part_of_the_verdict() {
         }
     }
 }
+
+#[test]
+fn an_endless_search_ends_when_its_output_is_closed() {
+    let sandbox = Sandbox::new();
+    let node = sandbox.node(&[]);
+    let (_, closed) = std::io::pipe().unwrap();
+    let options = "--until-failure --json --time-limit 1 --rate 20 --seed 1";
+    let output = sandbox
+        .command(&node, options)
+        .stdout(closed)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+}

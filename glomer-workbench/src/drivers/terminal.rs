@@ -2,9 +2,17 @@
 
 use std::fmt::Display;
 use std::io::{self, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::builder::styling::Style;
 use glomer_test::internal::printable;
+
+static IS_OUTPUT_CLOSED: AtomicBool = AtomicBool::new(false);
+
+/// Returns whether a write has found that the reader of standard output is gone.
+pub(crate) fn is_output_closed() -> bool {
+    IS_OUTPUT_CLOSED.load(Ordering::Relaxed)
+}
 
 /// Writes a line to standard output.
 ///
@@ -21,7 +29,10 @@ pub fn print(line: &str) -> io::Result<()> {
 pub fn print_styled(line: &str, style: Style) -> io::Result<()> {
     let line = format!("{style}{}{style:#}\n", printable(line));
     match io::stdout().write_all(line.as_bytes()) {
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
+            IS_OUTPUT_CLOSED.store(true, Ordering::Relaxed);
+            Ok(())
+        }
         written => written,
     }
 }

@@ -38,7 +38,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     let is_in_vain =
         |runs: &Summary| runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shortfall().is_some();
     let indices = seeds
-        .indices()
+        .while_wanted()
         .take_while(|_| !selection.until_failure || !is_in_vain(&search.summary()));
     let mut printer = Printer {
         saver: Saver::new(job),

@@ -9,6 +9,7 @@ use glomer_checkers_core::input::read_within;
 use glomer_engine::internal::limits::MAX_FILE_BYTES;
 
 use crate::command::options::Selection;
+use crate::drivers::terminal::is_output_closed;
 
 /// The seeds of a command: first those of a file, then consecutive ones.
 pub(super) struct Seeds {
@@ -67,6 +68,13 @@ impl Seeds {
 
     pub(super) fn indices(&self) -> Range<u64> {
         0..self.total().unwrap_or(u64::MAX)
+    }
+
+    /// Returns the indices to run. Without a limit, they end when standard output is closed. With one,
+    /// the exit code still covers all runs.
+    pub(super) fn while_wanted(&self) -> impl Iterator<Item = u64> {
+        self.indices()
+            .take_while(|_| self.left.is_some() || !is_output_closed())
     }
 
     pub(super) fn at(&self, index: u64) -> u64 {

@@ -31,7 +31,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
             || job.case.schedule.is_some(),
     };
     search.run(
-        seeds.indices(),
+        seeds.while_wanted(),
         &|index| job.input(seeds.at(index)),
         &mut series,
     )?;
