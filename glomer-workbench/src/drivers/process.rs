@@ -5,6 +5,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::OnceLock;
 use std::time::Duration;
 use std::{fmt, thread};
 
@@ -22,8 +23,6 @@ use super::folders::TempFolder;
 use super::{open_files, reaper};
 #[cfg(target_os = "linux")]
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
-#[cfg(target_os = "linux")]
-use std::sync::OnceLock;
 #[cfg(target_os = "linux")]
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -318,6 +317,8 @@ impl Drop for NodeProcess {
 /// waking a process on another core takes longer than most turns.
 #[cfg(target_os = "linux")]
 pub fn stay_on_one_core(number: usize) {
+    // A bound thread would count only its own core.
+    cores();
     let cores = allowed_cores();
     // Another command may bind its threads at the same time.
     let index = number.wrapping_add(std::process::id() as usize) % cores.len().max(1);
@@ -393,16 +394,10 @@ fn allowed_cores() -> &'static [usize] {
     })
 }
 
-/// Returns the number of cores that this process can use.
+/// Returns the number of cores that this process can use, within the quota of its container.
 pub fn cores() -> usize {
-    #[cfg(target_os = "linux")]
-    let known = allowed_cores().len();
-    #[cfg(not(target_os = "linux"))]
-    let known = 0;
-    match known {
-        0 => std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
-        known => known,
-    }
+    static CORES: OnceLock<usize> = OnceLock::new();
+    *CORES.get_or_init(|| thread::available_parallelism().map_or(1, std::num::NonZero::get))
 }
 
 /// Explains why an existing, executable program does not start, and what to do.
