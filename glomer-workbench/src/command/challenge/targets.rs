@@ -150,7 +150,10 @@ fn excusing_lateness(timing: &Timing, link_ms: f64, result: &TargetResult) -> Op
 
 impl Target {
     pub(super) fn result(&self, tested: &Tested) -> TargetResult {
-        let figure = (self.figure)(tested);
+        self.with_figure((self.figure)(tested))
+    }
+
+    pub(super) fn with_figure(&self, figure: Option<f64>) -> TargetResult {
         TargetResult {
             what: self.what.to_owned(),
             figure,
