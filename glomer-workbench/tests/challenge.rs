@@ -116,13 +116,13 @@ fn idle_turns_cost_a_challenge_no_runs() {
     assert_eq!(outcome(&glomer(dir.path(), &args))["runs"], 20);
 }
 
-/// With a folder as its argument, the second run does not begin before the third one.
+/// With a folder as its argument, the second official run does not begin before the third one.
 const MEETS: &str = r#"
 import os
 if sys.argv[1:]:
     starts = os.open(sys.argv[1] + "/starts", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
     os.write(starts, b"x")
-    mode = {2: os.O_RDONLY, 3: os.O_WRONLY}.get(os.lseek(starts, 0, os.SEEK_CUR))
+    mode = {3: os.O_RDONLY, 4: os.O_WRONLY}.get(os.lseek(starts, 0, os.SEEK_CUR))
     if mode is not None:
         os.open(sys.argv[1] + "/meeting", mode)
 SECOND ="#;
@@ -467,7 +467,7 @@ for line in sys.stdin:
 #[test]
 fn one_of_the_first_two_runs_ends_under_a_partition() {
     let dir = tempfile::tempdir().unwrap();
-    // The node sends all values with each new one, so only the last partition loses any.
+    // The node sends all values with each request, so only the last partition makes any late.
     let node = script(
         dir.path(),
         "    if kind == 'read':
@@ -476,6 +476,7 @@ fn one_of_the_first_two_runs_ends_under_a_partition() {
         data.update((value, True) for value in body['values'])
     if kind == 'broadcast':
         data[body['message']] = True
+    if kind in ('broadcast', 'read'):
         for peer in peers:
             send(peer, {'type': 'gossip', 'values': list(data)})",
     );
@@ -510,7 +511,7 @@ fn a_challenge_can_skip_shrinking_and_show_standard_error() {
         );
         (
             text.contains("Smallest run"),
-            stderr(&ran).matches("reading").count() > 50,
+            stderr(&ran).matches("reading").count() > 20,
         )
     };
     assert_eq!(run(&[]), (true, false));

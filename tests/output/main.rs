@@ -4,6 +4,7 @@
 
 #[path = "../nodes/learner/bugs.rs"]
 mod bugs;
+mod challenges;
 mod crashes;
 mod layout;
 mod loops;

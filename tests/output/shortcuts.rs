@@ -188,3 +188,19 @@ fn a_repetition_does_not_erase_a_lost_write() {
         );
     }
 }
+
+#[test]
+fn an_error_in_the_repetition_keeps_the_first_verdict() {
+    if !has_tracer() {
+        return;
+    }
+    // The node occupies the folder to which the first logs would move.
+    let sandbox = Sandbox::new();
+    let taken = sandbox.0.path().join("store/latest/node-logs.first/taken");
+    let start = format!("import sys\nos.makedirs({taken:?}, exist_ok=True)");
+    sandbox.script(&include_str!("../laws/nodes/poller.py").replace("import sys", &start));
+    let test = "test -w echo --bin node.py --clock virtual --node-count 1 --time-limit 1 --seed 1 --no-shrink";
+    let (code, text) = glomer(&sandbox, &format!("{test} -- select echo 200 mute"));
+    assert_eq!(code, Some(1), "{text}");
+    assert!(text.contains("not be repeated at full speed"), "{text}");
+}

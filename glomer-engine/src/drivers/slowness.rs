@@ -19,15 +19,16 @@ const LONG_TURN: Duration = Duration::from_millis(10);
 const FEW_TURNS: u64 = 4;
 
 /// What a run has done lately.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Observation {
     real_time: Duration,
     virtual_time: Duration,
     turns: u64,
     work: Work,
+    has_fixed_load: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Work {
     Message(Frequent),
     /// These nodes have a thread that waits in a loop.
@@ -40,6 +41,16 @@ impl Observation {
     /// Returns whether the run is slower than real time.
     pub fn is_slow(&self) -> bool {
         self.real_time > self.virtual_time
+    }
+
+    /// With a fixed load, the text advises neither a lower rate nor fewer messages. A challenge sets the rate, and
+    /// its targets say whether nodes send too much.
+    #[must_use]
+    pub fn with_fixed_load(&self, has_fixed_load: bool) -> Observation {
+        Observation {
+            has_fixed_load,
+            ..self.clone()
+        }
     }
 }
 
@@ -65,6 +76,9 @@ impl fmt::Display for Observation {
                 "The turns are few and long. The most frequent message is {message}.\nLook for a handler or a timer \
                  that computes or blocks."
             ),
+            Work::Message(message) if self.has_fixed_load => {
+                write!(f, "The most frequent message is {message}.")
+            }
             Work::Message(message) if message.is_from_clients => write!(
                 f,
                 "The most frequent message is {message}.\nLower the rate."
@@ -164,6 +178,7 @@ impl Window {
             virtual_time: now - self.virtual_start,
             turns: self.turns,
             work,
+            has_fixed_load: false,
         })
     }
 }

@@ -556,7 +556,7 @@ impl Problem {
             ProblemKind::NoInit { .. } => Some(
                 "A node must reply to {\"type\": \"init\", \"msg_id\": M, …} with \
                  {\"type\": \"init_ok\", \"in_reply_to\": M}, and flush its output. If it needs more time, \
-                 raise --init-timeout.",
+                 raise --init-timeout or `Test::init_timeout`.",
             ),
             ProblemKind::NoVirtualTime { .. } => Some(
                 "It does not reply to `init` either. Try it in real time, without the virtual clock.",

@@ -87,7 +87,7 @@ pub(super) fn write_error(
 }
 
 /// The recent messages of one type.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Frequent {
     kind: String,
     senders: BTreeSet<String>,

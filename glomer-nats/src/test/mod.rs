@@ -130,7 +130,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     let case = options.given.case.to_case()?;
     let here = [
         ("--clock virtual", case.is_virtual()),
-        ("--jobs", options.selection.jobs.is_some()),
+        ("--jobs", options.output.jobs.is_some()),
         ("--swarm", options.selection.swarm),
         ("--log-stderr", options.output.log_stderr),
         ("--bin, --package and --example", !case.program.is_empty()),

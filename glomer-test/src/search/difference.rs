@@ -26,7 +26,7 @@ pub fn causes_in_process(is_traced: bool) -> String {
             .to_owned();
     }
     let causes = "look for random numbers and clocks of the system (in Rust, `thread_rng` and `Instant::now`), \
-        files, threads, and iteration over hash tables";
+        files, threads, and iteration over hash tables (in Rust, use a BTreeMap or BTreeSet)";
     if has_tracer(OS, ARCH) {
         format!("{causes}. With --traced, these follow from the seed")
     } else {

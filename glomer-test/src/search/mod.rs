@@ -198,6 +198,23 @@ impl Search<'_> {
         last.map(|last| self.add(last, &observer)).transpose()
     }
 
+    /// Treats the last run of thread 0, which the caller has made, as the only run of the search.
+    ///
+    /// # Errors
+    /// If a further run cannot take place, or the observer fails.
+    pub fn adopt(&self, tested: Tested, observer: &mut dyn Observer) -> io::Result<Step> {
+        let step = Step {
+            tested,
+            place: 0,
+            thread: 0,
+            is_last: true,
+            of_its_kind: 0,
+            is_shrunk: false,
+            smallest: None,
+        };
+        self.add(step, &Mutex::new(observer))
+    }
+
     /// Returns whether the user wants to stop, and notes that the search then lacks runs.
     fn note_interruption(&self) -> bool {
         let is_interrupted = self.nodes.is_interrupted();

@@ -46,7 +46,7 @@ enum Command {
     /// Create a crate with a node, its test, and the command that runs it
     New(command::new::Args),
     /// Run a Gossip Glomers challenge with its official options and targets
-    Challenge(command::challenge::Args),
+    Challenge(Box<command::challenge::Args>),
     /// Shrink a failed run to the smallest counterexample that fails in the same way
     Shrink(command::shrink::Args),
     /// Explain a stored run, even one from another version or machine
@@ -187,7 +187,9 @@ fn run(workloads: &Workloads) -> ExitCode {
     let cli = match parsed {
         Ok(cli) => cli,
         Err(mut error) => {
-            if let Some(right) = usage::bare_program(&error) {
+            if let Some(right) = usage::bare_program(&error)
+                .or_else(|| command::challenge::fixed_options(self::grammar(workloads)))
+            {
                 print_error(&format!("error: {right}"));
                 return ExitCode::from(FAILURE);
             }

@@ -2,12 +2,13 @@
 
 use std::borrow::Cow;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::engine::{Engine, Status};
+use glomer_test::internal::search::locked;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use super::terminal::print_error;
@@ -25,6 +26,10 @@ pub struct Progress {
     follower: Option<RunFollower>,
     /// Whether any run of the command has been described as slow.
     has_shown_slow_run: Arc<AtomicBool>,
+    /// Whether the user cannot change the load.
+    has_fixed_load: bool,
+    /// The messages of a run that may not count.
+    held: Arc<Mutex<Option<Vec<String>>>>,
 }
 
 /// Receives the engine of a run in real time several times a second.
@@ -60,6 +65,28 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::default(),
+            has_fixed_load: false,
+            held: Arc::default(),
+        }
+    }
+
+    /// Returns a new line for a part of a challenge. All parts together describe only one slow run.
+    pub(crate) fn for_part_of_challenge(&self) -> Progress {
+        Progress {
+            has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
+            has_fixed_load: true,
+            ..Progress::new(self.quiet)
+        }
+    }
+
+    /// Holds messages back until [`release`](Progress::release).
+    pub(crate) fn hold(&self) {
+        *locked(&self.held) = Some(Vec::new());
+    }
+
+    pub(crate) fn release(&self) {
+        for text in locked(&self.held).take().unwrap_or_default() {
+            self.print_now(&text);
         }
     }
 
@@ -75,6 +102,8 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
+            has_fixed_load: self.has_fixed_load,
+            held: Arc::clone(&self.held),
         }
     }
 
@@ -123,6 +152,13 @@ impl Progress {
 
     /// Prints a message even if the progress is quiet: one that the user asked for or must see.
     pub fn print_always(&self, text: &str) {
+        match &mut *locked(&self.held) {
+            Some(held) => held.push(text.to_owned()),
+            None => self.print_now(text),
+        }
+    }
+
+    fn print_now(&self, text: &str) {
         let prefix = self.prefix.as_deref().unwrap_or_default();
         self.bar
             .suspend(|| print_error(&format_args!("{prefix}{text}")));
@@ -137,6 +173,7 @@ impl Progress {
 
     /// Describes the first slow run, and an interrupted one. Of parallel runs, only slow ones are worth that.
     pub(super) fn observe(&self, observation: &Observation, is_interrupted: bool) {
+        let observation = observation.with_fixed_load(self.has_fixed_load);
         let text =
             || format!("{observation} If the nodes must work like that, use `--clock real`.");
         if is_interrupted {
@@ -145,8 +182,12 @@ impl Progress {
             } else if self.prefix.is_none() {
                 self.print_always(&observation.to_string());
             }
-        } else if observation.is_slow() && !self.has_shown_slow_run.swap(true, Ordering::Relaxed) {
-            self.print(&text());
+        } else if observation.is_slow()
+            && !self.quiet
+            && !self.has_shown_slow_run.swap(true, Ordering::Relaxed)
+        {
+            // The user waits for this run, even if it does not count.
+            self.print_now(&text());
         }
     }
 

@@ -2,6 +2,8 @@
 //!
 //! [Gossip Glomers]: https://fly.io/dist-sys/
 
+mod extra_runs;
+mod fixed;
 mod outcome;
 mod seeds;
 mod series;
@@ -9,34 +11,37 @@ mod table;
 mod targets;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fs, io};
 
-use clap::ValueEnum;
 use clap::builder::PossibleValuesParser;
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
-use glomer_test::internal::case::{Case, ClockKind, option};
+use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 use serde::{Deserialize, Serialize};
 
+pub(super) use self::fixed::fixed_options;
 use self::outcome::{ChallengeResult, ChallengeRun};
 use self::series::{Part, Series};
-use self::table::{CHALLENGES, Challenge};
+use self::table::{CHALLENGES, Challenge, Sequel};
 use crate::command::options::program::{self, Located, ProgramOptions};
+use crate::command::options::{SharedOptions, TimeOptions};
 use crate::command::terminal::layout::{print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
-use crate::command::test::{ignored_variables, signals};
+use crate::command::test::{fit, ignored_variables, signals};
+use crate::drivers::process::Launch;
+use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
 /// The options of `glomer challenge`.
 #[derive(Clone, Debug, clap::Args)]
-#[command(after_help = AFTER_HELP)]
+#[command(after_help = AFTER_HELP, args_override_self = true)]
 pub struct Args {
     /// Challenge to run, such as 3c, or `all`. Default: list the challenges
     #[arg(value_name = "CHALLENGE", value_parser = PossibleValuesParser::new(names()))]
@@ -45,10 +50,6 @@ pub struct Args {
     /// The program that the nodes run.
     #[command(flatten)]
     program: Option<ProgramOptions>,
-
-    /// Real or virtual time
-    #[arg(long, value_name = "CLOCK", default_value = "real")]
-    clock: ClockKind,
 
     /// Random seed that determines operations, latencies and faults. Default: a new seed for each
     /// run
@@ -66,29 +67,32 @@ pub struct Args {
     #[arg(long, value_name = "SPEC")]
     topology: Option<Topology>,
 
-    /// Do not shrink a failed run to a smaller counterexample
-    #[arg(long)]
-    no_shrink: bool,
-
-    /// Show the nodes' standard error
-    #[arg(long)]
-    log_stderr: bool,
-
-    /// Directory for the results, and for the list of completed challenges
-    #[arg(long, value_name = "DIR", default_value = STORE)]
-    store: PathBuf,
-
-    /// Print the result as JSON, and nothing else
-    #[arg(long)]
-    json: bool,
-
-    /// Do not show progress
-    #[arg(short, long)]
-    quiet: bool,
+    #[command(flatten)]
+    options: SharedOptions,
 
     /// Arguments for the program
     #[arg(last = true, value_name = "ARGS")]
     args: Vec<String>,
+}
+
+impl Args {
+    /// Returns the program, and the settings that the user chose.
+    fn given(&self, challenge: &Challenge, program: NodeProgram) -> Case {
+        Case {
+            program,
+            args: self.args.clone(),
+            topology: self.topology.filter(|_| challenge.has_topology()),
+            ..self.options.time.to_case()
+        }
+    }
+
+    fn is_virtual(&self) -> bool {
+        self.options.time.clock == Some(ClockKind::Virtual)
+    }
+
+    fn is_quiet(&self) -> bool {
+        self.options.output.quiet || self.options.output.json
+    }
 }
 
 const AFTER_HELP: &str = "\
@@ -97,9 +101,6 @@ const AFTER_HELP: &str = "\
     If none has that name, it uses the only binary of the current crate.\n\n\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
-
-/// The default store, which `glomer test` has, too.
-const STORE: &str = "store";
 
 /// The value of the argument for all challenges.
 const ALL: &str = "all";
@@ -115,6 +116,11 @@ struct CompletedChallenges(BTreeMap<String, ChallengeResult>);
 
 impl CompletedChallenges {
     const FILE: &str = "challenges.json";
+
+    /// Keeps other commands from the file until the result is dropped. A store that cannot be locked still works.
+    fn lock(store: &Path) -> Option<fs::File> {
+        fs::File::open(store).ok().filter(|dir| dir.lock().is_ok())
+    }
 
     /// Reads the file of a store. Returns no results if the file does not exist.
     fn read(store: &Path) -> io::Result<CompletedChallenges> {
@@ -132,8 +138,12 @@ impl CompletedChallenges {
         })
     }
 
-    fn write(&self, store: &Path) -> io::Result<()> {
-        let text = serde_json::to_string_pretty(self).map_err(io::Error::other)?;
+    /// Adds a result to the file, which another command may have changed during the runs.
+    fn add(store: &Path, outcome: ChallengeResult) -> io::Result<()> {
+        let _lock = CompletedChallenges::lock(store);
+        let mut all = CompletedChallenges::read(store)?;
+        all.0.insert(outcome.challenge.clone(), outcome);
+        let text = serde_json::to_string_pretty(&all).map_err(io::Error::other)?;
         glomer_test::internal::stored::folder::write(&store.join(CompletedChallenges::FILE), &text)
     }
 }
@@ -149,21 +159,28 @@ pub(super) fn workload_of(name: &str) -> Option<&'static str> {
 pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Option<String> {
     // The name may come from the folder of a stranger.
     workload_of(&run.name)?;
+    Some(command_line(
+        &run.name,
+        case,
+        &[kept, &option("seed", run.seed)].concat(),
+    ))
+}
+
+/// Returns the command of a challenge, with those settings of a case that the user may choose.
+fn command_line(name: &str, case: &Case, further: &[String]) -> String {
     let given = Case {
         program: case.program.clone(),
-        clock: case.is_virtual().then_some(ClockKind::Virtual),
         topology: case.topology,
-        ..Case::default()
+        ..TimeOptions::from_case(case).to_case()
     };
     let words = [
         this_program(),
-        vec!["challenge".to_owned(), run.name.clone()],
+        vec!["challenge".to_owned(), name.to_owned()],
         given.options(),
-        kept.to_vec(),
-        option("seed", run.seed),
+        further.to_vec(),
         case.node_arguments(),
     ];
-    Some(shell_command(&words.concat()))
+    shell_command(&words.concat())
 }
 
 /// Runs the command.
@@ -171,7 +188,11 @@ pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Opti
 /// # Errors
 /// If a program cannot be found or built, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
-    let mut done = CompletedChallenges::read(&args.store)?;
+    let output = &args.options.output;
+    let done = {
+        let _lock = CompletedChallenges::lock(&output.store);
+        CompletedChallenges::read(&output.store)?
+    };
     let Some(wanted) = &args.challenge else {
         list(args, &done)?;
         return Ok(ExitCode::SUCCESS);
@@ -180,6 +201,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         .iter()
         .filter(|challenge| wanted == ALL || challenge.name == wanted)
         .collect();
+    if output.jobs.is_some() && !args.is_virtual() {
+        return Err(fit::needs_virtual_time("--jobs"));
+    }
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
     if args.topology.is_some() && !wanted.iter().any(|challenge| challenge.has_topology()) {
@@ -195,12 +219,13 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             failure,
             warnings,
             ending,
+            ..
         } = challenge.run(args, &program, workloads, &interrupt)?;
         worst = worst.max(ending);
-        if !args.json {
+        if !output.json {
             print(&if wanted.len() == 1 {
                 let more = if outcome.done {
-                    challenge.advice(args)
+                    challenge.advice(args, program.program)
                 } else {
                     None
                 };
@@ -214,10 +239,9 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         if interrupt.load(Ordering::Relaxed) {
             break;
         }
-        done.0.insert(challenge.name.to_owned(), outcome);
-        done.write(&args.store)?;
+        CompletedChallenges::add(&output.store, outcome)?;
     }
-    if args.json {
+    if output.json {
         terminal::print(&serde_json::to_string_pretty(&outcomes).map_err(io::Error::other)?)?;
     }
     Ok(worst.exit_code())
@@ -225,7 +249,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
 
 /// Prints the challenges, and which of them are completed.
 fn list(args: &Args, done: &CompletedChallenges) -> io::Result<()> {
-    if args.json {
+    if args.options.output.json {
         let outcomes: Vec<&ChallengeResult> = done.0.values().collect();
         return terminal::print(
             &serde_json::to_string_pretty(&outcomes).map_err(io::Error::other)?,
@@ -251,40 +275,45 @@ impl Challenge {
         workloads: &Workloads,
         interrupt: &Arc<AtomicBool>,
     ) -> io::Result<ChallengeRun> {
-        let series = |part: Part| Series {
+        let series = Series {
             challenge: self,
-            part,
+            part: Part::Official,
             args,
-            located,
+            given: &args.given(self, located.program.clone()),
+            workload: workloads.get(self.workload).map_err(io::Error::other)?,
+            launch: &Launch {
+                program: located.path.clone(),
+                args: args.args.clone(),
+            },
+            clock: &Arc::default(),
+            progress: &Progress::new(args.is_quiet()),
             interrupt,
         };
-        let official = series(Part::Official).run(workloads)?;
-        if !self.adds_partitions || !official.outcome.done {
-            return Ok(official);
+        let mut run = series.run()?;
+        match self.sequel.filter(|_| run.outcome.done) {
+            Some(Sequel::Partitions) => {
+                run = run.followed_by(series.with_part(Part::Partitions).run()?)
+            }
+            Some(Sequel::Contention) => series.add_contention(&mut run)?,
+            None => {}
         }
-        Ok(official.followed_by(series(Part::Partitions).run(workloads)?))
+        Ok(run)
     }
 
     /// Returns how to try more runs, if one run says little.
-    fn advice(&self, args: &Args) -> Option<String> {
-        let is_one_by_default = args.clock != ClockKind::Virtual || args.seed.is_some();
+    fn advice(&self, args: &Args, program: NodeProgram) -> Option<String> {
+        let is_one_by_default = !args.is_virtual() || args.seed.is_some();
         let is_one = args.runs.map_or(is_one_by_default, |runs| runs == 1);
         if !is_one || !self.has_faults() {
             return None;
         }
-        let mut words = this_program();
-        words.extend(["challenge", self.name, "--clock", "virtual"].map(str::to_owned));
-        words.extend(args.program.iter().flat_map(ProgramOptions::to_args));
-        if let Some(topology) = args.topology.and_then(|shape| shape.to_possible_value()) {
-            words.extend(option("topology", topology.get_name()));
-        }
-        if !args.args.is_empty() {
-            words.push("--".to_owned());
-            words.extend_from_slice(&args.args);
-        }
+        let case = Case {
+            clock: Some(ClockKind::Virtual),
+            ..args.given(self, program)
+        };
         Some(format!(
             "One run with faults shows little, since each run has others. To try more:\n  {}",
-            shell_command(&words)
+            command_line(self.name, &case, &args.options.kept)
         ))
     }
 
@@ -293,8 +322,15 @@ impl Challenge {
     }
 
     fn has_faults(&self) -> bool {
-        self.adds_partitions || (self.case)().nemesis.is_some()
+        self.sequel == Some(Sequel::Partitions) || (self.case)().nemesis.is_some()
     }
+}
+
+fn workspace_program<'a>(
+    challenge: &Challenge,
+    found: &'a BTreeMap<String, ProgramOptions>,
+) -> Option<&'a ProgramOptions> {
+    challenge.programs.iter().find_map(|name| found.get(*name))
 }
 
 /// Returns the program of each challenge: the selected one, or one of the workspace.
@@ -306,8 +342,7 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<Located>> {
     let mut chosen = Vec::new();
     let mut missing = Vec::new();
     for challenge in wanted {
-        let names = challenge.programs.iter();
-        match names.filter_map(|name| found.get(*name)).next() {
+        match workspace_program(challenge, &found) {
             Some(program) => chosen.push(program),
             None => missing.push(format!(
                 "{} ({})",
@@ -362,10 +397,10 @@ mod tests {
                 .iter()
                 .find(|challenge| challenge.name == name)
                 .unwrap();
-            challenge.advice(&args)
+            challenge.advice(&args, args.program.as_ref().unwrap().into())
         };
         let text = advice("3c", "--bin node -- --fast").unwrap();
-        let command = "challenge 3c --clock virtual --bin node -- --fast";
+        let command = "challenge 3c --bin node --clock virtual -- --fast";
         assert!(text.ends_with(command), "{text}");
         assert_eq!(
             advice("3c", "--bin node --clock virtual --seed 1 -- --fast"),

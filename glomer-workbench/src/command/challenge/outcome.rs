@@ -18,6 +18,8 @@ pub(super) struct ChallengeRun {
     /// The warnings that the user has not seen yet.
     pub(super) warnings: Vec<String>,
     pub(super) ending: Ending,
+    /// The seed of the last run.
+    pub(super) seed: u64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

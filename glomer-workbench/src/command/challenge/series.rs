@@ -1,41 +1,42 @@
 //! Runs a challenge with one seed after the other, or on all cores, until a run fails or there are enough.
 
 use std::io;
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::Partition;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::Workloads;
-use glomer_test::internal::case::rules::{ErrorRule, Rules};
-use glomer_test::internal::case::{Case, ClockKind, option};
+use glomer_engine::internal::AnyWorkload;
+use glomer_test::internal::case::rules::ErrorRule;
+use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Observer, Step, Threads};
+use glomer_test::internal::search::{Nodes, Observer, Purpose, Step, Threads, locked};
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
+use super::Args;
+use super::extra_runs::shortened;
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
 use super::seeds::{ends_split, next_split};
-use super::table::Challenge;
+use super::table::{Challenge, Sequel};
 use super::targets::Target;
-use super::{Args, STORE};
 use crate::command::options::Output;
-use crate::command::options::program::Located;
 use crate::command::terminal::brief::servers;
-use crate::command::terminal::layout::fitted;
+use crate::command::terminal::layout::{fitted, print};
 use crate::command::test::fit;
 use crate::command::test::job::{Job, Logs};
 use crate::command::test::output::{later_warnings, live_warnings, warn_of_unrepeatable};
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
 use crate::drivers::NodeKind;
-use crate::drivers::process::{Launch, cores};
+use crate::drivers::process::Launch;
+use crate::drivers::progress::Progress;
+use crate::drivers::virtual_processes::DetectedClock;
 
 /// Maximum number of runs in virtual time, unless the user gives a number.
 const RUNS: u64 = 20;
@@ -51,97 +52,129 @@ const TURNS_PER_MESSAGE: u64 = 5;
 /// The options of a series.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
+    /// One [short run](super::extra_runs) before the official ones.
+    Short,
     /// The options and targets on the page of the challenge.
     Official,
     /// The same options with partitions, and without the targets.
     Partitions,
 }
 
+#[derive(Clone, Copy)]
 pub(super) struct Series<'a> {
     pub(super) challenge: &'a Challenge,
     pub(super) part: Part,
     pub(super) args: &'a Args,
-    pub(super) located: &'a Located,
+    /// The program, and the settings that the user chose.
+    pub(super) given: &'a Case,
+    pub(super) workload: &'a AnyWorkload,
+    pub(super) launch: &'a Launch,
+    pub(super) clock: &'a Arc<DetectedClock>,
+    pub(super) progress: &'a Progress,
     pub(super) interrupt: &'a Arc<AtomicBool>,
 }
 
 impl Series<'_> {
-    pub(super) fn run(&self, workloads: &Workloads) -> io::Result<ChallengeRun> {
+    pub(super) fn run(&self) -> io::Result<ChallengeRun> {
         let Series {
             challenge, args, ..
         } = *self;
         let case = self.case();
-        let workload = workloads
-            .get(challenge.workload)
-            .map_err(io::Error::other)?;
-        let plan = fit::checked_plan(&case, workload, None)?;
-        let launch = Launch {
-            program: self.located.path.clone(),
-            args: args.args.clone(),
-        };
-        let output = Output {
-            no_shrink: args.no_shrink,
-            log_stderr: args.log_stderr,
-            ..Output::new(args.store.clone(), args.quiet || args.json)
-        };
+        let plan = fit::checked_plan(&case, self.workload, None)?;
         let first = match args.seed {
             Some(seed) if self.part == Part::Official => seed,
             seed => next_split(&plan, seed.unwrap_or_else(any_seed)),
         };
+        let output = &args.options.output;
         // The logs of parallel runs would mix.
-        let is_parallel = args.clock == ClockKind::Virtual && !args.log_stderr;
-        let targets = self.targets();
+        let shows_logs = output.log_stderr || output.log_net_send || output.log_net_recv;
+        let is_parallel = case.is_virtual() && (!shows_logs || output.jobs.is_some());
         let job = Job {
-            misses_target: &|tested| targets.iter().any(|target| target.miss(tested).is_some()),
-            logs: Logs::temporary()?,
+            misses_target: &|tested| self.misses_target(tested),
             followed_seed: is_parallel.then_some(first),
-            kept_options: self.kept_options(),
-            interrupt: Arc::clone(self.interrupt),
-            ..Job::new(workload.clone(), case, NodeKind::Processes(&launch), output)
+            ..self.job(case)?
         };
 
         let about = match self.part {
-            Part::Official => challenge.about,
+            Part::Short | Part::Official => challenge.about,
             Part::Partitions => "The same under partitions, without the targets",
         };
         job.progress.print(&fitted(format!(
             "{}: {about}, with seed {first}",
             challenge.name
         )));
+        if self.part == Part::Official
+            && job.case.is_virtual()
+            && let Some(failed) = self.with_part(Part::Short).run_short(first)?
+        {
+            return Ok(failed);
+        }
 
-        let many = args.clock == ClockKind::Virtual && args.seed.is_none();
-        let mut runs = Runs {
-            series: self,
-            saver: Saver::new(&job),
-            runs: 0,
-            work: 0,
-            max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
-            max_work: match (args.runs, &job.case.nemesis) {
-                (Some(_), _) => u64::MAX,
-                (None, Some(_)) => MESSAGES,
-                (None, None) => MESSAGES_WITHOUT_FAULTS,
-            },
-        };
+        let mut runs = Runs::new(self, &job);
         // `Runs` ends the search at a failure.
         let mut search = job.search(Summary::default(), false);
-        let inputs = |index: u64| job.input(self.seed(&plan, first, index));
-        // Most wrong nodes fail in the first run, so it has the machine and the progress line to itself.
-        let mut last = search.run(0..1, &inputs, &mut runs)?;
-        if last.is_none() {
-            if is_parallel {
-                search.threads = Threads::New(cores());
+        let last = loop {
+            let end = runs.expected();
+            let inputs = |index: u64| {
+                let seed = self.seed(&plan, first, index);
+                // Of the runs that pass, only the last official one is stored.
+                if job.case.is_virtual() && (self.part != Part::Official || index + 1 < end) {
+                    locked(&job.stateless_seeds).insert(seed);
+                }
+                job.input(seed)
+            };
+            if let Some(last) = search.run(runs.runs..end, &inputs, &mut runs)? {
+                break last;
             }
-            last = search.run(1..runs.max_runs, &inputs, &mut runs)?;
-        }
-        let mut last = last.ok_or_else(|| io::Error::other("the challenge was interrupted"))?;
+            if job.is_interrupted() {
+                return Err(io::Error::other("the challenge was interrupted"));
+            }
+            if is_parallel {
+                search.threads = Threads::New(output.threads());
+            }
+        };
+        self.conclude(last, &search.summary(), runs)
+    }
 
+    /// Returns the result of the short run if it ends the challenge. Otherwise, the run leaves no trace.
+    fn run_short(&self, seed: u64) -> io::Result<Option<ChallengeRun>> {
+        let job = Job {
+            misses_target: &|tested| self.misses_target(tested),
+            ..self.job(self.case())?
+        };
+        job.progress.hold();
+        let (case, plan) = job.input(seed).map_err(io::Error::other)?;
+        let tested = job.run(case, plan, Purpose::Search(0))?;
+        if !self.ends_challenge(&tested)? {
+            job.progress.clear();
+            return Ok(None);
+        }
+
+        job.progress.release();
+        if !tested.fails_with_any_seed() {
+            job.progress
+                .print("A first run of one second failed, so the official runs are skipped.");
+        }
+        let mut runs = Runs::new(self, &job);
+        let search = job.search(Summary::default(), false);
+        let last = search.adopt(tested, &mut runs)?;
+        self.conclude(last, &search.summary(), runs).map(Some)
+    }
+
+    fn conclude(
+        &self,
+        mut last: Step,
+        summary: &Summary,
+        mut runs: Runs<'_>,
+    ) -> io::Result<ChallengeRun> {
         let verdict = match last.tested.ending() {
             Ending::Broken => BROKEN.to_owned(),
             _ if last.tested.misses_only_targets() => Validity::True.to_string(),
             _ => last.tested.validity().to_string(),
         };
         // The official run stays the latest one, unless a later run fails.
-        if last.tested.ending() == Ending::Valid && self.part == Part::Official {
+        if last.tested.ending() == Ending::Valid && self.part != Part::Partitions {
+            last.tested = runs.saver.job.with_states(last.tested, last.thread);
             let missed = self.missed_targets(&last.tested);
             if !missed.is_empty() {
                 last.tested = last
@@ -151,62 +184,78 @@ impl Series<'_> {
             runs.store(&mut last)?;
             runs.saver.examined(&mut last)?;
         }
-        Ok(self.result(&last.tested, verdict, &search.summary(), runs.saver))
+        let output = &self.args.options.output;
+        if output.results && !output.json {
+            runs.saver.job.progress.clear();
+            print(&last.tested.results.map.shown(Edn::RESULTS_WIDTH))?;
+        }
+        Ok(self.result(&last.tested, verdict, summary, runs.saver))
     }
 
-    fn case(&self) -> Case {
-        let Series {
-            challenge, args, ..
-        } = *self;
-        let mut case = Case {
-            program: self.located.program.clone(),
-            args: args.args.clone(),
-            clock: Some(args.clock),
-            // With these two, a stuck node or a late value fails the run, including in a replay.
-            require_progress: Some(true),
-            recovery_time: Some(Duration::from_secs(10)),
-            rules: Rules {
-                errors: ErrorRule::Fail,
-                requires_replication: self.targets().iter().any(|target| target.is_replication),
-                ..Rules::default()
-            },
-            ..(challenge.case)()
+    pub(super) fn with_part(self, part: Part) -> Self {
+        Series { part, ..self }
+    }
+
+    pub(super) fn job(&self, case: Case) -> io::Result<Job<'_>> {
+        let output = Output {
+            quiet: self.args.is_quiet(),
+            ..self.args.options.output.clone()
         };
-        if challenge.has_topology() {
-            case.topology = args.topology;
-        }
-        if self.part == Part::Partitions {
-            case.nemesis = Some(Partition.into());
-        }
-        case
+        Ok(Job {
+            logs: Logs::temporary()?,
+            kept_options: self.args.options.kept.clone(),
+            progress: self.progress.for_part_of_challenge(),
+            clock: Arc::clone(self.clock),
+            interrupt: Arc::clone(self.interrupt),
+            ..Job::new(
+                self.workload.clone(),
+                case,
+                NodeKind::Processes(self.launch),
+                output,
+            )
+        })
     }
 
-    fn kept_options(&self) -> Vec<String> {
-        let args = self.args;
-        let mut words = Vec::new();
-        words.extend(args.no_shrink.then(|| "--no-shrink".to_owned()));
-        words.extend(args.log_stderr.then(|| "--log-stderr".to_owned()));
-        if args.store != Path::new(STORE) {
-            words.extend(option("store", args.store.display()));
+    pub(super) fn case(&self) -> Case {
+        let mut case = self.given.clone().or(self.challenge.settings());
+        case.clock.get_or_insert(ClockKind::Real);
+        case.rules.errors = ErrorRule::Fail;
+        case.rules.requires_replication = self.targets().iter().any(|target| target.is_replication);
+        match self.part {
+            Part::Short => shortened(case),
+            Part::Official => case,
+            Part::Partitions => Case {
+                nemesis: Some(Partition.into()),
+                ..case
+            },
         }
-        words
     }
 
     /// Returns the seed of the run with this index. As the value of `--seed`, it gives the same run first.
     fn seed(&self, plan: &Plan, first: u64, index: u64) -> u64 {
         let after = |seed: u64| next_split(plan, seed.wrapping_add(1));
         match self.part {
+            Part::Short => first,
             Part::Partitions => (0..index).fold(first, |seed, _| after(seed)),
             Part::Official if index == 0 || ends_split(plan, first) => first.wrapping_add(index),
             Part::Official => after(first).wrapping_add(index - 1),
         }
     }
 
+    fn has_targets(&self) -> bool {
+        self.part == Part::Official || self.challenge.sequel != Some(Sequel::Partitions)
+    }
+
     fn targets(&self) -> &[Target] {
-        match self.part {
-            Part::Official => self.challenge.targets,
-            Part::Partitions => &[],
+        if self.has_targets() {
+            self.challenge.targets
+        } else {
+            &[]
         }
+    }
+
+    pub(super) fn misses_target(&self, tested: &Tested) -> bool {
+        !self.missed_targets(tested).is_empty()
     }
 
     fn missed_targets(&self, tested: &Tested) -> Vec<FailedCheck> {
@@ -232,16 +281,19 @@ impl Series<'_> {
             warnings.splice(0..0, last.panic());
         }
         let errors = without_backtraces(&last.run.node_errors.to_string());
+        let measure = |target: &Target| {
+            if self.has_targets() {
+                target.result(last)
+            } else {
+                target.with_figure(None)
+            }
+        };
 
         let outcome = ChallengeResult {
             challenge: self.challenge.name.to_owned(),
             done,
             verdict,
-            targets: self
-                .targets()
-                .iter()
-                .map(|target| target.result(last))
-                .collect(),
+            targets: self.challenge.targets.iter().map(measure).collect(),
             messages_per_operation: last.results.messages_per_operation,
             servers: servers(last),
             runs: summary.total(),
@@ -263,6 +315,7 @@ impl Series<'_> {
             outcome,
             failure: saver.failure,
             ending: last.ending(),
+            seed: last.seed,
         }
     }
 }
@@ -278,7 +331,33 @@ struct Runs<'a> {
     max_work: u64,
 }
 
-impl Runs<'_> {
+impl<'a> Runs<'a> {
+    fn new(series: &'a Series<'a>, job: &'a Job<'a>) -> Runs<'a> {
+        let args = series.args;
+        let many = job.case.is_virtual() && args.seed.is_none();
+        Runs {
+            series,
+            saver: Saver::new(job),
+            runs: 0,
+            work: 0,
+            max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
+            max_work: match (args.runs, &job.case.nemesis) {
+                (Some(_), _) => u64::MAX,
+                (None, Some(_)) => MESSAGES,
+                (None, None) => MESSAGES_WITHOUT_FAULTS,
+            },
+        }
+    }
+
+    /// Predicts from the work so far how many runs will count. The first run has the machine and the progress line
+    /// to itself.
+    fn expected(&self) -> u64 {
+        let Some(mean) = self.work.checked_div(self.runs) else {
+            return 1;
+        };
+        (self.max_work / mean.max(1)).clamp(self.runs + 1, self.max_runs)
+    }
+
     fn store(&mut self, step: &mut Step) -> io::Result<()> {
         let job = self.saver.job;
         job.challenge.get_or_init(|| ChallengeSeed {
@@ -310,7 +389,7 @@ impl Observer for Runs<'_> {
         self.runs == self.max_runs
             || self.work + self.work / self.runs > self.max_work
             || tested.ending() != Ending::Valid
-            || !self.series.missed_targets(tested).is_empty()
+            || self.series.misses_target(tested)
     }
 
     fn ran(&mut self, step: &mut Step) -> io::Result<()> {

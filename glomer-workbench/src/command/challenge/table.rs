@@ -18,8 +18,28 @@ pub(super) struct Challenge {
     pub(super) case: fn() -> Case,
     /// Targets that the run must meet besides being valid.
     pub(super) targets: &'static [Target],
-    /// Whether the nodes must also be correct under partitions, where the targets do not apply.
-    pub(super) adds_partitions: bool,
+    pub(super) sequel: Option<Sequel>,
+}
+
+/// What follows once the official runs have passed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sequel {
+    /// The nodes must also be correct under partitions. The targets apply only to the official options.
+    Partitions,
+    /// The nodes should also be safe with many clients.
+    Contention,
+}
+
+impl Challenge {
+    /// Returns the settings that the user cannot change.
+    pub(super) fn settings(&self) -> Case {
+        Case {
+            // With these two, a stuck node or a late value fails the run, including in a replay.
+            require_progress: Some(true),
+            recovery_time: Some(Duration::from_secs(10)),
+            ..(self.case)()
+        }
+    }
 }
 
 fn load(nodes: usize, seconds: u64, rate: f64) -> Case {
@@ -59,7 +79,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "echo",
         case: || load(1, 10, 5.0),
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "2",
@@ -72,7 +92,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(3, 30, 1000.0)
         },
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "3a",
@@ -81,7 +101,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "broadcast",
         case: || load(1, 20, 10.0),
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "3b",
@@ -90,7 +110,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "broadcast",
         case: || load(5, 20, 10.0),
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "3c",
@@ -102,7 +122,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(5, 20, 10.0)
         },
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "3d",
@@ -114,7 +134,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(25, 20, 100.0)
         },
         targets: &[messages(30.0), median(400.0), maximum(600.0)],
-        adds_partitions: true,
+        sequel: Some(Sequel::Partitions),
     },
     Challenge {
         name: "3e",
@@ -126,7 +146,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(25, 20, 100.0)
         },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
-        adds_partitions: true,
+        sequel: Some(Sequel::Partitions),
     },
     Challenge {
         name: "4",
@@ -138,7 +158,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(3, 20, 100.0)
         },
         targets: &[],
-        adds_partitions: false,
+        sequel: Some(Sequel::Contention),
     },
     Challenge {
         name: "5a",
@@ -147,7 +167,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "kafka",
         case: || busy(1),
         targets: &[],
-        adds_partitions: false,
+        sequel: Some(Sequel::Contention),
     },
     Challenge {
         name: "5b",
@@ -156,7 +176,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "kafka",
         case: || busy(2),
         targets: &[],
-        adds_partitions: false,
+        sequel: Some(Sequel::Contention),
     },
     Challenge {
         name: "5c",
@@ -165,7 +185,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "kafka",
         case: || busy(2),
         targets: &[],
-        adds_partitions: false,
+        sequel: Some(Sequel::Contention),
     },
     Challenge {
         name: "6a",
@@ -174,7 +194,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
         workload: "txn-rw-register",
         case: || transactions(1, "read-uncommitted"),
         targets: &[],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "6b",
@@ -186,7 +206,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..transactions(2, "read-uncommitted")
         },
         targets: &[REPLICATION],
-        adds_partitions: false,
+        sequel: None,
     },
     Challenge {
         name: "6c",
@@ -198,6 +218,6 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..transactions(2, "read-committed")
         },
         targets: &[REPLICATION],
-        adds_partitions: false,
+        sequel: None,
     },
 ];

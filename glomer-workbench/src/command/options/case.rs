@@ -153,11 +153,6 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub probes: Option<bool>,
 
-    /// Timeout for the reply to init, in seconds
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::SECONDS.read)]
-    #[arg(help_heading = "Checks", hide_short_help = true)]
-    pub init_timeout: Option<Duration>,
-
     /// Require liveness: fail the run if a node is stuck, that is, passes no probe for 30 s
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
     #[arg(default_value = "false", default_missing_value = "true")]
@@ -216,20 +211,9 @@ pub struct CaseOptions {
     #[arg(help_heading = "Load", hide_short_help = true)]
     pub max_writes_per_key: Option<u64>,
 
-    /// Real or virtual time
-    #[arg(long, value_name = "CLOCK", default_value = "real")]
-    #[arg(help_heading = "What to run")]
-    pub clock: Option<ClockKind>,
-
-    /// Make a Glomer node's system clock and random numbers deterministic, in virtual time
-    ///
-    /// Use this if a seed does not reproduce its run because a library in the node calls
-    /// Instant::now or thread_rng, or iterates over a HashMap. The node then runs under
-    /// glomer-clock, which is slower, and needs Linux and permission to use ptrace.
-    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
-    #[arg(default_value = "false", default_missing_value = "true")]
-    #[arg(help_heading = "What to run", hide_short_help = true)]
-    pub traced: Option<bool>,
+    /// How the nodes get their time.
+    #[command(flatten)]
+    pub time: TimeOptions,
 
     /// Maximum random delay before a node handles a message, in ms, in virtual time
     ///
@@ -300,6 +284,49 @@ pub struct CaseOptions {
     pub args: Vec<String>,
 }
 
+/// The options of a case that say how to run the nodes, and not what to test. A challenge takes them, too.
+#[derive(Clone, Debug, clap::Args)]
+pub struct TimeOptions {
+    /// Real or virtual time
+    #[arg(long, value_name = "CLOCK", default_value = "real")]
+    #[arg(help_heading = "What to run")]
+    pub clock: Option<ClockKind>,
+
+    /// Make a Glomer node's system clock and random numbers deterministic, in virtual time
+    ///
+    /// Use this if a seed does not reproduce its run because a library in the node calls
+    /// Instant::now or thread_rng, or iterates over a HashMap. The node then runs under
+    /// glomer-clock, which is slower, and needs Linux and permission to use ptrace.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(help_heading = "What to run", hide_short_help = true)]
+    pub traced: Option<bool>,
+
+    /// Timeout for the reply to init, in seconds
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = forms::SECONDS.read)]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub init_timeout: Option<Duration>,
+}
+
+impl TimeOptions {
+    pub(in crate::command) fn from_case(case: &Case) -> TimeOptions {
+        TimeOptions {
+            clock: case.is_virtual().then_some(ClockKind::Virtual),
+            traced: case.traced,
+            init_timeout: case.init_timeout,
+        }
+    }
+
+    pub(in crate::command) fn to_case(&self) -> Case {
+        Case {
+            clock: self.clock,
+            traced: self.traced,
+            init_timeout: self.init_timeout,
+            ..Case::default()
+        }
+    }
+}
+
 impl CaseOptions {
     /// Returns the case of these options, without its schedule.
     ///
@@ -334,8 +361,6 @@ impl CaseOptions {
             latency_dist: self.latency_dist,
             delivery: self.delivery,
             links: self.links,
-            clock: self.clock,
-            traced: self.traced,
             turn_latency: self.turn_latency,
             nemesis_interval: self.nemesis_interval,
             nemesis_targets: self.nemesis_targets,
@@ -347,14 +372,13 @@ impl CaseOptions {
             max_writes_per_key: self.max_writes_per_key,
             topology: self.topology,
             probes: self.probes,
-            init_timeout: self.init_timeout,
             recovery_time: self.recovery_time,
             require_progress: self.require_progress,
             require_failover: self.require_failover,
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
             what_if: self.what_if.clone(),
-            ..Case::default()
+            ..self.time.to_case()
         })
     }
 

@@ -4,7 +4,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, Id};
 use glomer_test::internal::case::{Style, option};
 
-use super::{CaseOptions, Selection};
+use super::{CaseOptions, Output, Selection, TimeOptions};
 
 /// The options that the user gave.
 #[derive(Clone, Debug)]
@@ -29,15 +29,7 @@ impl Args for Given {
 impl FromArgMatches for Given {
     fn from_arg_matches(all: &ArgMatches) -> Result<Given, clap::Error> {
         let of_runs = Selection::augment_args(CaseOptions::augment_args(Command::new("")));
-        let mut given = all.clone();
-        let mut others = Vec::new();
-        for id in all.ids().map(Id::as_str) {
-            if all.value_source(id) != Some(ValueSource::CommandLine) {
-                given.try_clear_id(id).expect("the matches have this id");
-            } else if of_runs.get_arguments().all(|arg| arg.get_id() != id) {
-                others.extend(words(all, id));
-            }
-        }
+        let (given, others) = typed(all, |id| !has_option(&of_runs, id));
         let case = CaseOptions::from_arg_matches(&given)?;
         Ok(Given { case, others })
     }
@@ -45,6 +37,60 @@ impl FromArgMatches for Given {
     fn update_from_arg_matches(&mut self, all: &ArgMatches) -> Result<(), clap::Error> {
         Given::from_arg_matches(all).map(|given| *self = given)
     }
+}
+
+/// The options of `glomer test` that say how to run, as opposed to what to test.
+#[derive(Clone, Debug)]
+pub(in crate::command) struct SharedOptions {
+    pub(in crate::command) time: TimeOptions,
+    pub(in crate::command) output: Output,
+    /// The words of the `output` that the user gave, for printed commands.
+    pub(in crate::command) kept: Vec<String>,
+}
+
+impl Args for SharedOptions {
+    fn augment_args(command: Command) -> Command {
+        Output::augment_args(TimeOptions::augment_args(command))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Output::augment_args_for_update(TimeOptions::augment_args_for_update(command))
+    }
+}
+
+impl FromArgMatches for SharedOptions {
+    fn from_arg_matches(all: &ArgMatches) -> Result<SharedOptions, clap::Error> {
+        let of_output = Output::augment_args(Command::new(""));
+        // The command in a grader's JSON is for a person.
+        let (given, kept) = typed(all, |id| has_option(&of_output, id) && id != "json");
+        Ok(SharedOptions {
+            time: TimeOptions::from_arg_matches(&given)?,
+            output: Output::from_arg_matches(all)?,
+            kept,
+        })
+    }
+
+    fn update_from_arg_matches(&mut self, all: &ArgMatches) -> Result<(), clap::Error> {
+        SharedOptions::from_arg_matches(all).map(|options| *self = options)
+    }
+}
+
+fn has_option(command: &Command, id: &str) -> bool {
+    command.get_arguments().any(|arg| arg.get_id() == id)
+}
+
+/// Returns the matches without their defaults, and the words of the given options that are kept.
+fn typed(all: &ArgMatches, is_kept: impl Fn(&str) -> bool) -> (ArgMatches, Vec<String>) {
+    let mut given = all.clone();
+    let mut kept = Vec::new();
+    for id in all.ids().map(Id::as_str) {
+        if all.value_source(id) != Some(ValueSource::CommandLine) {
+            given.try_clear_id(id).expect("the matches have this id");
+        } else if is_kept(id) {
+            kept.extend(words(all, id));
+        }
+    }
+    (given, kept)
 }
 
 /// Returns the words of a given option. A group of options has none.

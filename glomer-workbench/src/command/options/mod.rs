@@ -16,9 +16,11 @@ use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::forms::positive_up_to;
 use glomer_test::internal::results::Ending;
 
-pub use self::case::CaseOptions;
 pub(super) use self::case::DEFAULT_WORKLOAD;
+pub use self::case::{CaseOptions, TimeOptions};
 pub use self::given::Given;
+pub(super) use self::given::SharedOptions;
+use crate::drivers::process::cores;
 
 /// Default limit of shrinking, in seconds.
 pub(super) const SHRINK_LIMIT: u64 = 30;
@@ -104,6 +106,8 @@ pub struct Selection {
     pub runs: Option<u64>,
 
     /// Run until a run fails, or until the number of --runs is reached
+    ///
+    /// Without --runs, the search also ends when the reader of its --json output is gone.
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,
@@ -121,13 +125,6 @@ pub struct Selection {
     #[arg(long, value_name = "FILE")]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub seeds: Option<PathBuf>,
-
-    /// Number of parallel runs in virtual time
-    ///
-    /// Default: one for each core.
-    #[arg(long, value_name = "NUM", value_parser = |text: &str| positive_up_to(text, MAX_JOBS))]
-    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
-    pub jobs: Option<usize>,
 
     /// Let each seed draw its settings as in a search, and also the number of nodes
     ///
@@ -149,9 +146,16 @@ fn seed(text: &str) -> Result<u64, String> {
         .map_err(|_| format!("must be an integer from 0 to {}", u64::MAX))
 }
 
-/// The options that change no run.
+/// The options that change no run. A challenge takes them, too.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub struct Output {
+    /// Number of parallel runs in virtual time
+    ///
+    /// Default: one for each core, within the quota of a container.
+    #[arg(long, value_name = "NUM", value_parser = |text: &str| positive_up_to(text, MAX_JOBS))]
+    #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
+    pub jobs: Option<usize>,
+
     /// Do not shrink a failed run to a smaller counterexample
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
@@ -205,6 +209,10 @@ pub struct Output {
 }
 
 impl Output {
+    pub(super) fn threads(&self) -> usize {
+        self.jobs.unwrap_or_else(cores)
+    }
+
     /// Returns the options of another command that runs nodes.
     pub(super) fn new(store: PathBuf, quiet: bool) -> Output {
         Output {

@@ -77,7 +77,7 @@ pub fn needing_virtual_time(case: &Case) -> Option<&'static str> {
         .find_map(|(option, is_given)| is_given.then_some(option))
 }
 
-pub(super) fn needs_virtual_time(option: &str) -> io::Error {
+pub(in crate::command) fn needs_virtual_time(option: &str) -> io::Error {
     io::Error::other(format!("{option} needs virtual time; add --clock virtual"))
 }
 

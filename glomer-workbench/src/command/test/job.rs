@@ -1,6 +1,6 @@
 //! What all runs of a command have in common.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -34,6 +34,8 @@ pub(crate) struct Job<'a> {
     pub(crate) jobs: Option<usize>,
     /// The only seed whose run the user follows, if the other runs may be parallel.
     pub(crate) followed_seed: Option<u64>,
+    /// The seeds whose runs record no node states, because the command probably does not store them.
+    pub(crate) stateless_seeds: Mutex<BTreeSet<u64>>,
     /// Options beside the case that each printed command has.
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
@@ -51,7 +53,7 @@ pub(crate) struct Job<'a> {
     /// Set when the user interrupts the command.
     pub(crate) interrupt: Arc<AtomicBool>,
     /// How the nodes get their time in virtual time.
-    pub(crate) clock: DetectedClock,
+    pub(crate) clock: Arc<DetectedClock>,
     /// For each thread, its last run without the changes of `--what-if`.
     pub(crate) originals: Mutex<BTreeMap<usize, Tested>>,
 }
@@ -114,6 +116,7 @@ impl<'a> Job<'a> {
             logs: Logs::in_store(),
             jobs: None,
             followed_seed: None,
+            stateless_seeds: Mutex::default(),
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
             misses_target: &|_| false,
@@ -122,7 +125,7 @@ impl<'a> Job<'a> {
             is_stored: false,
             other_workloads: None,
             interrupt: Arc::default(),
-            clock: DetectedClock::default(),
+            clock: Arc::default(),
             originals: Mutex::default(),
         }
     }

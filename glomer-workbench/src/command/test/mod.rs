@@ -32,7 +32,7 @@ use crate::command::stored::home;
 use crate::command::terminal::layout::print_error;
 use crate::command::terminal::shell::shell_command;
 use crate::command::usage;
-use crate::drivers::process::{Launch, cores};
+use crate::drivers::process::Launch;
 use crate::drivers::{NodeKind, RemoteNodes};
 
 const EXAMPLE: &str = "Example: glomer test -w broadcast --bin path/to/node";
@@ -175,7 +175,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     case.rules.tries_neighbours = case.rules.role == Role::Replay && selection.is_series();
     given.rules = case.rules;
     let plan = fit::checked_plan(&case, workload, file)?;
-    if selection.jobs.is_some() && !case.is_virtual() {
+    if options.output.jobs.is_some() && !case.is_virtual() {
         return Err(fit::needs_virtual_time("--jobs"));
     }
     if file.is_none() {
@@ -259,7 +259,7 @@ fn runs(
         } else {
             Logs::in_store()
         },
-        jobs: is_parallel.then(|| selection.jobs.unwrap_or_else(cores)),
+        jobs: is_parallel.then(|| options.output.threads()),
         kept_options: options.given.others.clone(),
         caveats: misspellings(&options.given.case).map_err(io::Error::other)?,
         schedule_file: options.given.case.schedule.clone(),

@@ -12,9 +12,10 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::confirmation::{self, Outcome};
 use glomer_test::internal::search::difference::{self, causes_in_process};
 use glomer_test::internal::search::shrink::{Headway, Limits, TURNS};
-use glomer_test::internal::search::{Nodes, Purpose, confirmation, locked};
+use glomer_test::internal::search::{Nodes, Purpose, locked};
 
 use super::job::{Job, Logs};
 use super::output::live_warnings;
@@ -22,7 +23,7 @@ use crate::command::stored::live;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::disks::Disks;
 use crate::drivers::folders::remove;
-use crate::drivers::process::{cores, stay_on_one_core};
+use crate::drivers::process::stay_on_one_core;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::{self, RunControl, StateUse};
 use crate::drivers::{NodeKind, node_names, processes};
@@ -56,11 +57,10 @@ impl Nodes for Job<'_> {
             Ok(None) => tested,
             Ok(Some(why)) => tested.unrepeatable(why),
             // A full disk must not hide the failure.
-            Err(error) => tested.amended(|_, remarks| {
-                remarks.warnings.push(format!(
-                    "the run could not be repeated, so its seed may not reproduce it: {error}"
-                ));
-            }),
+            Err(error) => with_warning(
+                tested,
+                format!("the run could not be repeated, so its seed may not reproduce it: {error}"),
+            ),
         }
     }
 
@@ -69,7 +69,7 @@ impl Nodes for Job<'_> {
             return None;
         }
         let limit = Duration::from_secs(self.output.shrink_limit);
-        let mut limits = Limits::within(limit, TURNS, self.jobs.unwrap_or_else(cores));
+        let mut limits = Limits::within(limit, TURNS, self.output.threads());
         // The start of such programs takes longer than their turns.
         if self.clock.takes_long() || self.case.traced == Some(true) {
             limits.time = limit;
@@ -131,49 +131,92 @@ impl Job<'_> {
         }
         let plan = self.with_changed_messages(&case, plan, thread)?;
         // A search stores only a few of its runs, so it asks for no states.
-        let tested = self.judged(
+        let states = self.jobs.is_none() && !locked(&self.stateless_seeds).contains(&plan.seed);
+        let mut tested = self.judged(
             case,
             plan,
             &self.logs.thread_dir(thread),
-            self.jobs.is_none(),
+            states,
             Some(&mut progress),
         )?;
         progress.set_follower(None);
         live_page.as_deref().map(live::end).transpose()?;
-        self.confirmed(tested, &self.logs.thread_dir(thread), &mut progress)
+        if tested.ending() != Ending::Valid
+            || (self.misses_target)(&tested)
+            || confirmation::is_needed(&tested, || false)
+        {
+            tested = self.with_states(tested, thread);
+        }
+        Ok(self.confirmed(tested, &self.logs.thread_dir(thread), &mut progress))
+    }
+
+    /// Runs a seed of which only the result matters.
+    pub(crate) fn run_unstored(&self, seed: u64) -> io::Result<Tested> {
+        let (case, plan) = self.input(seed).map_err(io::Error::other)?;
+        let logs = self.logs.thread_dir(0);
+        let mut progress = self.progress_of(seed);
+        let tested = self.judged(case, plan, &logs, false, Some(&mut progress))?;
+        Ok(self.confirmed(tested, &logs, &mut progress))
+    }
+
+    /// Repeats the last run of a thread with node states, if its seed was stateless. The repetition replaces the run,
+    /// unless nondeterministic nodes give it another result.
+    pub(crate) fn with_states(&self, first: Tested, thread: usize) -> Tested {
+        if !locked(&self.stateless_seeds).remove(&first.seed) || self.is_interrupted() {
+            return first;
+        }
+        let logs = self.logs.thread_dir(thread);
+        let result = |tested: &Tested| (tested.identity(), (self.misses_target)(tested));
+        let repeat = || {
+            let second = self.judged(first.case.clone(), silent(&first.plan), &logs, true, None)?;
+            Ok((result(&second) == result(&first)).then_some(second))
+        };
+        match repeat_in(&logs, repeat, Option::is_some) {
+            Ok(Some(second)) => second,
+            Ok(None) => with_warning(
+                first,
+                "the run lacks node states, because its repetition had another result".to_owned(),
+            ),
+            Err(error) => with_warning(
+                first,
+                format!("the run could not be repeated for its node states: {error}"),
+            ),
+        }
     }
 
     /// Repeats a run without its shortcuts if it needs a [confirmation]. The logs are then those of the run that counts.
-    fn confirmed(&self, first: Tested, logs: &Path, progress: &mut Progress) -> io::Result<Tested> {
+    fn confirmed(&self, first: Tested, logs: &Path, progress: &mut Progress) -> Tested {
         if !confirmation::is_needed(&first, || (self.misses_target)(&first)) {
-            return Ok(first);
+            return first;
         }
         progress.print(&fitted(confirmation::announcement(&first)));
         progress.set_activity("repeating the run at full speed");
 
-        let kept = logs.with_extension("first");
-        fs::rename(logs, &kept)?;
-        let outcome = confirmation::repeat(&first, |plan| {
+        let run = |plan: Plan| {
             remove(logs)?;
             fs::create_dir(logs)?;
             let run = self.record(&first.case, plan.clone(), logs, self.jobs.is_none(), None)?;
             confirmation::has_ended(&run)
                 .then(|| self.judge(first.case.clone(), plan, run, logs))
                 .transpose()
-        })?;
+        };
+        let counts = |outcome: &Outcome| matches!(outcome, Outcome::Replaced(_));
+        let outcome = match repeat_in(logs, || confirmation::repeat(&first, run), counts) {
+            Ok(outcome) => outcome,
+            Err(error) => {
+                let warning = format!("the run could not be repeated at full speed: {error}");
+                return with_warning(first, warning);
+            }
+        };
 
-        if let confirmation::Outcome::Replaced(second) = &outcome {
-            remove(&kept)?;
+        if let Outcome::Replaced(second) = &outcome {
             for warning in live_warnings(second) {
                 if !first.run.warnings.contains(warning) {
                     progress.warn(warning);
                 }
             }
-        } else {
-            remove(logs)?;
-            fs::rename(kept, logs)?;
         }
-        Ok(outcome.conclude(first))
+        outcome.conclude(first)
     }
 
     /// Returns the plan with the changes of `--what-if`, and keeps the run without them.
@@ -207,12 +250,7 @@ impl Job<'_> {
         let first = logs.with_extension("first");
         let again = logs.with_extension("again");
         fs::rename(logs, &first)?;
-        let plan = Plan {
-            log_net_send: false,
-            log_net_recv: false,
-            ..tested.plan.clone()
-        };
-        let second = self.record(&tested.case, plan, logs, false, None);
+        let second = self.record(&tested.case, silent(&tested.plan), logs, false, None);
         if logs.exists() {
             fs::rename(logs, &again)?;
         }
@@ -323,6 +361,38 @@ impl Job<'_> {
                 )
             }
         }
+    }
+}
+
+/// Repeats a run in the same folder, because nodes may use the path of their disk. Restores the first logs unless
+/// the repetition counts.
+fn repeat_in<T>(
+    logs: &Path,
+    repeat: impl FnOnce() -> io::Result<T>,
+    counts: impl FnOnce(&T) -> bool,
+) -> io::Result<T> {
+    let first = logs.with_extension("first");
+    fs::rename(logs, &first)?;
+    let result = repeat();
+    if result.as_ref().is_ok_and(counts) {
+        // Leftover logs must not cost the result.
+        let _ = remove(&first);
+    } else {
+        remove(logs)?;
+        fs::rename(first, logs)?;
+    }
+    result
+}
+
+fn with_warning(tested: Tested, warning: String) -> Tested {
+    tested.amended(|_, remarks| remarks.warnings.push(warning))
+}
+
+fn silent(plan: &Plan) -> Plan {
+    Plan {
+        log_net_send: false,
+        log_net_recv: false,
+        ..plan.clone()
     }
 }
 

@@ -1,0 +1,69 @@
+#!/usr/bin/env -S python3 -S -E
+"""A node for the challenges 1, 3a and 4. Its arguments name variants, which `tests/output/challenges.rs` uses."""
+import json
+import os
+import sys
+
+has = set(sys.argv[1:]).__contains__
+SECOND = 1_000_000_000  # nanoseconds
+me, nodes, now, values, waiting, requests = "", [], 0, [], {}, 0
+sums, next_gossip, shows_state = {}, None, None
+
+
+def send(dest, **body):
+    print(json.dumps({"src": me, "dest": dest, "body": body}))
+
+
+def handle(src, body):
+    global nodes, requests, next_gossip
+    kind, answer = body["type"], {}
+    if kind == "gossip":
+        return sums.update({src: body["sum"]})
+    if src == "lin-tso":
+        # The bug: another addition may have ended in the meantime.
+        src, request, sums[me] = waiting.pop(body["in_reply_to"])
+        next_gossip = next_gossip or now + SECOND
+        return send(src, type="add_ok", in_reply_to=request)
+
+    requests += 1
+    if kind == "init":
+        nodes = body["node_ids"]
+        for _ in range(3400 if has("chatty") else 0):
+            send(me, type="gossip", sum=0)
+        print("starting", file=sys.stderr)
+    elif kind == "topology":
+        pass
+    elif now < 12 * SECOND and (has("refuses-at-first") or has("rejects-at-first")):
+        answer = {"type": "error", "code": 10 if has("rejects-at-first") else 11}
+    elif kind == "add":
+        waiting[requests] = (src, body["msg_id"], sums.get(me, 0) + body["delta"])
+        return send("lin-tso", type="ts", msg_id=requests)
+    elif kind == "echo":
+        answer = {"echo": body["echo"]}
+    elif kind == "broadcast":
+        values.append(body["message"])
+    elif has("counter"):
+        answer = {"value": sum(sums.values())}
+    else:
+        answer = {"messages": [] if has("forgets") or has("batches") and now < 25 * SECOND else values}
+    send(src, **{"type": kind + "_ok", "in_reply_to": body["msg_id"], **answer})
+
+
+for line in sys.stdin:
+    turn = json.loads(line)
+    me, clock = turn["dest"], turn["body"]
+    now = clock["now"]
+    if shows_state is None:
+        shows_state = bool(clock.get("state"))
+        with open(os.path.join(os.path.dirname(__file__), "starts"), "a") as file:
+            file.write(f"{shows_state}\n")
+    if next_gossip and next_gossip <= now:
+        next_gossip = now + SECOND
+        for peer in [node for node in nodes if node != me]:
+            send(peer, type="gossip", sum=sums[me])
+    for _ in range(clock["messages"]):
+        message = json.loads(sys.stdin.readline())
+        handle(message["src"], message["body"])
+    state = {"state": f"{len(values)} values"} if shows_state else {}
+    send("clock", type="clock_ok", in_reply_to=clock["msg_id"], next=next_gossip, **state)
+    sys.stdout.flush()
