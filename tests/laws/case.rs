@@ -96,6 +96,8 @@ impl Case {
         if matches!(way, Way::Challenge(_)) {
             case.maybe(of_challenge, 0.7, "no-shrink", "");
             case.maybe(of_challenge, 0.1, "log-stderr", "");
+            case.maybe(of_challenge, 0.3, "jobs", "1 3");
+            case.maybe(of_challenge, 0.3, "init-timeout", "30");
         } else {
             case.draw_shrinking(rng);
             case.draw_cluster(rng);

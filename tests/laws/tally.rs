@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-const LAWS: [&str; 19] = [
+const LAWS: [&str; 20] = [
     "Glomer neither crashes nor hangs, and its files have their formats.",
     "A correct node is never invalid, and each warning about it is true.",
     "The record is what happened.",
@@ -22,6 +22,7 @@ const LAWS: [&str; 19] = [
     "Renaming the nodes changes no verdict of a symmetric node.",
     "Random names of files change no bug's rate much.",
     "Shortcuts change no verdict of a correct node.",
+    "Advice names only options that the user can give.",
 ];
 
 macro_rules! checks {
@@ -63,6 +64,7 @@ checks! {
     15: PassHadFailovers OwnerIsNamed PassHadPowerLoss MemoryFailsPowerLoss;
     16: NamesKeepVerdict;
     18: DelayKeepsVerdict PauseKeepsVerdict;
+    19: AdvisedOptionExists;
 }
 
 impl Check {

@@ -1,5 +1,6 @@
 //! The laws, one in each file.
 
+mod advice;
 mod agreement;
 mod claims;
 mod clocks;
@@ -80,7 +81,8 @@ pub(crate) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
     survival::check(trial, tally);
     searches::check(trial, tally);
     agreement::check(trial, tally);
-    // This law also applies to the commands of the others.
+    // These laws also apply to the commands of the others.
+    advice::check(trial, tally);
     idle::check(trial, tally);
     // No other law could read the run after this.
     agreement::check_truncated_run(trial, tally);
