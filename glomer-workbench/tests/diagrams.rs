@@ -70,7 +70,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 /// Checks that the diagram has each subject that the results name. Returns the text of the failure. Above a
-/// trail, the terminal draws less, so the diagram of `glomer explain` then follows.
+/// trail or with whole turns, the terminal draws less, so the diagram of `glomer explain` then follows.
 #[track_caller]
 fn with_subjects(tests: Tests) -> String {
     let smallest = tests
@@ -79,8 +79,9 @@ fn with_subjects(tests: Tests) -> String {
     let results = &smallest.outcome.results.map;
     let why: Edn = results.get("why").unwrap().as_seq().unwrap()[0].clone();
     let subjects = |key: &str| why.get(key).unwrap().as_seq().unwrap();
-    let has_trail = !smallest.outcome.results.why.trails.is_empty();
-    let explained = has_trail.then(|| {
+    let explanation = &smallest.outcome.results.why;
+    let draws_less = !explanation.trails.is_empty() || explanation.turns.is_whole;
+    let explained = draws_less.then(|| {
         glomer_test::internal::diagram::Diagram::of(&smallest.outcome, 100).in_lines(40, "")
     });
     let text = failure(tests) + "\n" + &explained.unwrap_or_default();
@@ -143,7 +144,10 @@ fn a_reason_about_states_shows_the_last_message_to_each_node() {
         });
         format!(" → {node} #{} pulse", pulse.unwrap().id)
     });
-    assert_has(&failure(tests), &[&last[0], &last[1], " like it until "]);
+    let diagram =
+        glomer_test::internal::diagram::Diagram::of(run.or(tests.refused()).unwrap(), 100)
+            .in_lines(20, "");
+    assert_has(&diagram, &[&last[0], &last[1], " like it until "]);
 }
 
 #[test]
@@ -407,8 +411,8 @@ fn the_search_for_a_saving_message_shares_the_limit_of_shrinking() {
     });
     assert!(!tests.smallest().unwrap().is_smallest);
     // The test looks at the programs, runs the seed twice, shrinks once unless it remembers the result,
-    // and runs for the page. The whole run and the smallest one each get a replay for their trails.
-    assert!(runs.into_inner() <= 7);
+    // and runs for the page. The whole run and the smallest one each get a replay for their trails and their turns.
+    assert!(runs.into_inner() <= 9);
 }
 
 #[test]

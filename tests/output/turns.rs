@@ -2,9 +2,9 @@
 
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_tests::sandbox::Sandbox;
+use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::workloads::{GCounter, GSet, Kafka, LinKv, UniqueIds};
-use glomer_workbench::{Test, faults};
 use serde_json::json;
 
 use super::{failure, glomer, in_one_line};
@@ -29,7 +29,7 @@ fn schedule(
         |(at, (thread, f, value))| json!({"thread": thread, "at": at, "f": f, "value": value}),
     );
     let schedule = json!({
-        "version": 1, "workload": workload, "seed": 1, "nodes": ["n0", "n1"], "concurrency": 2,
+        "version": 1, "workload": workload, "seed": 1, "nodes": ["n0", "n1"], "concurrency": 4,
         "time-limit": operations.len() + 1, "operations": Vec::from_iter(planned), "faults": faults
     });
     Schedule::from_json(&schedule.to_string()).unwrap()
@@ -78,15 +78,15 @@ fn turns_replace_the_diagram_of_a_counter_and_are_stored() {
             .run::<overwriting::State>(),
     );
     let turns =
-        &text[text.find("The turns before").expect(&text)..text.find("\nThe run has").unwrap()];
+        &text[text.find("The turns up to").expect(&text)..text.find("\nThe run has").unwrap()];
     assert!(turns.contains(&location(r#"#[handler("add")]"#)), "{text}");
     assert!(!text.contains('●'), "{text}");
     insta::assert_snapshot!(turns);
 
-    let (_, rest) = text.split_once("glomer explain ").unwrap();
+    let (_, rest) = text.split_once("Report: ").unwrap();
     let (_, explained) = glomer(
         &Sandbox::new(),
-        &format!("explain {}", rest.lines().next().unwrap()),
+        &format!("explain {}", rest.split_once("/index.html").unwrap().0),
     );
     assert!(explained.contains(turns), "{explained}");
 }
@@ -153,14 +153,19 @@ mod retrying {
 
 #[test]
 fn an_impossible_sum_shrinks_to_the_cas_that_timed_out() {
-    let test = Test::new(GCounter)
-        .nodes(3)
-        .rate(20.0)
-        .time_limit(secs(20))
-        .latency(Latency::exponential(ms(250)));
-    let tests = test
-        .nemesis(faults::Loss)
-        .seeds(0..200)
+    // The reply to the first `cas` is lost. The last addition has an unknown outcome, which excuses the final reads.
+    let operations = [
+        (0, "add", "2"),
+        (2, "add", "0"),
+        (2, "add", "0"),
+        (2, "read", "nil"),
+        (1, "add", "2"),
+    ];
+    let loss = |begin: f64| json!({"fault": "loss", "value": "nil", "begin": begin, "end": begin + 0.1, "effects": [{"loss": 1.0}]});
+    let schedule = schedule("g-counter", &operations, json!([loss(1.25), loss(4.95)]));
+    let tests = Test::new(GCounter)
+        .schedule(schedule)
+        .latency(Latency::constant(ms(100)))
         .run::<retrying::State>();
     let whole = tests.refused().unwrap().reasons().next().unwrap().kind();
     assert_eq!(whole, "a read returned an impossible sum");

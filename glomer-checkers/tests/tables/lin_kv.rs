@@ -162,7 +162,7 @@ fn an_overwritten_write_need_not_be_read() {
 
 #[test]
 fn a_later_write_must_be_visible() {
-    // The write of 2 starts after the first read of 1, and returns before the second read of 1.
+    // The write of 2 starts after the first read of 1, and returns up to the second read of 1.
     assert_valid(
         false,
         "

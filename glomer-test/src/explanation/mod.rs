@@ -332,10 +332,12 @@ impl Explanation {
             || named.iter().any(|reason| !reason.lines().is_empty());
         match (left, is_truncated) {
             (0, false) => {}
-            (0, true) => lines.push("  The report and --json have the rest.".to_owned()),
-            (1, _) => lines.push("The report and --json have one more reason.".to_owned()),
+            (0, true) => lines.push("  The report and the results have the rest.".to_owned()),
+            (1, _) => lines.push("The report and the results have one more reason.".to_owned()),
             (left, _) => {
-                lines.push(format!("The report and --json have {left} more reasons."));
+                lines.push(format!(
+                    "The report and the results have {left} more reasons."
+                ));
             }
         }
         [leading, lines].concat().join("\n")
@@ -462,10 +464,11 @@ mod tests {
         let mut why = why(&[6, 3]);
         let differ = Reason::new("the sets differ").because("State of n0: {}", []);
         why.reasons.push(differ);
-        let end = "  Line 5.\nAlso: the sets differ.\nThe report and --json have one more reason.";
+        let end =
+            "  Line 5.\nAlso: the sets differ.\nThe report and the results have one more reason.";
         assert!(why.brief().ends_with(end), "{}", why.brief());
         why.reasons.remove(1);
-        let end = "  Line 5.\nAlso: the sets differ.\n  The report and --json have the rest.";
+        let end = "  Line 5.\nAlso: the sets differ.\n  The report and the results have the rest.";
         assert!(why.brief().ends_with(end), "{}", why.brief());
     }
 
@@ -474,16 +477,16 @@ mod tests {
         assert_eq!(
             why(&[2, 3, 1]).brief(),
             "Why: value 0 is lost.\n  Line 0.\n  Line 1.\nAlso: value 1 is lost.\n  Line 0.\n  \
-             Line 1.\n  Line 2.\nThe report and --json have one more reason."
+             Line 1.\n  Line 2.\nThe report and the results have one more reason."
         );
         let long = why(&[9]).brief();
         assert!(
-            long.ends_with("  The report and --json have the rest."),
+            long.ends_with("  The report and the results have the rest."),
             "{long}"
         );
         let many = why(&[4, 4, 4]).brief();
         assert!(
-            many.ends_with("The report and --json have 2 more reasons."),
+            many.ends_with("The report and the results have 2 more reasons."),
             "{many}"
         );
     }

@@ -394,7 +394,10 @@ fn the_warning_about_a_missing_field_describes_its_type() {
             vec![(src.to_owned(), right)]
         };
         let ran = run(plan_of(workloads.get(workload).unwrap(), 1), &mut node);
-        let expected = format!("it has no {field:?}, which should be {form}");
+        let expected = match form {
+            "anything" => format!("it has no field {field:?}"),
+            _ => format!("it has no {field:?}, which should be {form}"),
+        };
         let first = &ran.warnings[0];
         assert!(first.ends_with(&expected), "{workload} {kind}: {first}");
     }

@@ -145,7 +145,7 @@ Also: polls of key \"9\" skipped messages (int-poll-skip).
   Skipped: 13. Message 13 was sent to n0 at 2.417 s (operation 96). The same holds for 6 other cases.
 Also: acknowledged messages were never polled (unseen).
 Also: polls of key \"7\" skipped messages (poll-skip).
-  The report and --json have the rest."
+  The report and the results have the rest."
     );
 }
 
@@ -162,7 +162,7 @@ Why: message 1 of key \"10\" is lost (lost-write).
 Also: acknowledged messages were never polled (unseen).
 Also: n0 never delivered message 1 of key \"5\" to one of its clients (undelivered).
 Also: polls of key \"9\" skipped messages (poll-skip).
-  The report and --json have the rest."
+  The report and the results have the rest."
     );
 }
 
@@ -213,7 +213,7 @@ Why: n0 never delivered message 1 of key \"8\" to one of its clients (undelivere
   A client of n0 polled the key from offset 0, up to 24.822 s (operation 284), and never got it. The same holds for 39 other cases.
   Maelstrom would accept this.
 Also: polls of key \"8\" skipped messages (poll-skip).
-  The report and --json have the rest."
+  The report and the results have the rest."
     );
 }
 

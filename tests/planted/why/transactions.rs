@@ -65,7 +65,7 @@ Why: incompatible-order: reads of one key disagree about the order of its elemen
 Also: G0-realtime: transactions overwrote each other's writes in a cycle (dirty write), given that one ended before another began.
 Also: G-single-item: transactions form a cycle through one read of an overwritten value (read skew).
 Also: G-single-item-realtime: transactions form a cycle through one read of an overwritten value (read skew), given that one ended before another began.
-  The report and --json have the rest."
+  The report and the results have the rest."
     );
 }
 

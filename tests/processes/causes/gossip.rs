@@ -101,7 +101,8 @@ fn an_answer_to_an_older_message_is_drawn() {
     assert_in_order(&failure.explained(), &drawn);
     // The terminal has only the messages of the trail's turns.
     failure.assert_shows(&drawn[1..], &["is lost"]);
-    assert!(!failure.0.contains(drawn[0]), "{}", failure.0);
+    let (diagram, _) = failure.0.split_once("\nLeft out: ").unwrap();
+    assert!(!diagram.contains(drawn[0]), "{}", failure.0);
 }
 
 /// A counter that does not recognise copies.

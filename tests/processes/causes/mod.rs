@@ -59,9 +59,17 @@ impl Failure {
     }
 
     /// Asserts that the diagram and the reasons have these parts in order, also those of the stored run.
+    /// If the turns replace the diagram, only `glomer explain` draws it.
     #[track_caller]
     fn assert_shows(&self, drawn: &[&str], said: &[&str]) {
-        for text in [&self.0, &self.explained()] {
+        let summary: Value =
+            serde_json::from_slice(&fs::read(self.folder().join("run.json")).unwrap()).unwrap();
+        let in_terminal = if summary["turns"]["is_whole"] == true {
+            &[]
+        } else {
+            drawn
+        };
+        for (text, drawn) in [(&self.0, in_terminal), (&self.explained(), drawn)] {
             let (_, why) = text.rsplit_once("Why: ").expect(text);
             assert_in_order(text, drawn);
             assert_in_order(why, said);

@@ -173,5 +173,5 @@ fn a_multicast_in_flight_does_not_claim_that_its_copies_arrived() {
             assert!(turn.node != "n0" || turn.now < ms(1000));
         })
         .run::<Replica>();
-    Failure::new(tests).assert_shows(&["store key=3", "(also sent to n"], &[]);
+    Failure::within(80, tests).assert_shows(&["store key=3", "(also sent to n"], &[]);
 }

@@ -223,7 +223,7 @@ struct Level {
     seen: Frontier,
 }
 
-/// The returns before the current position, each with the configurations before it.
+/// The returns up to the current position, each with the configurations before it.
 #[derive(Default)]
 struct Trail {
     /// The position in the history, the call, and the configurations.

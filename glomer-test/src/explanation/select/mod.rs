@@ -46,8 +46,8 @@ fn is_wanted(fact: &Fact<'_>, earlier: &[Fact<'_>], experiments: &Experiments) -
     let has_room = alike.count() < MAX_ALIKE;
     match fact {
         Fact::Suspect(suspect) => experiments.causes.contains(&suspect.cause()),
-        // A trail and the turns show by themselves what a plain restart lost.
-        Fact::Restart(_) => experiments.trails.is_empty() && !experiments.turns.is_whole,
+        // A trail shows by itself what a plain restart lost.
+        Fact::Restart(_) => experiments.trails.is_empty(),
         // A routine error still matters if it is the fate of a cited message.
         Fact::Error(event, delivery) => {
             let is_routine = experiments.routine_errors.contains(&ErrorKind::new(event));

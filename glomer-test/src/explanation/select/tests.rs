@@ -49,6 +49,14 @@ fn restart(node: &str, field: &str) -> RestartChanges {
     }
 }
 
+fn identity<'a>(fact: &Fact<'a>) -> impl PartialEq + std::fmt::Debug + use<'a> {
+    let restart = match fact {
+        Fact::RestartChanges(restart) => Some(restart.node.clone()),
+        _ => None,
+    };
+    (discriminant(fact), fact.subjects(), restart)
+}
+
 #[test]
 fn each_rule_selects_its_facts() {
     let run = run_with(&[
@@ -110,13 +118,6 @@ fn each_rule_selects_its_facts() {
         ("a peer's restart adds new fields", None, None, vec![restarted(0), restarted(1), restarted(2)], vec![(0, Main), (2, Main)]),
         ("a line appears once", None, None, vec![logged(), Fact::LastLine("n1", "oh")], vec![(0, Main)]),
     ];
-    let identity = |fact: &Fact<'_>| {
-        let restart = match fact {
-            Fact::RestartChanges(restart) => Some(restart.node.clone()),
-            _ => None,
-        };
-        (discriminant(fact), fact.subjects(), restart)
-    };
     for (rule, key, cause, candidates, expected) in table {
         let focus = Focus {
             keys: Vec::from_iter(key.map(Edn::Int)),

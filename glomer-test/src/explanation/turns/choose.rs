@@ -17,6 +17,18 @@ pub(crate) const MAX_ROWS: usize = 25;
 /// Beyond this number of rows, turns that changed nothing are left out.
 const FEW_ROWS: usize = 12;
 
+/// What kind of failure the turns must explain.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Failure {
+    /// A write did not reach a node. So what did *not* happen matters, too.
+    MissingWrite,
+    /// A node does not serve.
+    Stuck,
+    /// An invariant broke, or a handler failed. The diagram shows the way to that turn, but not the changes.
+    Turn,
+    Other,
+}
+
 /// The claim of a turn to a row, the strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
@@ -29,24 +41,30 @@ enum Rank {
     Message,
 }
 
-/// Chooses among all turns up to the failure. `lacks_write` says whether the failure is that something did not happen.
-/// With `trails`, only the functions that these do not show get a row.
+/// Chooses among all turns up to the failure. With `trails`, only the functions that these do not show get a row.
 pub(crate) fn choose(
     all: &[Turn],
     focus: &Focus,
-    lacks_write: bool,
+    failure: Failure,
     trails: &[Trail],
     index: &Index<'_>,
 ) -> Turns {
-    let mut ranked = rank(all, focus, index);
-    // The first state matters if it keeps a write from leaving, as a wrong list of peers does.
-    ranked.retain(|(_, turn)| lacks_write || all[*turn].time >= 0 || !all[*turn].sent.is_empty());
-    // A node that waits does so because of its own state, or of those that it asked.
-    if index.stuck.is_some() && !lacks_write {
-        ranked.retain(|(rank, turn)| {
-            matches!(rank, Rank::Cited | Rank::Work) || focus.nodes.contains(&all[*turn].node)
-        });
-    }
+    let lacks_write = failure == Failure::MissingWrite;
+    let mut ranked = rank(all, focus, lacks_write, index);
+    ranked.retain(|(rank, turn)| {
+        let turn = &all[*turn];
+        match failure {
+            // Even the first state may keep a write from leaving, as a wrong list of peers does.
+            Failure::MissingWrite => true,
+            _ if turn.time < 0 && turn.sent.is_empty() => false,
+            // A node waits because of its own state, or of those that it asked.
+            Failure::Stuck => {
+                matches!(rank, Rank::Cited | Rank::Work) || focus.nodes.contains(&turn.node)
+            }
+            Failure::Turn => !turn.changes.is_empty(),
+            Failure::Other => true,
+        }
+    });
     let count = ranked.len();
     let essential = ranked
         .iter()
@@ -84,10 +102,25 @@ pub(crate) fn choose(
     let rows = Vec::from_iter(kept.into_iter().map(|turn| all[turn].clone()));
     Turns {
         left_out: if lists_all { count - rows.len() } else { 0 },
-        idle: if lacks_write { idle(all) } else { Vec::new() },
-        is_whole: has_all_changes && rows.iter().any(|turn| turn.function.is_some()),
+        idle: if lacks_write {
+            idle(all, index)
+        } else {
+            Vec::new()
+        },
+        is_whole: has_all_changes && failure != Failure::Turn && shows_cited(&rows, focus),
         rows,
     }
+}
+
+/// Returns whether the rows name functions, and have each cited operation. A request may have reached no function.
+fn shows_cited(rows: &[Turn], focus: &Focus) -> bool {
+    let shown = Vec::from_iter(
+        rows.iter()
+            .flat_map(Turn::messages)
+            .filter_map(|quote| quote.operation),
+    );
+    rows.iter().any(|turn| turn.function.is_some())
+        && focus.operations.iter().all(|cited| shown.contains(cited))
 }
 
 fn location(turn: &Turn) -> Option<&str> {
@@ -95,7 +128,7 @@ fn location(turn: &Turn) -> Option<&str> {
 }
 
 /// Returns the indices of the turns that may matter, each with its rank.
-fn rank(all: &[Turn], focus: &Focus, index: &Index<'_>) -> Vec<(Rank, usize)> {
+fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Vec<(Rank, usize)> {
     let traffic = index.traffic();
     let message = |id: u64| Some(&traffic.messages[traffic.index(id)?]);
     let related = related_operations(focus, index);
@@ -122,18 +155,18 @@ fn rank(all: &[Turn], focus: &Focus, index: &Index<'_>) -> Vec<(Rank, usize)> {
             .or(inherited);
         owners.extend(turn.sent.iter().filter_map(|sent| Some((sent.id, owner?))));
 
-        // After a write, the same gossip as before is news.
+        // If a write is missing, gossip that it did not change is news. Otherwise, that is a heartbeat.
         let begins = turn
             .cause()
             .and_then(|cause| related.get(&cause.operation?));
-        if begins.is_some_and(|op| index.plan.workload.is_write(op)) {
+        if lacks_write && begins.is_some_and(|op| index.plan.workload.is_write(op)) {
             seen.clear();
         }
         let contents = turn.messages().map(|quote| {
             (
                 &quote.peer,
                 quote.operation,
-                quote.is_dropped,
+                quote.is_dropped && (lacks_write || owner.is_some()),
                 message(quote.id).map(content),
             )
         });
@@ -208,13 +241,17 @@ fn related_operations<'a>(focus: &Focus, index: &Index<'a>) -> BTreeMap<usize, &
     related.map(|(_, op)| (op.index, op)).collect()
 }
 
-/// Returns the functions that never had a visible effect, and so have no row.
-fn idle(all: &[Turn]) -> Vec<SourceFunction> {
+/// Returns the functions that never had a visible effect, and so have no row. Many correct nodes ignore `topology`, so
+/// the functions of the start count only if the nodes never talked.
+fn idle(all: &[Turn], index: &Index<'_>) -> Vec<SourceFunction> {
     let active = all
         .iter()
         .filter(|turn| turn.has_effect() || turn.input != Input::None);
     let mut known: HashSet<_> = active.map(location).collect();
-    let idle = all.iter().filter(|turn| known.insert(location(turn)));
+    let is_silent = index.run.journal.servers().sent == 0;
+    let idle = all
+        .iter()
+        .filter(|turn| (turn.time >= 0 || is_silent) && known.insert(location(turn)));
     idle.filter_map(|turn| turn.function.clone())
         .take(FEW_ROWS)
         .collect()

@@ -16,9 +16,9 @@ impl Turns {
     /// Returns the heading of the rows.
     pub fn heading(&self) -> &'static str {
         if self.is_whole {
-            "The turns before the failure"
+            "The turns up to the failure"
         } else {
-            "Some turns before the failure"
+            "Some turns up to the failure"
         }
     }
 

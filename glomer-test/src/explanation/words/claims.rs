@@ -187,7 +187,7 @@ fn with_latency(reason: Reason, plan: &Plan) -> Reason {
     match plan.latency.mean().as_millis() {
         0 => reason,
         mean => reason.because(
-            format!("To rule out the mean latency of {mean} ms, set a lower one."),
+            format!("The mean latency of {mean} ms may explain that."),
             [],
         ),
     }

@@ -12,7 +12,7 @@ use crate::explanation::collect::{cited, incident};
 use crate::explanation::draft::Focus;
 use crate::explanation::index::{Index, MAX_EVENTS};
 use crate::explanation::trail::{Sight, Trail};
-use crate::explanation::turns::choose::{MAX_ROWS, choose};
+use crate::explanation::turns::choose::{Failure, MAX_ROWS, choose};
 use crate::explanation::turns::{Turns, read};
 use crate::results::tested::Tested;
 use crate::search::Nodes;
@@ -37,7 +37,9 @@ pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Tur
 
     let focus = Focus::new(reason);
     let failed_turn = incident::explained_by(run, reason);
-    let end = failed_turn.map_or(*cited::times(&focus, run).end(), |turn| turn.time);
+    let end = failed_turn
+        .as_ref()
+        .map_or(*cited::times(&focus, run).end(), |turn| turn.time);
     let follow = Follow {
         markers: Markers::default(),
         unmarked: Vec::new(),
@@ -52,18 +54,19 @@ pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Tur
         return Ok(None);
     };
 
-    let index = Index::new(run, &tested.plan, failure.first_symptom());
+    let index = Index::new(run, &tested.plan, None);
     let all = read::turns(&sightings.all, &run.schedule.nodes, index.traffic());
-    let lacks_write = reason.is_of_convergence()
-        || run.unsettled.is_some()
-        || failure
-            .first_symptom()
-            .is_some_and(|stuck| stuck.lacks.is_some());
+    let failure = match failure.first_symptom() {
+        _ if failed_turn.is_some() => Failure::Turn,
+        Some(stuck) if stuck.lacks.is_none() => Failure::Stuck,
+        None if !reason.is_of_convergence() && run.unsettled.is_none() => Failure::Other,
+        _ => Failure::MissingWrite,
+    };
     if trails
         .first()
         .is_some_and(|trail| trail.sight == Sight::Messages)
     {
         trails = &[];
     }
-    Ok(Some(choose(&all, &focus, lacks_write, trails, &index)))
+    Ok(Some(choose(&all, &focus, failure, trails, &index)))
 }

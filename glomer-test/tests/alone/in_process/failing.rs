@@ -203,10 +203,11 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     assert!(!text.contains(":valid?"), "{text}");
     let size = explained.lines().next().unwrap();
     assert!(size.contains(" → 2 operations, "), "{size}");
-    // The diagram shows the lost message, although neither operation refers to it.
+    // The turns show the lost message, although neither operation refers to it.
     let lost = " done job=";
     assert!(explained.contains(lost), "{text}");
-    assert!(explained.contains(": lost\n"), "{text}");
+    assert!(explained.contains(" (dropped)"), "{text}");
+    assert!(!explained.contains(" beat"), "{text}");
     // The explanation comes last.
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
     let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();

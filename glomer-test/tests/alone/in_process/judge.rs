@@ -407,7 +407,7 @@ fn a_failure_fits_one_screen() {
         "{text}"
     );
     for (tests, part) in [
-        (flood().run::<Flood>(), "dropped by a partition"),
+        (flood().run::<Flood>(), " (dropped)"),
         // Each malformed reply causes a warning.
         (
             lin_kv().seeds([0]).shrink(secs(0)).run::<Flood>(),

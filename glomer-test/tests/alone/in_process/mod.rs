@@ -519,9 +519,8 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
     for part in [
         "\nWhy: value ",
         " → 1 operation, 1 fault",
-        "     seconds n",
-        "×",
-        "dropped by a partition",
+        " s  partition until ",
+        " (dropped)",
         "\nThe seed drew: ",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");

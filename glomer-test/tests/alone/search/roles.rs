@@ -225,7 +225,7 @@ fn with_counters(test: Test, is_broken: bool) -> Tests {
 fn an_explanation_names_the_node_that_got_the_request() {
     let text = failure(with_counters(small(Counts::Linearizable), false));
     assert!(text.contains(" on n7 (operation 0)"), "{text}");
-    assert!(text.contains("operation 0 at n7: "), "{text}");
+    assert!(text.contains("n7  count (operation 0)"), "{text}");
     let text = failure(with_counters(small(Counts::Unique), false));
     assert_eq!(text.matches("n7 gave out 2 at").count(), 2, "{text}");
 }
