@@ -13,6 +13,8 @@ bug, store, count = sys.argv[1], {}, 0
 for line in sys.stdin:
     request = json.loads(line)
     body = request["body"]
+    if body["type"] == "ping":
+        continue
     reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
     if body["type"] == "txn":
         count += 1
@@ -25,6 +27,8 @@ for line in sys.stdin:
         reply["txn"] = body["txn"]
         if bug == "refuses":
             reply = {"type": "error", "code": 12, "text": "unknown variant `w`", "in_reply_to": body["msg_id"]}
+        elif bug == "pings" and count == 2:
+            print(json.dumps({"src": request["dest"], "dest": "n0", "body": {"type": "ping"}}))
         elif bug == "prints":
             print("\nthe worker ended:\n  key :greeting not found", flush=True)
         elif bug.isdigit() and count == 5:
@@ -98,6 +102,10 @@ fn a_missed_replication_target_shrinks_and_quotes_the_log() {
     let smallest: serde_json::Value =
         serde_json::from_str(&sandbox.kept("smallest/schedule.json")).unwrap();
     assert_eq!(smallest["operations"], serde_json::json!([]));
+
+    // The smallest run has its only messages after the main phase.
+    let [text, _] = why(&sandbox, "challenge 6b --clock virtual", "pings");
+    assert!(!text.contains("each other no message"), "{text}");
 }
 
 #[test]

@@ -363,3 +363,21 @@ fn the_trail_of_a_skip_follows_the_skipped_message() {
         why.trail_lines()
     );
 }
+
+#[test]
+fn a_forgotten_commit_is_shown_beside_its_read() {
+    let test = Test::new(Kafka::default())
+        .nodes(1)
+        .rate(1.0)
+        .time_limit(ms(1))
+        .seeds(1..2);
+    let text = failure(
+        test.require_progress()
+            .shrink(secs(0))
+            .run::<skipping::State>(),
+    );
+    assert!(
+        text.contains(&location(r#"#[handler("commit_offsets")]"#)),
+        "{text}"
+    );
+}

@@ -86,7 +86,7 @@ pub(super) fn after_write<'a>(
 
 /// Returns the log beside the cited write, if a node lacks it and no message reached a peer or a service.
 pub(super) fn of_unsent_write<'a>(focus: &Focus, index: &'a Index<'_>) -> Option<Fact<'a>> {
-    if index.run.journal.servers().sent > 0 {
+    if !index.has_silent_nodes() {
         return None;
     }
     let mut writes = index.run.pairs();

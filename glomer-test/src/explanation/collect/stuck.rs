@@ -203,7 +203,7 @@ fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) 
             until: Duration::from_nanos(until.unsigned_abs()),
         };
         cited::paths(vec![value], index).pop().map(Fact::Path)
-    } else if index.run.journal.servers().sent == 0 && index.plan.setting.nodes.len() > 1 {
+    } else if index.has_silent_nodes() && index.plan.setting.nodes.len() > 1 {
         Some(Fact::NoPeerMessage)
     } else {
         last_event(begun, None, until, index.traffic())

@@ -48,6 +48,16 @@ impl<'a> Index<'a> {
         }
     }
 
+    /// Returns whether the journal shows that the nodes only ever talked to clients, including after the main phase.
+    pub(crate) fn has_silent_nodes(&self) -> bool {
+        let journal = &self.run.journal;
+        journal.count() > 0
+            && !journal.is_truncated()
+            && journal
+                .all()
+                .all(|event| involves_client(&event.src, &event.dest))
+    }
+
     /// Returns the time from which [`traffic`](Index::traffic) has all messages.
     pub(crate) fn complete_since(&self) -> i64 {
         let journal = &self.run.journal;

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
 use glomer_runtime::internal::SourceFunction;
 
@@ -131,7 +132,13 @@ fn location(turn: &Turn) -> Option<&str> {
 fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Vec<(Rank, usize)> {
     let traffic = index.traffic();
     let message = |id: u64| Some(&traffic.messages[traffic.index(id)?]);
-    let related = related_operations(focus, index);
+    let keys = cited_keys(focus, index);
+    let mut related = related_operations(focus, &keys, index);
+    if let Some(last) = all.last()
+        && lacks_write
+    {
+        related.extend(last_uses(focus, &keys, last.time, index).map(|op| (op.index, op)));
+    }
     let start = related.values().next().map_or(0, |op| op.time);
 
     // The operation on whose behalf each message was sent.
@@ -212,16 +219,46 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
     ranked
 }
 
+fn cited_keys(focus: &Focus, index: &Index<'_>) -> Vec<Edn> {
+    let cited = index
+        .run
+        .entries()
+        .filter(|op| focus.operations.contains(&op.index));
+    cited
+        .flat_map(|op| index.plan.workload.keys_of(op))
+        .collect()
+}
+
+/// Returns the last operation until this time of each function that the reason does not cite, preferably on a cited
+/// key. It should have stored or returned what is missing: a `poll` of kafka also commits, for example.
+fn last_uses<'a>(
+    focus: &Focus,
+    keys: &[Edn],
+    end: i64,
+    index: &Index<'a>,
+) -> impl Iterator<Item = &'a Op> {
+    let workload = &index.plan.workload;
+    let (cited, mut others): (Vec<_>, Vec<_>) =
+        (index.run.pairs().into_iter()).partition(|(op, _)| focus.operations.contains(&op.index));
+    others.retain(|(op, _)| {
+        op.time < end && !workload.is_write(op) && cited.iter().all(|(other, _)| other.f != op.f)
+    });
+    others.sort_by_cached_key(|(begun, ended)| {
+        let accesses = workload.accesses(begun, *ended);
+        accesses.iter().any(|access| keys.contains(&access.key))
+    });
+    BTreeMap::from_iter(others.into_iter().map(|(op, _)| (&op.f, op))).into_values()
+}
+
 /// Returns the cited operations, those of the schedule, and the probes that wrote a cited key, by their indices.
-fn related_operations<'a>(focus: &Focus, index: &Index<'a>) -> BTreeMap<usize, &'a Op> {
+fn related_operations<'a>(
+    focus: &Focus,
+    keys: &[Edn],
+    index: &Index<'a>,
+) -> BTreeMap<usize, &'a Op> {
     let workload = &index.plan.workload;
     let all = Vec::from_iter(index.run.pairs().into_iter().map(|(begun, _)| begun));
     let is_cited = |op: &Op| focus.operations.contains(&op.index);
-    let keys = Vec::from_iter(
-        all.iter()
-            .filter(|op| is_cited(op))
-            .flat_map(|op| workload.keys_of(op)),
-    );
     let shares_key =
         |op: &Op| keys.is_empty() || workload.keys_of(op).iter().any(|key| keys.contains(key));
     // The tries of a stuck node only repeat each other.
@@ -248,7 +285,7 @@ fn idle(all: &[Turn], index: &Index<'_>) -> Vec<SourceFunction> {
         .iter()
         .filter(|turn| turn.has_effect() || turn.input != Input::None);
     let mut known: HashSet<_> = active.map(location).collect();
-    let is_silent = index.run.journal.servers().sent == 0;
+    let is_silent = index.has_silent_nodes();
     let idle = all
         .iter()
         .filter(|turn| (turn.time >= 0 || is_silent) && known.insert(location(turn)));

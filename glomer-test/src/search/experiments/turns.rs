@@ -37,9 +37,19 @@ pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Tur
 
     let focus = Focus::new(reason);
     let failed_turn = incident::explained_by(run, reason);
-    let end = failed_turn
-        .as_ref()
-        .map_or(*cited::times(&focus, run).end(), |turn| turn.time);
+    let mut operations = run
+        .entries()
+        .filter(|op| reason.operations().contains(&op.index));
+    let end = match &failed_turn {
+        Some(turn) => turn.time,
+        // A reason that cites only the missing write is about all later reads.
+        None if reason.is_of_convergence()
+            && operations.all(|op| tested.plan.workload.is_write(op)) =>
+        {
+            i64::MAX
+        }
+        None => *cited::times(&focus, run).end(),
+    };
     let follow = Follow {
         markers: Markers::default(),
         unmarked: Vec::new(),
