@@ -43,6 +43,12 @@ mod overwriting {
     #[derive(Debug, Default)]
     pub(super) struct State {
         counts: BTreeMap<String, u64>,
+        ticks: u64,
+    }
+
+    #[every("100ms")]
+    fn tick(state: &mut State) {
+        state.ticks += 1;
     }
 
     #[handler("add")]

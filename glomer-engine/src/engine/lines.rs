@@ -65,10 +65,13 @@ impl Engine {
                     (_, None) => unknown("dest", &message.dest),
                 }
             }
-            Err(error) => ProblemKind::Line {
-                line: excerpt(line),
-                error,
-            },
+            Err(error) => {
+                self.journal.stderr.stray_lines.push(excerpt(line));
+                ProblemKind::Line {
+                    line: excerpt(line),
+                    error,
+                }
+            }
         };
         self.stop(Problem::of(&self.names[node], problem));
     }
@@ -90,11 +93,11 @@ impl Engine {
     /// A stray line is often the first of a crash report.
     fn keep_after_stray(&mut self, node: usize, line: &[u8]) {
         if self.node_with_stray_line() == Some(node)
-            && self.journal.stderr.after_stray_line.len() < MAX_AFTER_STRAY
+            && self.journal.stderr.stray_lines.len() < MAX_AFTER_STRAY
             && !line.trim_ascii().is_empty()
             && wire::parse(line).is_err()
         {
-            self.journal.stderr.after_stray_line.push(excerpt(line));
+            self.journal.stderr.stray_lines.push(excerpt(line));
         }
     }
 

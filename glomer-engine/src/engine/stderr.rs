@@ -12,9 +12,9 @@ pub struct Stderr {
     pub panics: Vec<Panic>,
     /// For each node, its last line of each kind, oldest first. Only a run with a stuck node or a missing write has these.
     pub last_lines: BTreeMap<String, Vec<LogLine>>,
-    /// If a line on standard output was not a message: the next such lines of its node, which belong into its log, too.
+    /// The line on standard output that was not a message, and the next such lines of its node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub after_stray_line: Vec<String>,
+    pub stray_lines: Vec<String>,
     /// The ids of threads and child processes under the tracer, which the seed does not determine.
     #[serde(skip)]
     pub ids: BTreeSet<u32>,
@@ -23,7 +23,7 @@ pub struct Stderr {
 impl Stderr {
     /// Returns whether it has nothing to store.
     pub fn is_empty(&self) -> bool {
-        self.panics.is_empty() && self.last_lines.is_empty() && self.after_stray_line.is_empty()
+        self.panics.is_empty() && self.last_lines.is_empty() && self.stray_lines.is_empty()
     }
 }
 

@@ -59,8 +59,8 @@ pub(crate) enum Fact<'a> {
 
     /// The last line of a node's log.
     LastLine(&'a str, &'a str),
-    /// What a node wrote to standard output after a stray line.
-    AfterStrayLine(&'a [String]),
+    /// The lines of standard output that are not messages.
+    StrayLines(&'a [String]),
     /// The last delivery to a process that ended.
     LastMessage(Cow<'a, NetEvent>),
 

@@ -73,8 +73,19 @@ pub(super) fn exchanges<'a>(stuck: &Symptom, index: &'a Index<'_>) -> Vec<Fact<'
         let while_serving = group
             .iter()
             .filter(|[request, _]| Some(request.sent.time) < served);
-        // A node may serve from a reserve while it is being refused.
-        if while_serving.count() >= REPEATS && reply.kind != "error" {
+        // A node may serve from a reserve while it is being refused. But it then got that reserve from an earlier request.
+        let is_alike = |other: &&Message<'_>| {
+            (&other.sent.src, &other.kind, other.body.field("key"))
+                == (&request.sent.src, &request.kind, request.body.field("key"))
+        };
+        let was_always_so = || {
+            traffic
+                .messages
+                .iter()
+                .find(is_alike)
+                .is_some_and(|first| first.sent.id == group[0][0].sent.id)
+        };
+        if while_serving.count() >= REPEATS && (reply.kind != "error" || was_always_so()) {
             routine.insert((&request.kind, &reply.kind));
         }
         group.retain(|[request, _]| times.contains(&request.sent.time));

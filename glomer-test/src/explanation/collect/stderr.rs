@@ -4,7 +4,7 @@ use glomer_checkers_core::history::Op;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::EventKind;
-use glomer_engine::internal::engine::problem::Problem;
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::LogLine;
 
 use crate::checks::Symptom;
@@ -20,9 +20,15 @@ pub(super) fn last_words<'a>(problem: &'a Problem, run: &'a Run) -> Vec<Fact<'a>
     let Some(node) = &problem.node else {
         return Vec::new();
     };
-    let later = &run.journal.stderr.after_stray_line;
-    if !later.is_empty() {
-        return vec![Fact::AfterStrayLine(later)];
+    let mut strays = &run.journal.stderr.stray_lines[..];
+    // The problem quotes the first line itself, unless it was stored.
+    if let [first, later @ ..] = strays
+        && (first.trim().is_empty() || matches!(problem.kind, ProblemKind::Line { .. }))
+    {
+        strays = later;
+    }
+    if !strays.is_empty() {
+        return vec![Fact::StrayLines(strays)];
     }
     if problem.is_violation() || problem.is_refused_start() {
         return Vec::new();
@@ -86,7 +92,7 @@ pub(super) fn after_write<'a>(
 
 /// Returns the log beside the cited write, if a node lacks it and no message reached a peer or a service.
 pub(super) fn of_unsent_write<'a>(focus: &Focus, index: &'a Index<'_>) -> Option<Fact<'a>> {
-    if !index.has_silent_nodes() {
+    if index.plan.setting.nodes.len() == 1 || !index.has_silent_nodes() {
         return None;
     }
     let mut writes = index.run.pairs();

@@ -45,7 +45,7 @@ pub(super) fn facts<'a>(
         None => {
             facts.extend(passed_on(first, traffic).unwrap_or_default());
             if first.error.is_none() {
-                facts.extend(silenced_by(&first.node, index));
+                facts.extend(silenced_by(first, index));
             }
             facts.extend(repeats::exchanges(first, index));
             facts.extend(repeats::sent_in_vain(first, symptoms, index));
@@ -102,7 +102,8 @@ fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Vec<Fact
 }
 
 /// Returns the message of a peer after which the node has sent nothing.
-fn silenced_by<'a>(node: &str, index: &'a Index<'_>) -> Option<Fact<'a>> {
+fn silenced_by<'a>(stuck: &Symptom, index: &'a Index<'_>) -> Option<Fact<'a>> {
+    let node = &*stuck.node;
     let journal = &index.run.journal;
     if journal.is_truncated() {
         return None;
@@ -115,7 +116,8 @@ fn silenced_by<'a>(node: &str, index: &'a Index<'_>) -> Option<Fact<'a>> {
             _ => {}
         }
     }
-    let of_peer = first.filter(|event| !is_client(&event.src));
+    // After a later message, the run may simply have ended.
+    let of_peer = first.filter(|event| !is_client(&event.src) && event.time <= stuck.last.time);
     of_peer.map(Fact::SilentSince)
 }
 

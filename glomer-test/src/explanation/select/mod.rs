@@ -84,16 +84,24 @@ fn is_displaced(fact: &Fact<'_>, all: &[Fact<'_>], experiments: &Experiments) ->
     let timeout = Edn::Int(Error::TIMEOUT.into());
     let passes_on = all.iter().any(|fact| matches!(fact, Fact::PassedOn { error, .. } if error.body.field("code") != Some(&timeout)));
     let repeats = all.iter().any(|fact| matches!(fact, Fact::Repeated { .. }));
-    let repeats_reply = all
-        .iter()
-        .any(|fact| matches!(fact, Fact::Repeated { reply: Some(_), .. }));
+    // A poll may be harmless, so only a refused write explains why the handler of a request waits.
+    let is_refused = |node: &str| {
+        all.iter().any(|fact| {
+            matches!(fact, Fact::Repeated { requests, reply: Some(reply) }
+            if *reply.sent.dest == *node && reply.kind == "error" && requests[0].kind != "read")
+        })
+    };
     match fact {
         Fact::Tries(..) => passes_on || repeats,
         Fact::States(..) => (passes_on || repeats) && experiments.turns.is_whole,
         Fact::PassedOn { .. } => repeats && !passes_on,
         // A message in vain may be harmless, so it does not replace the fate of the request.
         Fact::Repeated { reply: None, .. } | Fact::FirstFailure(..) => passes_on,
-        Fact::LastEvent { unanswered, .. } => passes_on || repeats_reply && unanswered.is_none(),
+        Fact::LastEvent {
+            message,
+            unanswered,
+            ..
+        } => passes_on || unanswered.is_none() && is_refused(&message.sent.dest),
         Fact::Crash(event) | Fact::Restart(event) => all.iter().any(
             |other| matches!(other, Fact::RestartChanges(restart) if restart.node == event.node),
         ) && event.crash.lost.is_empty()

@@ -64,12 +64,17 @@ fn each_rule_selects_its_facts() {
         r#"{"type":"join"}"#,
         r#"{"type":"error","code":22}"#,
         r#"{"type":"error","code":0}"#,
+        r#"{"type":"read"}"#,
     ]);
     let traffic = Traffic::new(&run, &Plan::of(AnyWorkload::new(Echo), 1), |_| true);
     let [cas, join, refusal, timeout] = [0, 1, 2, 3].map(|id| &traffic.messages[id]);
     let passed_on = |error| Fact::PassedOn { call: cas, error };
     let refused = || Fact::Repeated {
         requests: vec![cas],
+        reply: Some(refusal),
+    };
+    let polled = || Fact::Repeated {
+        requests: vec![&traffic.messages[4]],
         reply: Some(refusal),
     };
     let in_vain = || Fact::Repeated {
@@ -112,8 +117,9 @@ fn each_rule_selects_its_facts() {
         ("a passed-on error leads", None, None, vec![passed_on(refusal), in_vain(), last(None)], vec![(0, Main), (1, Detail), (2, Detail)]),
         ("but not over a repeated reply", None, None, vec![passed_on(refusal), refused()], vec![(0, Main), (1, Main)]),
         ("a timeout is a symptom", None, None, vec![passed_on(timeout), in_vain(), last(None)], vec![(0, Detail), (1, Main), (2, Main)]),
-        ("a repeated reply clears the handler that waits", None, None, vec![refused(), last(None)], vec![(0, Main), (1, Detail)]),
+        ("a repeated refusal clears the handler that waits", None, None, vec![refused(), last(None)], vec![(0, Main), (1, Detail)]),
         ("but not its unanswered call", None, None, vec![refused(), last(Some(join))], vec![(0, Main), (1, Main)]),
+        ("and a poll does not", None, None, vec![polled(), last(None)], vec![(0, Main), (1, Main)]),
         ("a type repeats once", None, None, vec![refused(), refused()], vec![(0, Main)]),
         ("a peer's restart adds new fields", None, None, vec![restarted(0), restarted(1), restarted(2)], vec![(0, Main), (2, Main)]),
         ("a line appears once", None, None, vec![logged(), Fact::LastLine("n1", "oh")], vec![(0, Main)]),

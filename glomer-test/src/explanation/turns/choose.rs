@@ -40,6 +40,8 @@ enum Rank {
     Work,
     /// It changed nothing, but handled or sent something new.
     Message,
+    /// It started the node, served an unrelated operation, or counted a tick. One example is enough.
+    Routine,
 }
 
 /// Chooses among all turns up to the failure. With `trails`, only the functions that these do not show get a row.
@@ -52,9 +54,11 @@ pub(crate) fn choose(
 ) -> Turns {
     let lacks_write = failure == Failure::MissingWrite;
     let mut ranked = rank(all, focus, lacks_write, index);
+    let candidates = Vec::from_iter(ranked.iter().map(|(_, turn)| *turn));
     ranked.retain(|(rank, turn)| {
         let turn = &all[*turn];
         match failure {
+            _ if turn.time < 0 && turn.function.is_none() => false,
             // Even the first state may keep a write from leaving, as a wrong list of peers does.
             Failure::MissingWrite => true,
             _ if turn.time < 0 && turn.sent.is_empty() => false,
@@ -66,7 +70,6 @@ pub(crate) fn choose(
             Failure::Other => true,
         }
     });
-    let count = ranked.len();
     let essential = ranked
         .iter()
         .filter(|(rank, _)| *rank <= Rank::Change)
@@ -94,15 +97,26 @@ pub(crate) fn choose(
     let lists_all = trails.is_empty() && !is_noisy;
     if lists_all {
         for (rank, turn) in others {
-            kept.extend((rank <= Rank::Change || kept.len() < FEW_ROWS).then_some((rank, turn)));
+            kept.extend(
+                (rank <= Rank::Change || rank < Rank::Routine && kept.len() < FEW_ROWS)
+                    .then_some((rank, turn)),
+            );
         }
     }
     let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
     let kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
 
-    let rows = Vec::from_iter(kept.into_iter().map(|turn| all[turn].clone()));
+    let left_out = candidates
+        .iter()
+        .filter(|turn| !kept.contains(turn) && all[**turn].time >= 0);
+    let rows = Vec::from_iter(kept.iter().map(|turn| all[*turn].clone()));
     Turns {
-        left_out: if lists_all { count - rows.len() } else { 0 },
+        left_out: if trails.is_empty() {
+            left_out.count()
+        } else {
+            0
+        },
+        lacks_states: all.iter().all(|turn| turn.changes.is_empty()),
         idle: if lacks_write {
             idle(all, index)
         } else {
@@ -140,11 +154,14 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         related.extend(last_uses(focus, &keys, last.time, index).map(|op| (op.index, op)));
     }
     let start = related.values().next().map_or(0, |op| op.time);
+    let mut ticks: HashMap<_, usize> = HashMap::new();
+    for tick in all.iter().filter_map(tick) {
+        *ticks.entry(tick).or_default() += 1;
+    }
 
     // The operation on whose behalf each message was sent.
     let mut owners: HashMap<u64, usize> = HashMap::new();
     let mut seen = HashSet::new();
-    let mut shown_functions = HashSet::new();
     let mut ranked = Vec::new();
     for (position, turn) in all.iter().enumerate() {
         let request = turn.cause().and_then(|cause| message(cause.id)?.request);
@@ -189,13 +206,11 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
 
         let rank = if is_cited {
             Rank::Cited
-        } else if is_unrelated {
-            // One example shows how the nodes start, or that a read changes the state.
-            let has_effect = !turn.changes.is_empty() || turn.time < 0 && turn.has_effect();
-            if !has_effect || turn.function.is_none() || shown_functions.contains(&location(turn)) {
+        } else if is_unrelated || tick(turn).is_some_and(|tick| ticks[&tick] > FEW_ROWS) {
+            if turn.changes.is_empty() && (turn.time >= 0 || turn.sent.is_empty()) {
                 continue;
             }
-            Rank::Message
+            Rank::Routine
         } else if !turn.changes.is_empty()
             || turn.input == Input::Restart
             || is_new && begins.is_some()
@@ -213,10 +228,15 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         } else {
             continue;
         };
-        shown_functions.insert(location(turn));
         ranked.push((rank, position));
     }
     ranked
+}
+
+/// Returns the function and the changed paths of a turn without any message.
+fn tick(turn: &Turn) -> Option<(Option<&str>, Vec<&str>)> {
+    let paths = turn.changes.iter().map(|(path, _)| &**path);
+    (turn.input == Input::None && turn.sent.is_empty()).then(|| (location(turn), paths.collect()))
 }
 
 fn cited_keys(focus: &Focus, index: &Index<'_>) -> Vec<Edn> {

@@ -20,6 +20,8 @@ pub struct Turns {
     pub left_out: usize,
     /// The functions that ran while a write was missing, and never had a visible effect.
     pub idle: Vec<SourceFunction>,
+    /// Whether no node showed a state.
+    pub lacks_states: bool,
     /// Whether the rows have all changes with their messages, so that a diagram would only repeat them.
     pub is_whole: bool,
 }

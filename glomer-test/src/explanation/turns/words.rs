@@ -34,9 +34,12 @@ impl Turns {
                 .iter()
                 .map(|function| format!("{} at {}", name(function), function.location));
             limits.push(format!(
-                "Ran without a visible effect: {}.",
+                "Ran, but sent nothing and changed no visible field: {}.",
                 Vec::from_iter(idle).join(", ")
             ));
+        }
+        if self.lacks_states {
+            limits.push("To see changes, derive `Debug` for the state.".to_owned());
         }
         (!limits.is_empty()).then(|| limits.join(" ").replace(char::is_control, " "))
     }

@@ -97,7 +97,7 @@ pub(in crate::explanation) fn with_fact(
         Fact::LastMessages(node, events) => return with_last_messages(reason, node, events),
 
         Fact::LastLine(node, line) => format!("The last log line of {node} is {}.", quoted(line)),
-        Fact::AfterStrayLine(lines) => return with_later_output(reason, lines),
+        Fact::StrayLines(lines) => return with_later_output(reason, lines),
         Fact::LastMessage(event) => format!("The last message that {} got was {}.", event.dest, delivery(event)),
 
         Fact::SilentSince(event) => format!("{} has sent nothing since it got {}.", event.dest, delivery(event)),
@@ -221,7 +221,7 @@ fn with_later_output(reason: Reason, lines: &[String]) -> Reason {
             ["…".to_owned()],
         );
     }
-    let reason = reason.conclude("Its standard output continues with:");
+    let reason = reason.conclude("Its standard output then had:");
     lines
         .iter()
         .fold(reason, |reason, line| reason.conclude(&format!("  {line}")))

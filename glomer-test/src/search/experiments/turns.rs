@@ -78,5 +78,6 @@ pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Tur
     {
         trails = &[];
     }
-    Ok(Some(choose(&all, &focus, failure, trails, &index)))
+    let turns = choose(&all, &focus, failure, trails, &index);
+    Ok((!turns.is_empty()).then_some(turns))
 }
