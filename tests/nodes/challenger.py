@@ -35,6 +35,8 @@ def handle(src, body):
         pass
     elif now < 12 * SECOND and (has("refuses-at-first") or has("rejects-at-first")):
         answer = {"type": "error", "code": 10 if has("rejects-at-first") else 11}
+    elif now < 35 * SECOND and has("pauses") and requests > 20:
+        answer = {"type": "error", "code": 11}
     elif kind == "add":
         waiting[requests] = (src, body["msg_id"], sums.get(me, 0) + body["delta"])
         return send("lin-tso", type="ts", msg_id=requests)

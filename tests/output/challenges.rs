@@ -67,6 +67,11 @@ fn the_short_run_of_a_slow_node_leaves_no_trace() {
 }
 
 #[test]
+fn a_node_gets_as_much_time_as_in_an_official_run() {
+    challenge("1 --seed 1 -- pauses", 0);
+}
+
+#[test]
 fn only_runs_that_may_be_stored_record_states() {
     let (sandbox, _) = challenge("1 --runs 4 --jobs 1", 0);
     assert_eq!(starts(&sandbox), [true, true, false, false, true]);
@@ -105,6 +110,11 @@ fn a_fixed_option_leads_to_the_equivalent_test() {
     assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));
     let settings = ["rate", "recovery-time"].map(|name| setting(&sandbox, name));
     assert_eq!(settings, ["2", "10"]);
+    assert!(
+        challenge("3a --rate abc", 255)
+            .1
+            .contains("invalid value 'abc'")
+    );
 }
 
 #[test]

@@ -243,7 +243,7 @@ fn an_endless_search_ends_when_its_output_is_closed() {
     let sandbox = Sandbox::new();
     let node = sandbox.node(&[]);
     let (_, closed) = std::io::pipe().unwrap();
-    let options = "--until-failure --json --time-limit 1 --rate 20 --seed 1";
+    let options = "--until-failure --time-limit 1 --rate 20 --seed 1";
     let output = sandbox
         .command(&node, options)
         .stdout(closed)

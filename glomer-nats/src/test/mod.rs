@@ -184,7 +184,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
     given.node = Vec::new();
     match given.schedule {
         // The schedule may be that of a run in virtual time.
-        Some(_) => given.clock = Some(ClockKind::Real),
+        Some(_) => given.time.clock = Some(ClockKind::Real),
         None => given.nodes = nodes,
     }
     if !fresh {

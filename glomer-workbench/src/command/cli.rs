@@ -188,7 +188,7 @@ fn run(workloads: &Workloads) -> ExitCode {
         Ok(cli) => cli,
         Err(mut error) => {
             if let Some(right) = usage::bare_program(&error)
-                .or_else(|| command::challenge::fixed_options(self::grammar(workloads)))
+                .or_else(|| command::challenge::fixed_options(self::grammar(workloads), &mut error))
             {
                 print_error(&format!("error: {right}"));
                 return ExitCode::from(FAILURE);

@@ -2,16 +2,21 @@
 
 use std::fmt::Display;
 use std::io::{self, Write};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::os::fd::AsFd;
 
 use clap::builder::styling::Style;
 use glomer_test::internal::printable;
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 
-static IS_OUTPUT_CLOSED: AtomicBool = AtomicBool::new(false);
-
-/// Returns whether a write has found that the reader of standard output is gone.
+/// Returns whether the reader of standard output is gone. A search may write nothing for hours.
 pub(crate) fn is_output_closed() -> bool {
-    IS_OUTPUT_CLOSED.load(Ordering::Relaxed)
+    let stdout = io::stdout();
+    let mut fds = [PollFd::new(stdout.as_fd(), PollFlags::POLLOUT)];
+    let closed = PollFlags::POLLERR | PollFlags::POLLHUP;
+    poll(&mut fds, PollTimeout::ZERO).is_ok()
+        && fds[0]
+            .revents()
+            .is_some_and(|events| events.intersects(closed))
 }
 
 /// Writes a line to standard output.
@@ -29,10 +34,7 @@ pub fn print(line: &str) -> io::Result<()> {
 pub fn print_styled(line: &str, style: Style) -> io::Result<()> {
     let line = format!("{style}{}{style:#}\n", printable(line));
     match io::stdout().write_all(line.as_bytes()) {
-        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => {
-            IS_OUTPUT_CLOSED.store(true, Ordering::Relaxed);
-            Ok(())
-        }
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         written => written,
     }
 }

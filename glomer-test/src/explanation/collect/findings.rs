@@ -62,6 +62,9 @@ pub(in crate::explanation) fn draft<'a>(
         Finding::Unanswered { count, first } => {
             Draft::new(claims::unanswered(*count, first, &run.history))
         }
+        Finding::NotReplicated(node) => {
+            Draft::new(claims::not_replicated(node, &run.epilogue.history))
+        }
         Finding::Unusable(requests) => Draft::new(claims::unusable(requests, &run.history)),
         Finding::RefusedMessage(error) => {
             Draft::new(claims::refused_message(&run.unhandled[*error]))

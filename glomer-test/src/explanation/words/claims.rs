@@ -19,7 +19,6 @@ const NAMED: usize = 5;
 pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
     match finding {
         Finding::Rejected { reason, .. } => Reason::clone(reason),
-        Finding::NotReplicated(node) => not_replicated(node),
         Finding::FailedCheck(check) | Finding::MissedTarget(check) => failed_check(check),
         Finding::IdleInvariant(why) | Finding::UnreadableState(why) => {
             Reason::new(finding.name()).because(format!("{}.", why.trim_end_matches('.')), [])
@@ -193,7 +192,7 @@ fn with_latency(reason: Reason, plan: &Plan) -> Reason {
     }
 }
 
-fn not_replicated(
+pub(crate) fn not_replicated(
     Stuck {
         node,
         tries,
@@ -201,8 +200,17 @@ fn not_replicated(
         is_edge_case,
         ..
     }: &Stuck,
+    probes: &History,
 ) -> Reason {
     let lacks = lacks.as_deref().unwrap_or("another node's write");
+    let mut pairs = probes.pairs().into_iter();
+    let last = pairs.find(|(begun, _)| tries.last() == Some(&begun.index));
+    if let Some(error) = last.and_then(|(_, ended)| ended?.error.as_ref()) {
+        let text = format!("It ended with {}.", error_in_words(error));
+        return Reason::new(format!("{node} failed a request for {lacks}"))
+            .because(text, tries.last().copied());
+    }
+
     let text = format!(
         "On a healed network, {} lacked it.",
         counted(tries.len(), "read")

@@ -28,12 +28,12 @@ pub(super) fn shortened(official: Case) -> Case {
 impl Series<'_> {
     /// Returns whether the short run has a failure that an official run would count, too.
     pub(super) fn ends_challenge(&self, short: &Tested) -> io::Result<bool> {
-        let kind = match (short.ending(), short.failure()) {
+        let failure = match (short.ending(), short.failure()) {
             (Ending::Broken, _) => return Ok(true),
-            (Ending::Valid, _) => return Ok(self.misses_target(short)),
-            (Ending::Invalid, Some(failure)) => failure.kind(),
+            (Ending::Invalid, Some(failure)) => failure,
             _ => return Ok(false),
         };
+        let kind = failure.kind();
         // The final reads of an official run come much later, so a late value may be in time there.
         let epilogue = &short.run.epilogue;
         if kind == Kind::BrokenPromise && epilogue.accepted.is_some() && epilogue.refuted.is_none()
@@ -41,18 +41,20 @@ impl Series<'_> {
             return Ok(false);
         }
 
-        // A rejection ends a run without probes, so only a longer run tells a missing handler from a slow start.
+        // Only a run of the official length tells a missing handler or a lost write from a slow start.
         let mut operations = short.run.history.pairs().into_iter();
-        if !operations
-            .any(|(invoked, completed)| Answer::new(invoked, completed) == Answer::Rejected)
-        {
+        let is_rejected = operations
+            .any(|(invoked, completed)| Answer::new(invoked, completed) == Answer::Rejected);
+        let waited_in_vain = matches!(kind, Kind::NoProgress | Kind::FailedCheck)
+            || matches!(failure, Finding::Rejected { reason, .. } if reason.is_of_convergence());
+        if !is_rejected && !waited_in_vain {
             return Ok(true);
         }
-        let sparse = Case {
-            rate: Some(5.0),
-            nemesis: None,
-            ..self.with_part(Part::Official).case()
-        };
+        let mut sparse = self.with_part(Part::Official).case();
+        sparse.rate = Some(5.0);
+        if is_rejected {
+            sparse.nemesis = None;
+        }
         Ok(self.run_silently(sparse, short.seed)?.ending() >= Ending::Invalid)
     }
 

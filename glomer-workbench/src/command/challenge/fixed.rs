@@ -1,5 +1,6 @@
 //! Answers an option of `glomer test` that a challenge does not take.
 
+use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use glomer_checkers_core::internal::listed;
@@ -11,7 +12,11 @@ use crate::command::options::program;
 use crate::command::terminal::shell::{shell_command, this_program};
 
 /// Returns the error with the equivalent `glomer test`, if such options are all that is wrong with the command line.
-pub(in crate::command) fn fixed_options(grammar: Command) -> Option<String> {
+/// If a value is wrong, too, replaces the `refusal` by the error for that.
+pub(in crate::command) fn fixed_options(
+    grammar: Command,
+    refusal: &mut clap::Error,
+) -> Option<String> {
     let own = grammar.find_subcommand("challenge")?;
     let is_fixed = |arg: &&Arg| {
         !arg.is_positional() && own.get_arguments().all(|own| own.get_id() != arg.get_id())
@@ -19,7 +24,19 @@ pub(in crate::command) fn fixed_options(grammar: Command) -> Option<String> {
     let of_test = grammar.find_subcommand("test")?.get_arguments();
     let mut fixed: Vec<Arg> = of_test.filter(is_fixed).cloned().collect();
     let lenient = grammar.mut_subcommand("challenge", |command| command.args(&fixed));
-    let matches = lenient.try_get_matches().ok()?;
+    let matches = match lenient.try_get_matches() {
+        Ok(matches) => matches,
+        Err(error) => {
+            let is_of_value = matches!(
+                error.kind(),
+                ErrorKind::InvalidValue | ErrorKind::ValueValidation
+            );
+            if is_of_value && refusal.kind() == ErrorKind::UnknownArgument {
+                *refusal = error;
+            }
+            return None;
+        }
+    };
     let matches = matches.subcommand_matches("challenge")?;
     let args = Args::from_arg_matches(matches).ok()?;
 

@@ -23,6 +23,7 @@ use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
 use glomer_test::internal::results::Ending;
+use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 use serde::{Deserialize, Serialize};
 
@@ -60,7 +61,7 @@ pub struct Args {
     ///
     /// Default: 1 in real time or with --seed. In virtual time, the default is 20, or fewer if the runs
     /// have many messages. 3d and 3e then run again under partitions, with the same limit.
-    #[arg(long, value_name = "NUM", value_parser = positive::<u64>)]
+    #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
     /// Topology that the broadcast challenges suggest to the nodes. Default: grid
@@ -130,7 +131,7 @@ impl CompletedChallenges {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 return Ok(CompletedChallenges::default());
             }
-            Err(error) => return Err(error),
+            Err(error) => return Err(folder::with_path(&file)(error)),
         };
         serde_json::from_slice(&text).map_err(|error| {
             let file = file.display();
@@ -144,7 +145,7 @@ impl CompletedChallenges {
         let mut all = CompletedChallenges::read(store)?;
         all.0.insert(outcome.challenge.clone(), outcome);
         let text = serde_json::to_string_pretty(&all).map_err(io::Error::other)?;
-        glomer_test::internal::stored::folder::write(&store.join(CompletedChallenges::FILE), &text)
+        folder::write(&store.join(CompletedChallenges::FILE), &text)
     }
 }
 

@@ -107,7 +107,7 @@ pub struct Selection {
 
     /// Run until a run fails, or until the number of --runs is reached
     ///
-    /// Without --runs, the search also ends when the reader of its --json output is gone.
+    /// Without --runs, the search also ends when the reader of its output is gone.
     #[arg(long)]
     #[arg(help_heading = "Seeds and searches")]
     pub until_failure: bool,

@@ -74,7 +74,7 @@ impl Seeds {
     /// the exit code still covers all runs.
     pub(super) fn while_wanted(&self) -> impl Iterator<Item = u64> {
         self.indices()
-            .take_while(|_| self.left.is_some() || !is_output_closed())
+            .take_while(|index| *index == 0 || self.left.is_some() || !is_output_closed())
     }
 
     pub(super) fn at(&self, index: u64) -> u64 {
