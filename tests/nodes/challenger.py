@@ -35,7 +35,7 @@ def handle(src, body):
         pass
     elif now < 12 * SECOND and (has("refuses-at-first") or has("rejects-at-first")):
         answer = {"type": "error", "code": 10 if has("rejects-at-first") else 11}
-    elif now < 35 * SECOND and has("pauses") and requests > 20:
+    elif kind == "broadcast" and has("pauses") and len(values) > 9 and now < 60 * SECOND:
         answer = {"type": "error", "code": 11}
     elif kind == "add":
         waiting[requests] = (src, body["msg_id"], sums.get(me, 0) + body["delta"])

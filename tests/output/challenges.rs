@@ -68,7 +68,7 @@ fn the_short_run_of_a_slow_node_leaves_no_trace() {
 
 #[test]
 fn a_node_gets_as_much_time_as_in_an_official_run() {
-    challenge("1 --seed 1 -- pauses", 0);
+    challenge("3a --seed 1 -- pauses", 0);
 }
 
 #[test]

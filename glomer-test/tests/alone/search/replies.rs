@@ -63,7 +63,7 @@ fn a_late_reply_is_a_caveat_only_at_a_latency_that_the_user_chose() {
         "{text}"
     );
     assert!(
-        text.contains("rule out the mean latency of 50 ms"),
+        text.contains("the mean latency of 50 ms may explain"),
         "{text}"
     );
 }
