@@ -120,6 +120,7 @@ fn each_rule_selects_its_facts() {
         ("a repeated refusal clears the handler that waits", None, None, vec![refused(), last(None)], vec![(0, Main), (1, Detail)]),
         ("but not its unanswered call", None, None, vec![refused(), last(Some(join))], vec![(0, Main), (1, Main)]),
         ("and a poll does not", None, None, vec![polled(), last(None)], vec![(0, Main), (1, Main)]),
+        ("a cause hides no state", None, None, vec![passed_on(refusal), Fact::States(vec![], 2)], vec![(0, Main), (1, Main)]),
         ("a type repeats once", None, None, vec![refused(), refused()], vec![(0, Main)]),
         ("a peer's restart adds new fields", None, None, vec![restarted(0), restarted(1), restarted(2)], vec![(0, Main), (2, Main)]),
         ("a line appears once", None, None, vec![logged(), Fact::LastLine("n1", "oh")], vec![(0, Main)]),

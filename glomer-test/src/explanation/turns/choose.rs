@@ -11,6 +11,7 @@ use super::{Input, Turn, Turns};
 use crate::explanation::draft::Focus;
 use crate::explanation::index::Index;
 use crate::explanation::index::content::content;
+use crate::explanation::index::traffic::Traffic;
 use crate::explanation::trail::Trail;
 
 /// Maximum number of rows.
@@ -55,21 +56,8 @@ pub(crate) fn choose(
     let lacks_write = failure == Failure::MissingWrite;
     let mut ranked = rank(all, focus, lacks_write, index);
     let candidates = Vec::from_iter(ranked.iter().map(|(_, turn)| *turn));
-    ranked.retain(|(rank, turn)| {
-        let turn = &all[*turn];
-        match failure {
-            _ if turn.time < 0 && turn.function.is_none() => false,
-            // Even the first state may keep a write from leaving, as a wrong list of peers does.
-            Failure::MissingWrite => true,
-            _ if turn.time < 0 && turn.sent.is_empty() => false,
-            // A node waits because of its own state, or of those that it asked.
-            Failure::Stuck => {
-                matches!(rank, Rank::Cited | Rank::Work) || focus.nodes.contains(&turn.node)
-            }
-            Failure::Turn => !turn.changes.is_empty(),
-            Failure::Other => true,
-        }
-    });
+    ranked.retain(|(rank, turn)| may_explain(failure, &all[*turn], *rank, focus));
+
     let essential = ranked
         .iter()
         .filter(|(rank, _)| *rank <= Rank::Change)
@@ -97,10 +85,9 @@ pub(crate) fn choose(
     let lists_all = trails.is_empty() && !is_noisy;
     if lists_all {
         for (rank, turn) in others {
-            kept.extend(
-                (rank <= Rank::Change || rank < Rank::Routine && kept.len() < FEW_ROWS)
-                    .then_some((rank, turn)),
-            );
+            if rank <= Rank::Change || rank < Rank::Routine && kept.len() < FEW_ROWS {
+                kept.push((rank, turn));
+            }
         }
     }
     let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
@@ -124,6 +111,21 @@ pub(crate) fn choose(
         },
         is_whole: has_all_changes && failure != Failure::Turn && shows_cited(&rows, focus),
         rows,
+    }
+}
+
+fn may_explain(failure: Failure, turn: &Turn, rank: Rank, focus: &Focus) -> bool {
+    match failure {
+        _ if turn.time < 0 && turn.function.is_none() => false,
+        // Even the first state may keep a write from leaving, as a wrong list of peers does.
+        Failure::MissingWrite => true,
+        _ if turn.time < 0 && turn.sent.is_empty() => false,
+        // A node waits because of its own state, or of those that it asked.
+        Failure::Stuck => {
+            matches!(rank, Rank::Cited | Rank::Work) || focus.nodes.contains(&turn.node)
+        }
+        Failure::Turn => !turn.changes.is_empty(),
+        Failure::Other => true,
     }
 }
 
@@ -159,26 +161,9 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         *ticks.entry(tick).or_default() += 1;
     }
 
-    // The operation on whose behalf each message was sent.
-    let mut owners: HashMap<u64, usize> = HashMap::new();
     let mut seen = HashSet::new();
     let mut ranked = Vec::new();
-    for (position, turn) in all.iter().enumerate() {
-        let request = turn.cause().and_then(|cause| message(cause.id)?.request);
-        let causes = [
-            turn.cause().map(|cause| cause.id),
-            request.map(|request| traffic.messages[request].sent.id),
-        ];
-        let inherited = causes
-            .iter()
-            .flatten()
-            .find_map(|id| owners.get(id).copied());
-        let owner = turn
-            .messages()
-            .find_map(|quote| quote.operation)
-            .or(inherited);
-        owners.extend(turn.sent.iter().filter_map(|sent| Some((sent.id, owner?))));
-
+    for (position, (turn, owner)) in all.iter().zip(owners(all, traffic)).enumerate() {
         // If a write is missing, gossip that it did not change is news. Otherwise, that is a heartbeat.
         let begins = turn
             .cause()
@@ -202,6 +187,8 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
                         .operation
                         .is_some_and(|op| focus.operations.contains(&op))
         });
+        let cause = turn.cause().and_then(|cause| message(cause.id));
+        let handles_request = cause.is_some_and(|cause| cause.request.is_none());
         let is_unrelated = turn.time < 0 || owner.is_some_and(|op| !related.contains_key(&op));
 
         let rank = if is_cited {
@@ -216,10 +203,7 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
             || is_new && begins.is_some()
         {
             Rank::Change
-        } else if is_new
-            && turn.time >= start
-            && (turn.has_effect() || turn.cause().is_some() && request.is_none())
-        {
+        } else if is_new && turn.time >= start && (turn.has_effect() || handles_request) {
             if owner.is_some_and(|op| focus.operations.contains(&op)) {
                 Rank::Work
             } else {
@@ -231,6 +215,28 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         ranked.push((rank, position));
     }
     ranked
+}
+
+/// Returns for each turn the index of the operation on whose behalf it ran, if any.
+fn owners(all: &[Turn], traffic: &Traffic<'_>) -> Vec<Option<usize>> {
+    // A service has no turns, so its reply inherits from the request.
+    let request = |id: u64| {
+        let index = traffic.messages[traffic.index(id)?].request?;
+        Some(traffic.messages[index].sent.id)
+    };
+    let mut of_messages: HashMap<u64, usize> = HashMap::new();
+    let owners = all.iter().map(|turn| {
+        let inherited = turn.cause().and_then(|cause| {
+            of_messages
+                .get(&cause.id)
+                .or_else(|| of_messages.get(&request(cause.id)?))
+        });
+        let own = turn.messages().find_map(|quote| quote.operation);
+        let owner = own.or(inherited.copied())?;
+        of_messages.extend(turn.sent.iter().map(|sent| (sent.id, owner)));
+        Some(owner)
+    });
+    owners.collect()
 }
 
 /// Returns the function and the changed paths of a turn without any message.
