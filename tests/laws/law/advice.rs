@@ -30,7 +30,10 @@ fn subcommand(text: &str) -> Option<&str> {
         .filter(|word| !word.is_empty())
         .collect();
     let is_command = |pair: &&[&str]| {
-        (pair[0].ends_with(program) || pair[0] == "glomer") && !pair[1].starts_with('-')
+        // The warnings of a `Test` begin with "glomer warning".
+        (pair[0].ends_with(program) || pair[0] == "glomer")
+            && !pair[1].starts_with('-')
+            && pair[1] != "warning"
     };
     words.windows(2).rfind(is_command).map(|pair| pair[1])
 }
@@ -63,7 +66,12 @@ fn refused_options<'a>(text: &'a str, running: &[Option<String>]) -> Vec<&'a str
                         .get_arguments()
                         .any(|arg| arg.get_long() == Some(name))
                 }),
-                None => line.contains(&format!("Test::{}", name.replace('-', "_"))),
+                None => {
+                    let method = name.replace('-', "_");
+                    // A diagram may break the line between the option and the method.
+                    line.contains(&format!("Test::{method}"))
+                        || text.contains(&format!("`.{method}` in a test"))
+                }
             };
             let is_taken = match subcommand(before) {
                 None => running.iter().any(|command| takes_it(command.as_deref())),
