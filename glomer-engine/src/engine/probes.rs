@@ -257,7 +257,11 @@ impl Engine {
                 prober.has_given_up = true;
                 prober.passed += 1;
                 let is_edge_case = unseen.as_ref().is_some_and(|unseen| unseen.is_edge_case);
-                let unseen = unseen.filter(|_| answer.is_result() || is_edge_case);
+                let unseen = if answer.is_result() || is_edge_case {
+                    unseen
+                } else {
+                    None
+                };
                 let is_old = unseen
                     .as_ref()
                     .is_some_and(|unseen| unseen.is_of_main_phase);

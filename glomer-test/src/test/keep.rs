@@ -104,7 +104,10 @@ impl Recipe {
     }
 
     fn whole_test(&self, failed: &Tested, kept: &KeptSchedule) -> Option<String> {
-        let state = self.state.as_ref().filter(|_| self.is_plain)?;
+        if !self.is_plain {
+            return None;
+        }
+        let state = self.state.as_ref()?;
         // The path begins at the workspace, and a test runs in its package.
         let here = env::current_dir().ok()?;
         let mut files = here.ancestors().map(|dir| dir.join(state.call.file()));

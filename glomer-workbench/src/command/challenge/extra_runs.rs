@@ -79,8 +79,10 @@ impl Series<'_> {
             }) => !reason.is_of_convergence() || tested.run.epilogue.stuck.is_empty(),
             failure => failure.is_some_and(|failure| failure.kind() == Kind::BrokenProtocol),
         };
-        let is_notable = is_unsafe || tested.ending() == Ending::Broken;
-        let Some(reason) = tested.decisive_reason().filter(|_| is_notable) else {
+        if !is_unsafe && tested.ending() != Ending::Broken {
+            return Ok(());
+        }
+        let Some(reason) = tested.decisive_reason() else {
             return Ok(());
         };
 

@@ -82,7 +82,11 @@ impl Args {
         Case {
             program,
             args: self.args.clone(),
-            topology: self.topology.filter(|_| challenge.has_topology()),
+            topology: if challenge.has_topology() {
+                self.topology
+            } else {
+                None
+            },
             ..self.options.time.to_case()
         }
     }
@@ -291,7 +295,10 @@ impl Challenge {
             interrupt,
         };
         let mut run = series.run()?;
-        match self.sequel.filter(|_| run.outcome.done) {
+        if !run.outcome.done {
+            return Ok(run);
+        }
+        match self.sequel {
             Some(Sequel::Partitions) => {
                 run = run.followed_by(series.with_part(Part::Partitions).run()?)
             }
