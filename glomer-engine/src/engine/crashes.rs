@@ -19,8 +19,8 @@ use glomer_runtime::sim::{Address, NodeStep, Passage, Role};
 
 use super::clients::Owner;
 use super::crash_points::CrashPoints;
-use super::foreign::foreign_kind;
 use super::impact::AwaitedStep;
+use super::net::foreign::foreign_kind;
 use super::{Engine, Phase, Step, wire};
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};

@@ -372,4 +372,25 @@ impl Engine {
         }
         None
     }
+
+    /// Returns the effect that a fault has in this run. If killed nodes keep their memory, they pause
+    /// without a network instead.
+    fn effect_in_experiment(&mut self, now: Duration, effect: Effect) -> Effect {
+        if !self.plan.setting.experiment.keeps_memory {
+            return effect;
+        }
+        match effect {
+            Effect::Kill(node) | Effect::PowerLoss(node) if self.nodes[node] != NodeState::Down => {
+                self.crashes.drop_output(node);
+                self.network.take_down(self.address(node));
+                self.drop_inbox(now, node);
+                Effect::Pause(node)
+            }
+            Effect::Start(node) | Effect::Resume(node) if self.nodes[node] == NodeState::Paused => {
+                self.network.bring_up(self.address(node));
+                Effect::Resume(node)
+            }
+            effect => effect,
+        }
+    }
 }

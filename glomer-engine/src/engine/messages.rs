@@ -4,21 +4,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
 use serde_json::json;
 
 use super::clients::{Expired, Mismatch, Owner};
-use super::foreign::foreign_kind;
 use super::journal::{EventKind, MissingReply};
 use super::limits::PER_MESSAGE;
+use super::net::foreign::foreign_kind;
+use super::net::inboxes::Sender;
 use super::problem::{NonReply, ProblemKind};
 use super::traffic::Sent;
 use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
+use crate::faults::LinkKind;
 use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
 use crate::workloads::received::{ReceivedReply, is_error};
 use crate::workloads::run::SetUp;
 use crate::workloads::text::{excerpt, json_text};
+
+/// The first message of a new connection.
+const RECONNECTED: &str = r#"{"type":"reconnected"}"#;
 
 impl Engine {
     pub(super) fn start_node(&mut self, now: Duration, node: usize) {
@@ -168,7 +172,11 @@ impl Engine {
     }
 
     pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
-        let id = if self.count_prompt_message(src, dest, &body) {
+        let chosen = &self.plan.setting.experiment.prompt;
+        let is_prompt = self
+            .prompt_messages
+            .count(chosen, &self.names, (src, dest), &body);
+        let id = if is_prompt {
             self.network.send_promptly(now, src, dest, body.clone())
         } else if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
@@ -255,74 +263,125 @@ impl Engine {
             }
             return self.record_end(now, EventKind::Drop(why), &passage);
         }
-        let src = passage.src;
-        let dest = passage.dest;
-        match self.network.role(dest) {
-            Role::Server => {
-                if src != dest && self.network.role(src) == Role::Server {
-                    self.nemesis.note_message(src.index());
-                }
-                self.reach_inbox(now, passage);
+        match self.network.role(passage.dest) {
+            Role::Server => self.reach_inbox(now, passage),
+            Role::Client => self.reach_client(now, passage),
+            Role::Service => self.reach_service(now, &passage),
+        }
+    }
+
+    fn reach_inbox(&mut self, now: Duration, message: Passage<Arc<str>>) {
+        let src = message.src;
+        let node = message.dest.index();
+        if src != message.dest && self.network.role(src) == Role::Server {
+            self.nemesis.note_message(src.index());
+        }
+
+        let has_latency = !self.network.latency().mean().is_zero();
+        let may_meet_timer = has_latency && self.inboxes.is_exact();
+        let extra = self.loops.delay(message.id, node, may_meet_timer);
+        let sender = match self.clients.owner(src) {
+            Some(Owner::Thread(thread)) => Sender::Thread(thread),
+            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
+            None => Sender::Other(src),
+        };
+        let due = self.inboxes.end_of_delay(now, (sender, node), extra, || {
+            [
+                sender.name(&self.names, &self.cast),
+                self.names[node].to_string(),
+            ]
+        });
+
+        // Without latency, no message waits behind another one. Senders then race for the node, as their
+        // threads do under Maelstrom, and only that race shows a read from a copy that lags behind.
+        let keeps_order = self.script.keeps_order && has_latency;
+        self.inboxes.add(message, due, keeps_order);
+    }
+
+    /// Delivers the messages that nodes handle now.
+    pub(super) fn deliver_due(&mut self, now: Duration) {
+        while let Some(message) = self
+            .inboxes
+            .take_due(now, |node| self.nodes[node] == NodeState::Paused)
+        {
+            self.record_end(now, EventKind::Recv, &message);
+            self.note_received(now, &message);
+            self.journal.count_delivery();
+            if let Some(count) = &mut self.message_count {
+                count.add_delivery(now, message.sent, message.message.len());
             }
-            Role::Client => {
-                self.record_end(now, EventKind::Recv, &passage);
-                let body = match &self.plan.setting.experiment.follow {
-                    Some(follow) => follow.markers.unmark(&passage.message).into(),
-                    None => passage.message,
-                };
-                let Some(owner) = self.clients.waiting(dest) else {
-                    return self.note_stray_reply(now, dest, &body);
-                };
-                if let Some(problem) = self.allowance.add_reply(&self.names[src.index()], &body) {
-                    return self.stop(problem);
-                }
-                let read = match Edn::from_json(&body) {
-                    Ok(read) => read,
-                    Err(error) => {
-                        let name = &self.names[src.index()];
-                        let text = excerpt(body.as_bytes());
-                        let text = format!("{name} sent a client {text}: {error}");
-                        return self.warn_of_malformed_reply(None, text);
-                    }
-                };
-                if let Some(request) = self.clients.take_request(dest, &read) {
-                    let reply = ReceivedReply {
-                        from: self.names[src.index()].clone(),
-                        text: body,
-                        body: read,
-                    };
-                    self.handle_reply(now, dest, owner, request, reply);
-                } else {
-                    self.note_stray_reply(now, dest, &body);
-                    // The reply to a copy repeats an `in_reply_to`.
-                    if !self.workload.clients_retry() || self.hits.duplicated == 0 {
-                        self.clients.note_mismatch(dest, src.index(), &read);
-                    }
-                }
+            self.act(Action::Deliver {
+                node: message.dest.index(),
+                id: message.id,
+                src: self.names[message.src.index()].clone(),
+                body: message.message,
+                due: message.due,
+            });
+        }
+    }
+
+    /// Drops the messages that a node had not handled when it ended.
+    pub(super) fn drop_inbox(&mut self, now: Duration, node: usize) {
+        for message in self.inboxes.take_all(node) {
+            self.record_end(now, EventKind::Drop(Dropped::Down), &message);
+        }
+    }
+
+    fn reach_service(&mut self, now: Duration, request: &Passage<Arc<str>>) {
+        self.record_end(now, EventKind::Recv, request);
+        let Passage { src, dest, .. } = *request;
+        let sender = &self.names[src.index()];
+        let stored = self.services.stored_bytes();
+        if let Some(problem) = self
+            .allowance
+            .check_services(sender, stored, &request.message)
+        {
+            return self.stop(problem);
+        }
+
+        if let Some(reply) = self.services.answer(now, request, &self.names)
+            && self.admits(src.index(), &reply)
+        {
+            let id = self.next_message_id();
+            self.loops.note_served(now, id, dest.index());
+            self.send(now, dest, src, reply.into());
+        }
+    }
+
+    fn reach_client(&mut self, now: Duration, passage: Passage<Arc<str>>) {
+        let Passage { src, dest, .. } = passage;
+        self.record_end(now, EventKind::Recv, &passage);
+        let body = match &self.plan.setting.experiment.follow {
+            Some(follow) => follow.markers.unmark(&passage.message).into(),
+            None => passage.message,
+        };
+        let Some(owner) = self.clients.waiting(dest) else {
+            return self.note_stray_reply(now, dest, &body);
+        };
+        if let Some(problem) = self.allowance.add_reply(&self.names[src.index()], &body) {
+            return self.stop(problem);
+        }
+        let read = match Edn::from_json(&body) {
+            Ok(read) => read,
+            Err(error) => {
+                let name = &self.names[src.index()];
+                let text = excerpt(body.as_bytes());
+                let text = format!("{name} sent a client {text}: {error}");
+                return self.warn_of_malformed_reply(None, text);
             }
-            Role::Service => {
-                self.record_end(now, EventKind::Recv, &passage);
-                let body = passage.message;
-                let name = self.names[src.index()].clone();
-                let stored: usize = self
-                    .services
-                    .values()
-                    .map(|service| service.stored_bytes())
-                    .sum();
-                if let Some(problem) = self.allowance.check_services(&name, stored, &body) {
-                    return self.stop(problem);
-                }
-                let rng = self.service_rngs.entry((dest, src));
-                let rng = rng.or_insert_with(|| {
-                    Rng::named(self.service_seed, &[&self.names[dest.index()], &name])
-                });
-                let service = self.services.get_mut(&dest);
-                let reply = service.and_then(|service| service.answer(now, &name, &body, rng));
-                if let Some(reply) = reply.filter(|reply| self.admits(src.index(), reply)) {
-                    let id = self.next_message_id();
-                    self.loops.note_served(now, id, dest.index());
-                    self.send(now, dest, src, reply.into());
-                }
+        };
+        if let Some(request) = self.clients.take_request(dest, &read) {
+            let reply = ReceivedReply {
+                from: self.names[src.index()].clone(),
+                text: body,
+                body: read,
+            };
+            self.handle_reply(now, dest, owner, request, reply);
+        } else {
+            self.note_stray_reply(now, dest, &body);
+            // The reply to a copy repeats an `in_reply_to`.
+            if !self.workload.clients_retry() || self.hits.duplicated == 0 {
+                self.clients.note_mismatch(dest, src.index(), &read);
             }
         }
     }
@@ -420,5 +479,27 @@ impl Engine {
     fn setup_failed(&mut self, node: usize, problem: String) {
         let request = self.set_up_with[node].clone();
         self.failed(node, ProblemKind::SetupFailed { request, problem });
+    }
+
+    /// Opens the connections that can open now.
+    pub(super) fn reconnect(&mut self, now: Duration) {
+        if self.plan.setting.links == LinkKind::Unordered {
+            return;
+        }
+        // A node that still starts would refuse the first messages.
+        let pairs = self
+            .network
+            .reconnect(|node| !self.unready.contains(&node.index()));
+        if self.plan.setting.links != LinkKind::Tcp {
+            return;
+        }
+        // If the loss applied to these messages, connections could break and open without end in one moment.
+        let loss = self.network.loss();
+        self.network.set_loss(0.0);
+        for (one, other) in pairs {
+            self.send(now, one, other, RECONNECTED.into());
+            self.send(now, other, one, RECONNECTED.into());
+        }
+        self.network.set_loss(loss);
     }
 }

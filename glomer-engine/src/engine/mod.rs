@@ -5,23 +5,20 @@
 //! the creation of the engine. The same seed and the same input give the same output.
 
 pub mod clients;
-mod connections;
 mod crash_points;
 mod crashes;
 pub mod epilogue;
-mod experiments;
 mod faults;
 mod file_names;
 mod final_circle;
-mod foreign;
 mod healing;
 pub mod impact;
-mod inboxes;
 pub mod journal;
 pub mod limits;
 mod lines;
 pub mod loops;
 mod messages;
+mod net;
 mod operations;
 mod outages;
 mod output;
@@ -38,7 +35,6 @@ mod steps;
 mod storm;
 pub(crate) mod traffic;
 mod unread;
-pub mod wire;
 mod writes;
 
 pub use crashes::CrashDetails;
@@ -46,8 +42,9 @@ pub use faults::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
 pub use faults::Links;
-pub use foreign::{foreign_kind, readable};
 pub use healing::CALM_LATENCY;
+pub use net::foreign::{foreign_kind, readable};
+pub use net::wire;
 pub(crate) use output::Work;
 pub use output::{Action, Hits, Status};
 pub use unread::Warn;
@@ -62,19 +59,20 @@ use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::service::{self, Service};
+use glomer_runtime::sim::service::Service;
 use glomer_runtime::sim::{Address, Held, Network, Role};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
 use self::clients::Clients;
 use self::crashes::Crashes;
 use self::epilogue::{Epilogue, Stuck};
-use self::experiments::PromptMessages;
 use self::impact::Impact;
-use self::inboxes::Inboxes;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
 use self::loops::Loops;
+use self::net::inboxes::Inboxes;
+use self::net::prompt::PromptMessages;
+use self::net::services::Services;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
 use self::replay_clock::ReplayClock;
@@ -196,10 +194,7 @@ pub struct Engine {
     set_up_with: Vec<String>,
     /// When the run gives up the set-up of each node.
     set_up_deadlines: Vec<Duration>,
-    services: FxHashMap<Address, Box<dyn Service>>,
-    /// Random numbers of each service, for each client of the service.
-    service_rngs: FxHashMap<(Address, Address), Rng>,
-    service_seed: u64,
+    services: Services,
 
     workload: Box<dyn WorkloadRun>,
     threads: Threads,
@@ -296,16 +291,8 @@ impl Engine {
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
-        let mut services = service::defaults();
-        for (name, service) in &mut services {
-            if plan.setting.experiment.has_fresh_reads && *name == "seq-kv" {
-                *service = Box::<service::LinKv>::default();
-            }
-        }
-        let services = services
-            .into_iter()
-            .map(|(name, service)| (network.add(name, Role::Service), service))
-            .collect();
+        let has_fresh_reads = plan.setting.experiment.has_fresh_reads;
+        let services = Services::new(&mut network, seeds.next_u64(), has_fresh_reads);
         let names = network
             .addresses()
             .map(|address| network.name(address).into())
@@ -328,7 +315,6 @@ impl Engine {
         {
             network.change(change.clone());
         }
-        let service_seed = seeds.next_u64();
         let op_seeds = seeds.fork();
         let pace_rng = seeds.fork();
         let nemesis_rng = seeds.fork();
@@ -346,8 +332,6 @@ impl Engine {
             set_up_with: vec![String::new(); count],
             set_up_deadlines: vec![Duration::ZERO; count],
             services,
-            service_rngs: FxHashMap::default(),
-            service_seed,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
             cast: plan.setting.cast(),

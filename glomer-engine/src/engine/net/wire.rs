@@ -26,15 +26,15 @@ pub type Message<'a> = WrittenMessage<'a>;
 
 /// The header of a body. Reading it takes no memory for the other fields, which may be large.
 #[derive(Default, Deserialize)]
-pub(super) struct Header {
+pub(crate) struct Header {
     #[serde(rename = "type")]
-    pub(super) kind: Option<String>,
-    pub(super) in_reply_to: Option<IgnoredAny>,
+    pub(crate) kind: Option<String>,
+    pub(crate) in_reply_to: Option<IgnoredAny>,
 }
 
 impl Header {
     /// Reads the header. A malformed one is empty.
-    pub(super) fn from_body(body: &str) -> Header {
+    pub(crate) fn from_body(body: &str) -> Header {
         serde_json::from_str(body).unwrap_or_default()
     }
 }

@@ -1,0 +1,57 @@
+//! Maelstrom's services.
+//!
+//! Invariant: a service has separate random numbers for each sender, so that one node's requests do not shift the
+//! draws for another node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use glomer_runtime::Rng;
+use glomer_runtime::sim::service::{self, Service};
+use glomer_runtime::sim::{Address, Network, Passage, Role};
+use rustc_hash::FxHashMap;
+
+pub(crate) struct Services {
+    services: FxHashMap<Address, Box<dyn Service>>,
+    /// By service and sender.
+    rngs: FxHashMap<(Address, Address), Rng>,
+    seed: u64,
+}
+
+impl Services {
+    /// Adds the services to a network. With `has_fresh_reads`, `seq-kv` is linearizable.
+    pub(crate) fn new<T>(network: &mut Network<T>, seed: u64, has_fresh_reads: bool) -> Services {
+        let mut services = FxHashMap::default();
+        for (name, mut service) in service::defaults() {
+            if has_fresh_reads && name == "seq-kv" {
+                service = Box::<service::LinKv>::default();
+            }
+            services.insert(network.add(name, Role::Service), service);
+        }
+        Services {
+            services,
+            rngs: FxHashMap::default(),
+            seed,
+        }
+    }
+
+    pub(crate) fn stored_bytes(&self) -> usize {
+        let services = self.services.values();
+        services.map(|service| service.stored_bytes()).sum()
+    }
+
+    /// Returns the body of the reply, if the request gets one.
+    pub(crate) fn answer(
+        &mut self,
+        now: Duration,
+        request: &Passage<Arc<str>>,
+        names: &[Arc<str>],
+    ) -> Option<String> {
+        let Passage { src, dest, .. } = *request;
+        let sender = &names[src.index()];
+        let rng = self.rngs.entry((dest, src));
+        let rng = rng.or_insert_with(|| Rng::named(self.seed, &[&names[dest.index()], sender]));
+        let service = self.services.get_mut(&dest)?;
+        service.answer(now, sender, &request.message, rng)
+    }
+}
