@@ -115,6 +115,8 @@ impl Engine {
         } else if !strike.effects.is_empty() && !self.faults.contains(&name) {
             self.faults.push(name.clone());
         }
+
+        let time = self.history_time(now);
         let mut conditions: Vec<(usize, Condition)> = Vec::new();
         let mut changes: Vec<Change> = Vec::new();
         let mut amounts = Vec::new();
@@ -134,7 +136,12 @@ impl Engine {
                 }
             }
             match credited {
-                Some(fault) => self.count_effect(now, fault, effect, before),
+                Some(fault) => {
+                    let has_hit = self.hits != before;
+                    let last = self.single_messages.last().copied();
+                    self.impact
+                        .count_effect(&self.plan, time, fault, effect, has_hit, last);
+                }
                 None => self.hits = before,
             }
         }
@@ -149,7 +156,6 @@ impl Engine {
         let noted = conditions.map(|(node, condition)| (node.into(), Edn::kw(condition.name())));
         let value = done.unwrap_or_else(|| Edn::Map(noted.collect()));
 
-        let time = self.history_time(now);
         // A second beginning replaces the active period.
         let stopped = stop_active(self.journal.faults_mut(), &name, time);
         let own = if begins { None } else { stopped };

@@ -6,6 +6,7 @@ use glomer_runtime::sim::{Address, Role};
 
 use super::limits::memory_limit;
 use super::problem::{Problem, ProblemKind};
+use super::record::warnings::Topic;
 use super::{Engine, wire};
 use crate::workloads::text::excerpt;
 
@@ -127,7 +128,7 @@ impl Engine {
     fn repaired(&mut self, node: usize, line: &[u8]) -> Option<String> {
         let (repaired, deviation) = wire::repair(line)?;
         wire::parse(repaired.as_bytes()).ok()?;
-        if self.deviations.insert((node, deviation)) {
+        if self.warnings.admit(Topic::Deviation(node, deviation)) {
             let text = format!(
                 "{} wrote a line with {}, as under Maelstrom: {}",
                 self.names[node],
@@ -142,7 +143,7 @@ impl Engine {
     /// Warns of a message with the name of another node as its `src`. As under Maelstrom, the
     /// message is delivered. Most likely, the node copied it from a message that it received.
     fn warn_of_wrong_src(&mut self, node: usize, src: &str) {
-        if self.wrong_src.insert(node) {
+        if self.warnings.admit(Topic::WrongSrc(node)) {
             let node = &self.names[node];
             self.warn(format!(
                 "{node} wrote a message whose src is {src:?}. The network delivers it as a message \

@@ -207,7 +207,8 @@ impl Engine {
         body: &Arc<str>,
     ) {
         if self.epilogue.cut.is_none() {
-            self.count_message(kind, src, dest);
+            self.impact
+                .count_message(&self.network, kind, (src, dest), &mut self.hits);
         }
         let src = &self.names[src.index()];
         let dest = &self.names[dest.index()];

@@ -12,8 +12,6 @@ mod faults;
 mod file_names;
 mod final_circle;
 mod healing;
-pub mod impact;
-pub mod journal;
 pub mod limits;
 mod lines;
 pub mod loops;
@@ -24,13 +22,10 @@ mod outages;
 mod output;
 mod phases;
 mod probes;
-pub mod problem;
+mod record;
 mod replay_clock;
 mod replies;
 mod retries;
-pub mod shortcuts;
-pub mod sightings;
-pub mod stderr;
 mod steps;
 mod storm;
 pub(crate) mod traffic;
@@ -46,7 +41,9 @@ pub use healing::CALM_LATENCY;
 pub use net::foreign::{foreign_kind, readable};
 pub use net::wire;
 pub(crate) use output::Work;
-pub use output::{Action, Hits, Status};
+pub use output::{Action, Status};
+pub use record::hits::Hits;
+pub use record::{impact, journal, problem, shortcuts, sightings, stderr};
 pub use unread::Warn;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -59,9 +56,7 @@ use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::service::Service;
 use glomer_runtime::sim::{Address, Held, Network, Role};
-use rustc_hash::FxHashSet;
 
 use self::clients::Clients;
 use self::crashes::Crashes;
@@ -75,8 +70,10 @@ use self::net::prompt::PromptMessages;
 use self::net::services::Services;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
+use self::record::warnings::Warnings;
 use self::replay_clock::ReplayClock;
 use self::replies::Replies;
+use self::sightings::{BEFORE_START, Lookout};
 use self::steps::Step;
 use self::storm::MessageCount;
 use self::traffic::Traffic;
@@ -90,6 +87,7 @@ use crate::faults::schedule::Schedule;
 use crate::faults::script::{FinalCrash, Script};
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
 use crate::workloads::cast::SettingExt;
+use crate::workloads::experiment::FullSpeed;
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
@@ -252,13 +250,7 @@ pub struct Engine {
     message_count: Option<MessageCount>,
     loops: Loops,
     traffic: Traffic,
-    warnings: Vec<String>,
-    /// The types of the requests whose malformed replies have a warning.
-    malformed_replies: BTreeSet<Option<String>>,
-    /// Nodes that sent a message with the name of another node as its `src`.
-    wrong_src: BTreeSet<usize>,
-    /// Deviations from JSON in the lines of each node, which Maelstrom accepts.
-    deviations: FxHashSet<(usize, wire::Deviation)>,
+    warnings: Warnings,
     unread_nodes: UnreadNodes,
     /// Messages that a fault loses, delays or holds. The end of the fault releases them.
     single_messages: Vec<Held>,
@@ -371,10 +363,7 @@ impl Engine {
             message_count: None,
             loops: Loops::default(),
             traffic: Traffic::default(),
-            warnings: Vec::new(),
-            malformed_replies: BTreeSet::new(),
-            wrong_src: BTreeSet::new(),
-            deviations: FxHashSet::default(),
+            warnings: Warnings::default(),
             unread_nodes: UnreadNodes::default(),
             single_messages: Vec::new(),
             prompt_messages: PromptMessages::default(),
@@ -567,7 +556,7 @@ impl Engine {
 
     /// Returns the warnings of the run.
     pub fn warnings(&self) -> &[String] {
-        &self.warnings
+        self.warnings.texts()
     }
 
     /// Returns whether a running node has replied to `init` and is set up.
@@ -656,14 +645,16 @@ impl Engine {
     /// Returns a warning for each change to a message that no node sent.
     pub(crate) fn unused_changes(&mut self) -> Vec<String> {
         let unused: Vec<String> = self.network.unused_changes().collect();
-        self.warnings.extend_from_slice(&unused);
+        for text in &unused {
+            self.warnings.add(text.clone());
+        }
         unused
     }
 
     /// Adds a warning to the run.
     pub fn warn(&mut self, text: String) {
         self.act(Action::Warn(text.clone()));
-        self.warnings.push(text);
+        self.warnings.add(text);
     }
 
     /// Notes that the process of a node ended on its own, or did not start.
@@ -800,6 +791,43 @@ impl Engine {
             faults: self.faults.clone(),
             ..self.status.clone()
         }
+    }
+
+    pub(crate) fn note_paused_poller(&mut self) {
+        self.epilogue.shortcuts.paused_poller = true;
+    }
+
+    pub(crate) fn takes_shortcuts(&self, now: Duration) -> bool {
+        let full_speed = self.plan.setting.experiment.full_speed;
+        full_speed.is_none_or(|full_speed| now < full_speed.since)
+    }
+
+    /// Ends a run without shortcuts at its bound. Real time is no part of that, so the seed decides.
+    pub(crate) fn limit_work(&mut self, turns_and_polls: u64) {
+        if let Some(FullSpeed { max_work, .. }) = self.plan.setting.experiment.full_speed
+            && turns_and_polls + self.journal.total() > max_work
+            && !self.is_over()
+        {
+            let headline = format!(
+                "the run without shortcuts exceeded {max_work} turns, message events and polls"
+            );
+            self.stop(Problem {
+                node: None,
+                ..Problem::of("", ProblemKind::past_limit("too-much-work", headline))
+            });
+        }
+    }
+
+    /// Returns `None` unless the run follows markers.
+    #[inline]
+    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
+        let follow = self.plan.setting.experiment.follow.as_ref()?;
+        let time = match self.origin {
+            Some(origin) => nanos(now) - nanos(origin),
+            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
+            None => return None,
+        };
+        Some(Lookout::new(follow, &mut self.journal.sightings, time))
     }
 }
 

@@ -11,15 +11,13 @@ use glomer_runtime::sim::Address;
 use super::clients::{Expired, Mismatch, Owner};
 use super::epilogue::SentRequest;
 use super::problem::Problem;
+use super::record::warnings::Topic;
 use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, shorten};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
 use crate::workloads::client_task::{ClientEvent, Wait};
 use crate::workloads::received::{MalformedReply, ReceivedReply, is_error};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
-
-/// Maximum number of warnings about malformed replies. The history has all of them.
-const WARNINGS: usize = 5;
 
 impl Engine {
     pub(super) fn invoke(&mut self, now: Duration, thread: usize, op: Invocation) {
@@ -231,9 +229,9 @@ impl Engine {
         }
     }
 
-    /// Warns of the first malformed reply to each type of request. A reply that cannot be read has no request.
+    /// Warns of the first malformed reply to each type of request.
     pub(super) fn warn_of_malformed_reply(&mut self, request: Option<String>, text: String) {
-        if self.malformed_replies.len() < WARNINGS && self.malformed_replies.insert(request) {
+        if self.warnings.admit(Topic::MalformedReply(request)) {
             self.warn(text);
         }
     }

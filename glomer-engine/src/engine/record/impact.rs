@@ -25,11 +25,11 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use glomer_runtime::sim::{Address, DiskUse, Dropped, Health, Held, Role};
+use glomer_runtime::sim::{Address, DiskUse, Dropped, Health, Held, Network, Role};
 use serde::{Deserialize, Serialize};
 
+use super::hits::Hits;
 use super::journal::{EventKind, NetEvent};
-use super::{Engine, Hits, nanos};
 use crate::faults::grudge::Grudge;
 use crate::faults::plan::Plan;
 use crate::faults::rounds::RoundCounts;
@@ -199,7 +199,7 @@ fn has_link(links: &Grudge, src: usize, dest: usize) -> bool {
 
 impl Impact {
     /// Returns the impact at the start of a run.
-    pub(super) fn new(plan: &Plan) -> Impact {
+    pub(crate) fn new(plan: &Plan) -> Impact {
         let faults = plan.faults.iter();
         let faults = faults.map(|fault| FaultUse::new(fault.name(), Some(0), fault.is_aimed()));
         let mut impact = Impact {
@@ -224,7 +224,7 @@ impl Impact {
     }
 
     /// Returns the index of a fault that begins or ends, and counts it if it begins.
-    pub(super) fn note(&mut self, fault: &dyn Fault, begins: bool, effects: &[Effect]) -> usize {
+    pub(crate) fn note(&mut self, fault: &dyn Fault, begins: bool, effects: &[Effect]) -> usize {
         let known = self
             .faults
             .iter()
@@ -302,26 +302,22 @@ impl Impact {
             ..FaultUse::new("disk-latency", None, false)
         });
     }
-}
 
-impl Engine {
     /// Credits a fault for an effect that has just been applied, or sets a trap for the effect.
-    /// `before` has the hits before the effect.
-    pub(super) fn count_effect(
+    /// `has_hit` says whether the effect changed the hits, and `last` is the last message that a fault has arranged.
+    pub(crate) fn count_effect(
         &mut self,
-        now: Duration,
+        plan: &Plan,
+        time: i64,
         fault: usize,
         effect: Effect,
-        before: Hits,
+        has_hit: bool,
+        last: Option<Held>,
     ) {
-        let time = nanos(now) - nanos(self.origin.unwrap_or_default());
-        let last = self.single_messages.last().copied();
-        let plan = &self.plan;
-        let impact = &mut self.impact;
         // The network has one value for each of these, which the last effect sets.
         let mut replace = |kind: TrapKind, is_harmful: bool| {
             let same = std::mem::discriminant(&kind);
-            impact.end(time, |trap| std::mem::discriminant(&trap.kind) == same);
+            self.end(time, |trap| std::mem::discriminant(&trap.kind) == same);
             is_harmful.then_some(kind)
         };
         let trap = match effect {
@@ -339,33 +335,33 @@ impl Engine {
                 let is_healed = |trap: &Trap| {
                     trap.fault == fault && matches!(trap.kind, TrapKind::Partition(_))
                 };
-                return impact.end(time, is_healed);
+                return self.end(time, is_healed);
             }
             Effect::DropNext(..) => last.map(|held| TrapKind::One(held, false)),
             Effect::DelayNext(..) | Effect::HoldNext(..) => {
                 last.map(|held| TrapKind::One(held, true))
             }
             Effect::Release => {
-                return impact.end(time, |trap| matches!(trap.kind, TrapKind::One(..)));
+                return self.end(time, |trap| matches!(trap.kind, TrapKind::One(..)));
             }
             Effect::DiskHealth(node, health) => {
-                impact.end(
+                self.end(
                     time,
                     |trap| matches!(trap.kind, TrapKind::Disk(target, _) if target == node),
                 );
                 (health != Health::Well).then_some(TrapKind::Disk(node, health))
             }
             Effect::DiskLatency(node, latency) => {
-                impact.end(time, |trap| trap.kind == TrapKind::SlowDisk(node));
+                self.end(time, |trap| trap.kind == TrapKind::SlowDisk(node));
                 (latency != plan.disk_latency).then_some(TrapKind::SlowDisk(node))
             }
             Effect::Kill(_) | Effect::PowerLoss(_) | Effect::Wipe(_) | Effect::Pause(_) => {
-                impact.faults[fault].awaits.get_or_insert(Awaited::Node);
-                impact.faults[fault].struck |= self.hits != before;
+                self.faults[fault].awaits.get_or_insert(Awaited::Node);
+                self.faults[fault].struck |= has_hit;
                 None
             }
             Effect::Rate(..) | Effect::Leap(..) | Effect::WallClock(..) => {
-                impact.faults[fault].struck |= self.hits != before;
+                self.faults[fault].struck |= has_hit;
                 None
             }
             Effect::Start(_)
@@ -375,33 +371,38 @@ impl Engine {
             | Effect::InRestart(_) => None,
         };
         if let Some(kind) = trap {
-            impact.set(fault, kind, time);
+            self.set(fault, kind, time);
         }
     }
 
     /// Credits the faults that affected a message which has just been sent, or dropped.
-    pub(super) fn count_message(&mut self, kind: EventKind, src: Address, dest: Address) {
-        let is_to_client = self.network.role(dest) == Role::Client;
+    pub(crate) fn count_message<T>(
+        &mut self,
+        network: &Network<T>,
+        kind: EventKind,
+        (src, dest): (Address, Address),
+        hits: &mut Hits,
+    ) {
+        let is_to_client = network.role(dest) == Role::Client;
         // A client that retries shares the links of a node.
         let is_loop = src == dest;
-        let [src, dest] = [src, dest].map(|end| self.network.site(end));
-        let roles = [src, dest].map(|end| self.network.role(end));
+        let [src, dest] = [src, dest].map(|end| network.site(end));
+        let roles = [src, dest].map(|end| network.role(end));
         // Nodes were the first on the network, in their order.
         let src = src.index();
         let dest = dest.index();
-        let impact = &mut self.impact;
-        let hits = &mut self.hits;
+
         match kind {
             EventKind::Send if !roles.contains(&Role::Client) => {
-                impact.nodes_talked |= roles == [Role::Server; 2] && !is_loop;
-                let got = self.network.last_treatment();
-                let is_delayed = impact.credit(|kind| match kind {
+                self.nodes_talked |= roles == [Role::Server; 2] && !is_loop;
+                let got = network.last_treatment();
+                let is_delayed = self.credit(|kind| match kind {
                     TrapKind::Latency | TrapKind::Slow => true,
                     TrapKind::Hold(links) => got.is_held && has_link(links, src, dest),
                     TrapKind::One(held, true) => got.arranged == Some(*held),
                     _ => false,
                 });
-                impact.credit(|kind| match kind {
+                self.credit(|kind| match kind {
                     TrapKind::Loss => got.is_lost,
                     TrapKind::Duplicate => got.is_duplicated,
                     TrapKind::LateCopy => got.is_copied,
@@ -415,7 +416,7 @@ impl Engine {
             EventKind::Drop(why) if !is_to_client || why != Dropped::Down => {
                 hits.dropped += 1;
                 if why == Dropped::Partition {
-                    impact.credit(
+                    self.credit(
                         |trap| matches!(trap, TrapKind::Partition(partition) if has_link(partition, src, dest)),
                     );
                 }
@@ -423,9 +424,7 @@ impl Engine {
             _ => {}
         }
     }
-}
 
-impl Impact {
     /// Credits the faults that affected messages on a network other than the engine's, up to the time `end`,
     /// and adds those messages to `hits`.
     pub(crate) fn count_observed(

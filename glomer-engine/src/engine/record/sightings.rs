@@ -5,11 +5,9 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use glomer_runtime::internal::{FollowedStep, FollowedTurn, Holdings, SourceFunction, WHOLE_STATE};
 
-use super::Engine;
 use crate::workloads::experiment::Follow;
 
 /// The bytes of its states that a node may search at first, and in addition for each turn.
@@ -103,26 +101,15 @@ pub struct Lookout<'a> {
     time: i64,
 }
 
-impl Engine {
-    /// Returns `None` unless the run follows markers.
-    #[inline]
-    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
-        let follow = self.plan.setting.experiment.follow.as_ref()?;
-        let time = match self.origin {
-            Some(origin) => super::nanos(now) - super::nanos(origin),
-            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
-            None => return None,
-        };
-        let sightings = &mut self.journal.sightings;
-        Some(Lookout {
+impl<'a> Lookout<'a> {
+    pub(crate) fn new(follow: &'a Follow, sightings: &'a mut Sightings, time: i64) -> Lookout<'a> {
+        Lookout {
             follow,
             sightings,
             time,
-        })
+        }
     }
-}
 
-impl<'a> Lookout<'a> {
     /// Returns the markers that a node follows in the turn that it begins, if any.
     pub fn begin_turn(&mut self, node: usize) -> &'a [u64] {
         if !self.follow.during.contains(&self.time) || self.sightings.is_incomplete() {

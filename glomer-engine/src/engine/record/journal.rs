@@ -228,7 +228,7 @@ impl Journal {
     }
 
     /// Returns a copy with the events in memory.
-    pub(super) fn copy(&self) -> Journal {
+    pub(crate) fn copy(&self) -> Journal {
         Journal {
             events: self.events.clone(),
             figures: self.figures,
@@ -324,7 +324,7 @@ impl Journal {
     }
 
     /// Only counts events from now on.
-    pub(super) fn end(&mut self) {
+    pub(crate) fn end(&mut self) {
         self.is_full = true;
     }
 
@@ -446,7 +446,7 @@ impl Journal {
         self.deliveries
     }
 
-    pub(super) fn count_delivery(&mut self) {
+    pub(crate) fn count_delivery(&mut self) {
         self.deliveries += 1;
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::shortened;
 
-use super::wire::LineError;
+use crate::engine::net::wire::LineError;
 use crate::workloads::text::excerpt;
 
 /// Returns the current directory of processes in real time: the temporary directory, as under

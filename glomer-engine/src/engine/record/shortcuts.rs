@@ -1,0 +1,25 @@
+//! The shortcuts by which a run in virtual time saves real time.
+//!
+//! Each one only slows nodes down, so the run is a legal execution. But a correct node may then miss a deadline,
+//! so a search repeats such a run without them.
+
+use serde::{Deserialize, Serialize};
+
+/// The shortcuts that a run has taken.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Shortcuts {
+    /// Whether the engine delayed the messages of a [loop](crate::engine::loops).
+    pub delayed_loop: bool,
+    /// Whether messages still circled at the end of such a run.
+    pub loop_outlasts_run: bool,
+    /// Whether the tracer paused a thread that polls.
+    pub paused_poller: bool,
+}
+
+impl Shortcuts {
+    /// Returns whether the run has taken none.
+    pub fn is_empty(&self) -> bool {
+        !self.delayed_loop && !self.paused_poller
+    }
+}
