@@ -289,7 +289,7 @@ fn kind_of(body: &str) -> String {
     };
     let kind = foreign_kind(body)
         .or_else(leading)
-        .or_else(|| wire::Header::from_body(body).kind);
+        .or_else(|| wire::type_of(body));
     kind.unwrap_or_else(|| "message".to_owned())
 }
 
@@ -310,7 +310,7 @@ impl Engine {
                 _ => {}
             }
         }
-        if !self.is_virtual() || from.is_none() && steps.is_none() {
+        if !self.is_virtual || from.is_none() && steps.is_none() {
             return Some(operation);
         }
 
@@ -492,7 +492,7 @@ impl Engine {
         let Phase::Probing(probing) = &self.phase else {
             return false;
         };
-        self.is_virtual()
+        self.is_virtual
             && matches!(probing.step, Step::LastWrite { crash, .. } if crash != FinalCrash::AfterTurn)
     }
 

@@ -6,6 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
 use glomer_runtime::sim::{Handling, Health, Host, Latency};
 
+use super::watch::Event;
 use super::{Action, Engine, NodeState, Phase, Work};
 use crate::faults::effect::noted_value;
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
@@ -66,7 +67,7 @@ impl Engine {
     pub(super) fn perform_nemesis_op(&mut self, now: Duration, operation: NemesisOp) {
         self.land_waiting_kill(now);
         if matches!(self.phase, Phase::Load) {
-            self.loops.note_fault();
+            self.watch.observe(now, &self.network, Event::Fault);
             let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if operation.begins {
@@ -111,7 +112,7 @@ impl Engine {
         self.push(now, op.clone());
         if !begins {
             self.faults.retain(|active| *active != name);
-            self.loops.note_end_of_fault();
+            self.watch.observe(now, &self.network, Event::EndOfFault);
         } else if !strike.effects.is_empty() && !self.faults.contains(&name) {
             self.faults.push(name.clone());
         }

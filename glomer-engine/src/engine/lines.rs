@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::{Address, Role};
+use glomer_runtime::sim::Address;
 
 use super::limits::memory_limit;
 use super::problem::{Problem, ProblemKind};
 use super::record::warnings::Topic;
+use super::watch::{Alarm, Written};
 use super::{Engine, wire};
 use crate::workloads::text::excerpt;
 
@@ -17,7 +18,7 @@ impl Engine {
     /// Handles a line that a node wrote, without its line break.
     pub fn line(&mut self, now: Duration, node: usize, line: &[u8]) {
         // In virtual time, nodes still have their turns in the moment at which a run ends as planned.
-        let is_last_turn = self.is_virtual() && self.problem.is_none();
+        let is_last_turn = self.is_virtual && self.problem.is_none();
         if self.is_over() && !is_last_turn {
             return self.keep_after_stray(node, line);
         }
@@ -47,20 +48,7 @@ impl Engine {
                         if src.index() != node {
                             self.warn_of_wrong_src(node, &message.src);
                         }
-                        self.check_dest(node, dest, message.body);
-                        let count = self.message_count.as_mut();
-                        if let Some(storm) =
-                            count.and_then(|count| count.add(now, line, message.body))
-                        {
-                            return self.stop(Problem::without_node(storm));
-                        }
-                        if self.admits(node, message.body) {
-                            let id = self.next_message_id();
-                            self.follow_chain(now, node, id, dest, message.body);
-                            self.send(now, src, dest, message.body.into());
-                            self.note_sent(now, node, id, dest, message.body);
-                        }
-                        return;
+                        return self.send_written(now, node, (src, dest), line, message.body);
                     }
                     (None, _) => unknown("src", &message.src),
                     (_, None) => unknown("dest", &message.dest),
@@ -102,15 +90,33 @@ impl Engine {
         }
     }
 
-    /// Adds the next message of a node to its chain, and warns of the run's first loop.
-    fn follow_chain(&mut self, now: Duration, node: usize, id: u64, dest: Address, body: &str) {
-        let receiver = &self.names[dest.index()];
-        if self.network.role(dest) != Role::Client
-            && self.takes_shortcuts(now)
-            && self.loops.note_sent(now, id, node, receiver, body)
-            && let Some(found) = self.loops.at(node, &self.names[node])
-        {
-            self.warn(found.warning());
+    fn send_written(
+        &mut self,
+        now: Duration,
+        node: usize,
+        (src, dest): (Address, Address),
+        line: &[u8],
+        body: &str,
+    ) {
+        self.check_dest(node, dest, body);
+        let written = Written {
+            node,
+            name: &self.names[node],
+            dest,
+            line,
+            body,
+            takes_shortcuts: self.takes_shortcuts(now),
+        };
+        match self.watch.check(now, &self.network, &written) {
+            Some(Alarm::Storm(storm)) => return self.stop(Problem::without_node(storm)),
+            Some(Alarm::Loop(found)) => self.warn(found.warning()),
+            None => {}
+        }
+
+        if self.admits(node, body) {
+            let id = self.next_message_id();
+            self.send(now, src, dest, body.into());
+            self.note_sent(now, node, id, dest, body);
         }
     }
 

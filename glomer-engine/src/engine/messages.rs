@@ -13,7 +13,7 @@ use super::limits::PER_MESSAGE;
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
 use super::problem::{NonReply, ProblemKind};
-use super::traffic::Sent;
+use super::watch::Event;
 use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
 use crate::faults::LinkKind;
 use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
@@ -135,9 +135,7 @@ impl Engine {
             mut body,
             timeout: own_timeout,
         } = request;
-        if let Some(count) = &mut self.message_count {
-            count.add_request(now);
-        }
+        self.watch.observe(now, &self.network, Event::Request);
         let deadline = match self.restart_timeout(client) {
             Some(_) if own_timeout.is_none() => Duration::MAX,
             _ => now.saturating_add(own_timeout.unwrap_or(timeout)),
@@ -181,7 +179,7 @@ impl Engine {
         } else if self.single_messages.is_empty() {
             self.network.send(now, src, dest, body.clone())
         } else {
-            let kind = wire::Header::from_body(&body).kind;
+            let kind = wire::type_of(&body);
             let foreign =
                 foreign_kind(&body).filter(|kind| self.network.is_arranged(src, dest, kind));
             let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();
@@ -189,12 +187,13 @@ impl Engine {
         };
         self.in_flight += PER_MESSAGE + body.len();
         self.record(now, EventKind::Send, id, src, dest, &body);
-        self.traffic.add(Sent {
+        let event = Event::Sent {
+            id,
             src,
             dest,
             body,
-            circles: self.loops.circles(id),
-        });
+        };
+        self.watch.observe(now, &self.network, event);
     }
 
     pub(super) fn record(
@@ -234,12 +233,12 @@ impl Engine {
             .in_flight
             .saturating_sub(PER_MESSAGE + end.message.len());
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
-        let receiver = (kind == EventKind::Recv).then(|| end.dest.index());
-        let sender = self.network.role(end.src);
-        if self.network.role(end.dest) != Role::Client {
-            self.loops
-                .note_end(now, end.id, sender, receiver, &end.message);
-        }
+        let event = if kind == EventKind::Recv {
+            Event::Received(end)
+        } else {
+            Event::Dropped(end)
+        };
+        self.watch.observe(now, &self.network, event);
     }
 
     pub(super) fn arrived(&mut self, now: Duration, mut passage: Passage<Arc<str>>) {
@@ -280,7 +279,7 @@ impl Engine {
 
         let has_latency = !self.network.latency().mean().is_zero();
         let may_meet_timer = has_latency && self.inboxes.is_exact();
-        let extra = self.loops.delay(message.id, node, may_meet_timer);
+        let extra = self.watch.delay(message.id, node, may_meet_timer);
         let sender = match self.clients.owner(src) {
             Some(Owner::Thread(thread)) => Sender::Thread(thread),
             Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
@@ -308,9 +307,6 @@ impl Engine {
             self.record_end(now, EventKind::Recv, &message);
             self.note_received(now, &message);
             self.journal.count_delivery();
-            if let Some(count) = &mut self.message_count {
-                count.add_delivery(now, message.sent, message.message.len());
-            }
             self.act(Action::Deliver {
                 node: message.dest.index(),
                 id: message.id,
@@ -343,8 +339,7 @@ impl Engine {
         if let Some(reply) = self.services.answer(now, request, &self.names)
             && self.admits(src.index(), &reply)
         {
-            let id = self.next_message_id();
-            self.loops.note_served(now, id, dest.index());
+            self.watch.observe(now, &self.network, Event::Served(dest));
             self.send(now, dest, src, reply.into());
         }
     }

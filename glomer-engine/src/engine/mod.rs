@@ -10,11 +10,9 @@ mod crashes;
 pub mod epilogue;
 mod faults;
 mod file_names;
-mod final_circle;
 mod healing;
 pub mod limits;
 mod lines;
-pub mod loops;
 mod messages;
 mod net;
 mod operations;
@@ -27,9 +25,8 @@ mod replay_clock;
 mod replies;
 mod retries;
 mod steps;
-mod storm;
-pub(crate) mod traffic;
 mod unread;
+mod watch;
 mod writes;
 
 pub use crashes::CrashDetails;
@@ -45,6 +42,8 @@ pub use output::{Action, Status};
 pub use record::hits::Hits;
 pub use record::{impact, journal, problem, shortcuts, sightings, stderr};
 pub use unread::Warn;
+pub use watch::loops;
+pub(crate) use watch::traffic;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -64,7 +63,6 @@ use self::epilogue::{Epilogue, Stuck};
 use self::impact::Impact;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
-use self::loops::Loops;
 use self::net::inboxes::Inboxes;
 use self::net::prompt::PromptMessages;
 use self::net::services::Services;
@@ -75,9 +73,9 @@ use self::replay_clock::ReplayClock;
 use self::replies::Replies;
 use self::sightings::{BEFORE_START, Lookout};
 use self::steps::Step;
-use self::storm::MessageCount;
-use self::traffic::Traffic;
+use self::traffic::Frequent;
 use self::unread::UnreadNodes;
+use self::watch::Watch;
 use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
@@ -178,6 +176,7 @@ struct ThreadClient {
 /// A run, apart from its nodes.
 pub struct Engine {
     plan: Plan,
+    is_virtual: bool,
     phase: Phase,
     /// Start of the load phase.
     origin: Option<Duration>,
@@ -246,10 +245,7 @@ pub struct Engine {
     /// Memory of the messages in flight in bytes.
     in_flight: usize,
     allowance: Allowance,
-    /// `None` in real time.
-    message_count: Option<MessageCount>,
-    loops: Loops,
-    traffic: Traffic,
+    watch: Watch,
     warnings: Warnings,
     unread_nodes: UnreadNodes,
     /// Messages that a fault loses, delays or holds. The end of the fault releases them.
@@ -314,6 +310,7 @@ impl Engine {
         let count = plan.setting.nodes.len();
         let concurrency = plan.setting.concurrency;
         Engine {
+            is_virtual: false,
             phase: Phase::Starting,
             origin: None,
             network,
@@ -360,9 +357,7 @@ impl Engine {
             journal: Journal::default(),
             in_flight: 0,
             allowance: Allowance::default(),
-            message_count: None,
-            loops: Loops::default(),
-            traffic: Traffic::default(),
+            watch: Watch::default(),
             warnings: Warnings::default(),
             unread_nodes: UnreadNodes::default(),
             single_messages: Vec::new(),
@@ -391,12 +386,8 @@ impl Engine {
         // The network uses the seed itself.
         self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
         self.crashes.use_virtual_time(&self.plan);
-        self.loops.use_virtual_time();
-        self.message_count = Some(MessageCount::new(self.nodes.len()));
-    }
-
-    fn is_virtual(&self) -> bool {
-        self.message_count.is_some()
+        self.watch.use_virtual_time(self.nodes.len());
+        self.is_virtual = true;
     }
 
     /// Starts the run.
@@ -536,10 +527,7 @@ impl Engine {
     /// Takes the epilogue. Call this after the run.
     pub(crate) fn take_epilogue(&mut self) -> Epilogue {
         self.epilogue.unusable = self.replies.unusable();
-        if self.loops.has_delayed() {
-            self.epilogue.shortcuts.delayed_loop = true;
-            self.epilogue.shortcuts.loop_outlasts_run = self.loops.has_circle();
-        }
+        self.watch.add_shortcuts(&mut self.epilogue.shortcuts);
         std::mem::take(&mut self.epilogue)
     }
 
@@ -828,6 +816,11 @@ impl Engine {
             None => return None,
         };
         Some(Lookout::new(follow, &mut self.journal.sightings, time))
+    }
+
+    /// Returns the most frequent type among the last messages.
+    pub(crate) fn most_frequent(&self) -> Option<Frequent> {
+        self.watch.most_frequent(&self.network)
     }
 }
 

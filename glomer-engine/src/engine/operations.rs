@@ -12,6 +12,7 @@ use super::clients::{Expired, Mismatch, Owner};
 use super::epilogue::SentRequest;
 use super::problem::Problem;
 use super::record::warnings::Topic;
+use super::watch::Event;
 use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, shorten};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
@@ -122,8 +123,11 @@ impl Engine {
         if ends_operation {
             self.note_timeout(thread, expired);
             if let Some(operation) = &self.invoked[thread] {
-                self.loops
-                    .note_timeout(expired.node, &operation.op.notation.f);
+                let event = Event::Timeout {
+                    node: expired.node,
+                    function: &operation.op.notation.f,
+                };
+                self.watch.observe(now, &self.network, event);
             }
         }
         self.perform_action(now, thread, action);
@@ -193,8 +197,11 @@ impl Engine {
         } = operation;
         op.notation.extra.extend(end.extra);
         if end.kind == OpType::Ok {
-            let node = self.cast.node_index(thread);
-            self.loops.note_success(node, &op.notation.f);
+            let event = Event::Success {
+                node: self.cast.node_index(thread),
+                function: &op.notation.f,
+            };
+            self.watch.observe(now, &self.network, event);
         }
         if let Some(client) = &self.thread_clients[thread] {
             self.clients.forget(client.address);

@@ -112,7 +112,7 @@ impl Engine {
         }
         Some(if self.plan.drops_unsynced() {
             FinalCrash::PowerLoss
-        } else if self.is_virtual() {
+        } else if self.is_virtual {
             FinalCrash::Kill
         } else {
             FinalCrash::AfterTurn

@@ -6,6 +6,7 @@ use std::time::Duration;
 use glomer_runtime::Rng;
 
 use super::problem::Problem;
+use super::watch::Event;
 use super::{Engine, FinalPhase, Phase, Step, nanos};
 use crate::workloads::run::{FinalChoice, NextChoice};
 use crate::workloads::{FinalContext, Notation};
@@ -17,7 +18,7 @@ impl Engine {
             return true;
         }
         if matches!(self.phase, Phase::Healing(_)) {
-            self.loops.note_healing();
+            self.watch.observe(now, &self.network, Event::Healing);
         }
         let next = match &mut self.phase {
             Phase::Starting if self.unready.is_empty() => {

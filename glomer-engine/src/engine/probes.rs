@@ -286,7 +286,7 @@ impl Engine {
                     epilogue.first_isolated.get_or_insert(stuck);
                 } else if epilogue.stuck.iter().all(|other| other.node != *node) {
                     epilogue.stuck.push(stuck);
-                    epilogue.loops.extend(self.loops.at(node_index, node));
+                    epilogue.loops.extend(self.watch.loop_at(node_index, node));
                 }
                 if !answer.is_result() {
                     let node_threads = probing.threads[thread..]

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Address, Delivery, Role};
 
-use super::wire::Header;
+use super::wire::type_of;
 use super::{Engine, Phase};
 
 /// The field of `init_ok` with which a node says that it holds its messages until the others run.
@@ -115,6 +115,6 @@ impl Engine {
 
 /// Returns the type of a message for a warning.
 fn kind(body: &str) -> String {
-    let kind = Header::from_body(body).kind;
+    let kind = type_of(body);
     kind.map_or("a message".to_owned(), |kind| format!("`{kind}`"))
 }

@@ -24,19 +24,14 @@ pub struct WrittenMessage<'a> {
 #[deprecated(note = "renamed to `WrittenMessage`")]
 pub type Message<'a> = WrittenMessage<'a>;
 
-/// The header of a body. Reading it takes no memory for the other fields, which may be large.
-#[derive(Default, Deserialize)]
-pub(crate) struct Header {
-    #[serde(rename = "type")]
-    pub(crate) kind: Option<String>,
-    pub(crate) in_reply_to: Option<IgnoredAny>,
-}
-
-impl Header {
-    /// Reads the header. A malformed one is empty.
-    pub(crate) fn from_body(body: &str) -> Header {
-        serde_json::from_str(body).unwrap_or_default()
+/// Returns the type of a body. This takes no memory for the other fields, which may be large.
+pub(crate) fn type_of(body: &str) -> Option<String> {
+    #[derive(Deserialize)]
+    struct Header {
+        #[serde(rename = "type")]
+        kind: Option<String>,
     }
+    serde_json::from_str::<Header>(body).ok()?.kind
 }
 
 /// The reason why a line is not a message.

@@ -9,7 +9,7 @@
 //!
 //! In virtual time, each message of a loop takes real time, and each further request of a client may start another
 //! one. So past `MAX_MESSAGES`, such nodes handle their chains later, as over a slow link, and the run continues to
-//! its usual verdict. That is a [shortcut](super::shortcuts): a delay may keep a long loop from ending in time.
+//! its usual verdict. That is a [shortcut](crate::engine::shortcuts): a delay may keep a long loop from ending in time.
 //!
 //! Heartbeats look like a chain if each arrives just when the timer of its receiver is due. So before the engine
 //! calls a chain a loop, it delivers its messages an instant later. A timer does not wait for them.
@@ -23,10 +23,10 @@ use glomer_runtime::Error;
 use glomer_runtime::sim::Role;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use super::traffic::{Fields, write_error};
-use crate::workloads::text::excerpt;
+use super::tally::{Fields, Tally, write_error};
+use crate::engine::record::shortcuts::Shortcuts;
 
 /// Number of earlier messages in a chain from which a message circles.
 const DEPTH: u32 = 100;
@@ -62,14 +62,14 @@ const RARE: u64 = 20;
 pub struct Loop {
     /// Name of the node.
     pub node: String,
-    /// The messages, the most frequent type first.
+    /// The messages, in the order of their tally.
     messages: Vec<Repeated>,
     /// Whether the loop was delayed when its node missed the deadline.
     pub is_delayed: bool,
 }
 
 /// The messages of one type to one receiver.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Repeated {
     kind: String,
     dest: String,
@@ -81,7 +81,7 @@ struct Repeated {
 }
 
 impl Loop {
-    pub(super) fn warning(&self) -> String {
+    pub(crate) fn warning(&self) -> String {
         format!(
             "{self}; past {MAX_MESSAGES} such messages, Glomer delays them by {DELAY:?}, so that the run ends"
         )
@@ -141,7 +141,7 @@ struct Sender {
     /// The number of each message, by the hash of its receiver and content.
     counts: FxHashMap<u64, u64>,
     /// The messages that circle, by receiver and type.
-    types: BTreeMap<(String, String), Repeated>,
+    types: Tally<(String, String)>,
     /// The requests that wait for a reply, by their `msg_id`.
     requests: FxHashMap<u64, Request>,
 }
@@ -202,17 +202,20 @@ impl Loops {
         }
     }
 
-    /// Notes the end of a message to a node or a service. `receiver` is `None` if the message was dropped.
-    pub(super) fn note_end(
+    pub(super) fn note_drop(&mut self, id: u64) {
+        self.depths.remove(&id);
+    }
+
+    /// Notes that a node or a service has received a message.
+    pub(super) fn note_receipt(
         &mut self,
         now: Duration,
         id: u64,
         src: Role,
-        receiver: Option<usize>,
+        receiver: usize,
         body: &str,
     ) {
         let mut depth = self.depths.remove(&id).unwrap_or_default();
-        let Some(receiver) = receiver else { return };
         if depth >= READ_DEPTH
             && let Some(sender) = self.senders.get_mut(&receiver)
             && let Some(request) = sender.note_reply(body)
@@ -290,20 +293,16 @@ impl Loops {
         self.depths.get(&id).is_some_and(|depth| *depth > DEPTH)
     }
 
-    /// Returns whether a message still circles, and no loop has had a warning.
     pub(super) fn has_unreported_circle(&self, now: Duration) -> bool {
         let handled = self.causes.values().filter(|(_, until)| now <= *until);
         let mut depths = self.depths.values().chain(handled.map(|(depth, _)| depth));
         !self.has_found_loop && depths.any(|depth| *depth > DEPTH)
     }
 
-    /// Returns whether any message in flight circles.
-    pub(super) fn has_circle(&self) -> bool {
-        self.depths.values().any(|depth| *depth > DEPTH)
-    }
-
-    pub(super) fn has_delayed(&self) -> bool {
-        self.has_delayed
+    pub(super) fn add_shortcuts(&self, shortcuts: &mut Shortcuts) {
+        shortcuts.delayed_loop = self.has_delayed;
+        shortcuts.loop_outlasts_run =
+            self.has_delayed && self.depths.values().any(|depth| *depth > DEPTH);
     }
 
     fn sent_while_blocked(&self) -> u64 {
@@ -316,9 +315,6 @@ impl Loops {
         self.sent_while_blocked() >= MAX_MESSAGES + self.allowance
     }
 
-    /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no delay.
-    ///
-    /// `may_meet_timer` says whether messages take some time, and nodes add no random time to that.
     pub(super) fn delay(&self, id: u64, node: usize, may_meet_timer: bool) -> Option<Duration> {
         (self.has_delayed || self.has_suspect).then(|| {
             let depth = self.depths.get(&id).copied().unwrap_or_default();
@@ -336,7 +332,6 @@ impl Loops {
         self.senders.get(&node).is_some_and(Sender::takes_part) && self.is_too_long()
     }
 
-    /// Returns the loop of a node, if it is in one.
     pub(super) fn at(&self, node: usize, name: &str) -> Option<Loop> {
         let sender = self.senders.get(&node)?;
         let is_delayed = self.is_delayed(node);
@@ -345,14 +340,20 @@ impl Loops {
         }
 
         // A loop may have several messages, such as a `read` and a `cas`.
-        let mut messages: Vec<Repeated> = sender.types.values().cloned().collect();
-        messages.sort_by_key(|message| std::cmp::Reverse(message.total));
-        let max = messages.first()?.total;
-        messages.retain(|message| message.total >= max / RARE);
-        messages.truncate(MAX_TYPES);
+        let max = sender.types.counts().map(|count| count.total).max()?;
+        let mut types = sender.types.ranked();
+        types.retain(|(_, count)| count.total >= max / RARE);
+        types.truncate(MAX_TYPES);
+        let messages = types.into_iter().map(|((dest, kind), count)| Repeated {
+            kind: kind.clone(),
+            dest: dest.clone(),
+            total: count.total,
+            count: count.equal,
+            error: count.error.clone(),
+        });
         Some(Loop {
             node: name.to_owned(),
-            messages,
+            messages: messages.collect(),
             is_delayed,
         })
     }
@@ -365,31 +366,32 @@ impl Sender {
     }
 
     fn has_repeated(&self) -> bool {
-        self.types.values().any(|message| message.count >= REPEATS)
+        self.types.counts().any(|count| count.equal >= REPEATS)
     }
 
     /// Counts a message, unless it is malformed.
     fn count(&mut self, dest: &str, body: &str, circles: bool) -> Option<()> {
-        let mut fields: Map<String, Value> = serde_json::from_str(body).ok()?;
-        let is_reply = fields.remove("in_reply_to").is_some();
-        let msg_id = fields.remove("msg_id").and_then(|id| id.as_u64());
-        let own_type = || Some(fields.get("type")?.as_str()?.to_owned());
-        let kind = excerpt(super::foreign_kind(body).or_else(own_type)?.as_bytes());
+        let mut message: Value = serde_json::from_str(body).ok()?;
+        let fields = Fields::deserialize(&message).ok()?;
+        let kind = fields.kind(body)?;
+        let content = message.as_object_mut()?;
+        content.remove("in_reply_to");
+        content.remove("msg_id");
 
         if self.counts.len() >= MAX_ENTRIES {
             self.counts.clear();
         }
-        if self.types.len() >= MAX_ENTRIES {
-            self.types.clear();
+        if self.types.counts().len() >= MAX_ENTRIES {
+            self.types = Tally::default();
         }
         if self.requests.len() >= MAX_ENTRIES {
             self.requests.clear();
         }
-        let hash = FxBuildHasher.hash_one((dest, &fields));
+        let hash = FxBuildHasher.hash_one((dest, content));
         let count = self.counts.entry(hash).or_default();
         *count += 1;
 
-        if !is_reply && let Some(id) = msg_id {
+        if let Some(id) = fields.request_id() {
             let request = Request {
                 dest: dest.to_owned(),
                 kind: kind.clone(),
@@ -398,15 +400,8 @@ impl Sender {
             self.requests.insert(id, request);
         }
         if circles {
-            let key = (dest.to_owned(), kind.clone());
-            let repeated = self.types.entry(key).or_insert_with(|| Repeated {
-                kind,
-                dest: dest.to_owned(),
-                error: is_reply.then(|| Fields::read(body).error()).flatten(),
-                ..Repeated::default()
-            });
-            repeated.count = repeated.count.max(*count);
-            repeated.total += 1;
+            let alike = self.types.add((dest.to_owned(), kind), &fields, true);
+            alike.equal = alike.equal.max(*count);
             self.sent += 1;
         }
         Some(())
@@ -415,7 +410,7 @@ impl Sender {
     /// Notes a message that may be a reply. Returns its request, if that has succeeded.
     fn note_reply(&mut self, body: &str) -> Option<Request> {
         let reply = Fields::read(body);
-        let request = self.requests.remove(&reply.in_reply_to?)?;
+        let request = self.requests.remove(&reply.in_reply_to()?)?;
         let error = reply.error();
         // A `read` that finds no key has its result.
         let allowed = (request.kind == "read").then_some(i64::from(Error::KEY_DOES_NOT_EXIST));

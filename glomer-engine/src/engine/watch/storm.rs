@@ -3,12 +3,7 @@
 //! In real time, such nodes fall behind, and the run ends at its time limit. Virtual time waits for each
 //! turn, so it would hardly advance.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
-
-use super::problem::ProblemKind;
-use super::wire::Header;
-use crate::workloads::text::excerpt;
 
 /// The virtual time in which messages are counted.
 const WINDOW: Duration = Duration::from_secs(1);
@@ -26,8 +21,11 @@ const PER_REQUEST_AND_PAIR: u64 = 4;
 /// Bytes that nodes may send for each message of the limit: about one packet.
 const BYTES_PER_MESSAGE: u64 = 1_400;
 
-/// Number of messages before the limit whose types are counted.
-const SAMPLE: u64 = 1_000;
+/// A limit that nodes have exceeded.
+pub(super) enum Excess {
+    Messages(u64),
+    Bytes(u64),
+}
 
 /// The messages that nodes have sent in the current second.
 pub(super) struct MessageCount {
@@ -39,8 +37,6 @@ pub(super) struct MessageCount {
     /// Messages of earlier seconds that nodes have received in this one.
     backlog: u64,
     backlog_bytes: u64,
-    /// For each type in the sample: the number of its messages, and the first one.
-    types: BTreeMap<String, (u64, String)>,
 }
 
 impl MessageCount {
@@ -53,7 +49,6 @@ impl MessageCount {
             requests: 0,
             backlog: 0,
             backlog_bytes: 0,
-            types: BTreeMap::new(),
         }
     }
 
@@ -81,8 +76,8 @@ impl MessageCount {
         }
     }
 
-    /// Counts a message of a node. Returns the problem if the message exceeds the limit.
-    pub(super) fn add(&mut self, now: Duration, line: &[u8], body: &str) -> Option<ProblemKind> {
+    /// Counts a message of a node.
+    pub(super) fn add(&mut self, now: Duration, body: &str) -> Option<Excess> {
         self.advance(now);
         self.sent += 1;
         let for_requests = PER_REQUEST_AND_PAIR * self.nodes * self.nodes * self.requests;
@@ -90,28 +85,8 @@ impl MessageCount {
         self.bytes += body.len() as u64;
         let max_bytes = BYTES_PER_MESSAGE * limit + self.backlog_bytes;
         if self.bytes > max_bytes {
-            let headline = format!(
-                "large messages flood the network: nodes sent more than the limit of {} MB within a \
-                 second of virtual time; send fewer or smaller messages than {}",
-                max_bytes / 1_000_000,
-                excerpt(line)
-            );
-            return Some(ProblemKind::past_limit("message-storm", headline));
+            return Some(Excess::Bytes(max_bytes));
         }
-        if self.sent + SAMPLE <= limit {
-            return None;
-        }
-        let header = Header::from_body(body);
-        // Replies only follow the requests that go round.
-        let weight = u64::from(header.in_reply_to.is_none());
-        let kind = super::foreign_kind(body).or(header.kind);
-        let kind = excerpt(kind.unwrap_or_default().as_bytes());
-        self.types.entry(kind).or_insert((0, excerpt(line))).0 += weight;
-        if self.sent <= limit {
-            return None;
-        }
-        let types = std::mem::take(&mut self.types).into_iter();
-        let (kind, (_, line)) = types.max_by_key(|(_, (count, _))| *count)?;
-        Some(ProblemKind::Storm { limit, kind, line })
+        (self.sent > limit).then_some(Excess::Messages(limit))
     }
 }

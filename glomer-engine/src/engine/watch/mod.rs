@@ -1,0 +1,228 @@
+//! Watches the traffic of a run for message loops and storms, and names the most frequent message.
+//!
+//! # Invariants
+//!
+//! - The watch changes a run in only two ways: by an [`Alarm`], and by the [delay](Watch::delay) of a message. Both
+//!   need virtual time.
+//! - It draws no random numbers and reads no clock, so the seed decides what it finds.
+//! - Apart from one number for each message in flight, its memory is bounded.
+
+pub mod loops;
+mod storm;
+mod tally;
+pub(crate) mod traffic;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use glomer_runtime::sim::{Address, Network, Passage, Role};
+
+use self::loops::{Loop, Loops};
+use self::storm::{Excess, MessageCount};
+use self::traffic::{Frequent, Sent, Traffic};
+use crate::engine::record::problem::ProblemKind;
+use crate::engine::record::shortcuts::Shortcuts;
+use crate::workloads::text::excerpt;
+
+/// What the engine tells the watch.
+pub(crate) enum Event<'a> {
+    /// A client is about to send a request.
+    Request,
+    /// A service is about to send a reply.
+    Served(Address),
+    /// A message from any sender has entered the network.
+    Sent {
+        id: u64,
+        src: Address,
+        dest: Address,
+        body: Arc<str>,
+    },
+    Received(&'a Passage<Arc<str>>),
+    Dropped(&'a Passage<Arc<str>>),
+    /// An operation has timed out.
+    Timeout {
+        node: usize,
+        function: &'a str,
+    },
+    /// An operation has succeeded.
+    Success {
+        node: usize,
+        function: &'a str,
+    },
+    /// The nemesis has acted in the load phase.
+    Fault,
+    EndOfFault,
+    /// The run ends all faults.
+    Healing,
+}
+
+/// A message that a node has written, and that enters the network next.
+pub(crate) struct Written<'a> {
+    /// The node, whichever `src` the message has.
+    pub(crate) node: usize,
+    pub(crate) name: &'a str,
+    pub(crate) dest: Address,
+    pub(crate) line: &'a [u8],
+    pub(crate) body: &'a str,
+    /// Whether the run takes [shortcuts](Shortcuts) at this time. Without them, the watch looks for no loop.
+    pub(crate) takes_shortcuts: bool,
+}
+
+#[derive(Debug)]
+pub(crate) enum Alarm {
+    /// The first loop of the run, which continues.
+    Loop(Loop),
+    /// The run must end.
+    Storm(ProblemKind),
+}
+
+#[derive(Default)]
+pub(crate) struct Watch {
+    loops: Loops,
+    traffic: Traffic,
+    /// `None` in real time.
+    count: Option<MessageCount>,
+}
+
+impl Watch {
+    pub(crate) fn use_virtual_time(&mut self, nodes: usize) {
+        self.loops.use_virtual_time();
+        self.count = Some(MessageCount::new(nodes));
+    }
+
+    pub(crate) fn observe<T>(&mut self, now: Duration, network: &Network<T>, event: Event<'_>) {
+        match event {
+            Event::Request => {
+                if let Some(count) = &mut self.count {
+                    count.add_request(now);
+                }
+            }
+            Event::Served(service) => self.loops.note_served(now, network.sent(), service.index()),
+            Event::Sent {
+                id,
+                src,
+                dest,
+                body,
+            } => self.traffic.add(Sent {
+                src,
+                dest,
+                body,
+                circles: self.loops.circles(id),
+            }),
+            Event::Received(passage) => self.note_receipt(now, network, passage),
+            Event::Dropped(passage) => self.loops.note_drop(passage.id),
+            Event::Timeout { node, function } => self.loops.note_timeout(node, function),
+            Event::Success { node, function } => self.loops.note_success(node, function),
+            Event::Fault => self.loops.note_fault(),
+            Event::EndOfFault => self.loops.note_end_of_fault(),
+            Event::Healing => self.loops.note_healing(),
+        }
+    }
+
+    fn note_receipt<T>(
+        &mut self,
+        now: Duration,
+        network: &Network<T>,
+        passage: &Passage<Arc<str>>,
+    ) {
+        let Passage { id, src, dest, .. } = *passage;
+        match (network.role(dest), &mut self.count) {
+            (Role::Client, _) => return,
+            (Role::Server, Some(count)) => {
+                count.add_delivery(now, passage.sent, passage.message.len())
+            }
+            _ => {}
+        }
+        self.loops
+            .note_receipt(now, id, network.role(src), dest.index(), &passage.message);
+    }
+
+    /// Counts a node's message. Only these can raise an alarm.
+    pub(crate) fn check<T>(
+        &mut self,
+        now: Duration,
+        network: &Network<T>,
+        written: &Written<'_>,
+    ) -> Option<Alarm> {
+        let Written {
+            node, dest, body, ..
+        } = *written;
+        if let Some(excess) = self.count.as_mut().and_then(|count| count.add(now, body)) {
+            return self
+                .describe_storm(network, excess, written.line)
+                .map(Alarm::Storm);
+        }
+        if written.takes_shortcuts
+            && network.role(dest) != Role::Client
+            && self
+                .loops
+                .note_sent(now, network.sent(), node, network.name(dest), body)
+        {
+            return self.loop_at(node, written.name).map(Alarm::Loop);
+        }
+        None
+    }
+
+    fn describe_storm<T>(
+        &self,
+        network: &Network<T>,
+        excess: Excess,
+        line: &[u8],
+    ) -> Option<ProblemKind> {
+        match excess {
+            Excess::Bytes(limit) => {
+                let headline = format!(
+                    "large messages flood the network: nodes sent more than the limit of {} MB within a \
+                     second of virtual time; send fewer or smaller messages than {}",
+                    limit / 1_000_000,
+                    excerpt(line)
+                );
+                Some(ProblemKind::past_limit("message-storm", headline))
+            }
+            Excess::Messages(limit) => {
+                // A storm has long queues, so most replies among the last messages lack their requests.
+                let request = self.traffic.most_frequent(network, |sent, fields| {
+                    network.role(sent.src) == Role::Server && !fields.is_reply()
+                });
+                let frequent = request.or_else(|| self.most_frequent(network))?;
+                Some(ProblemKind::Storm {
+                    limit,
+                    kind: frequent.kind,
+                    line: frequent.example,
+                })
+            }
+        }
+    }
+
+    /// Returns how much later than usual a node handles this message. Returns `None` if the run has had no delay.
+    ///
+    /// `may_meet_timer` says whether messages take some time, and nodes add no random time to that.
+    pub(crate) fn delay(&self, id: u64, node: usize, may_meet_timer: bool) -> Option<Duration> {
+        self.loops.delay(id, node, may_meet_timer)
+    }
+
+    /// Adds these delays to the shortcuts of a run that is over.
+    pub(crate) fn add_shortcuts(&self, shortcuts: &mut Shortcuts) {
+        self.loops.add_shortcuts(shortcuts);
+    }
+
+    /// Returns the loop of a node, if it is in one.
+    pub(crate) fn loop_at(&self, node: usize, name: &str) -> Option<Loop> {
+        self.loops.at(node, name)
+    }
+
+    /// Returns whether a message still circles, and no loop has raised an alarm.
+    pub(crate) fn has_unreported_circle(&self, now: Duration) -> bool {
+        self.loops.has_unreported_circle(now)
+    }
+
+    /// Returns the most frequent type among the last messages.
+    pub(crate) fn most_frequent<T>(&self, network: &Network<T>) -> Option<Frequent> {
+        self.traffic.most_frequent(network, |_, _| true)
+    }
+
+    /// Returns the most frequent type among those of the last messages that circle.
+    pub(crate) fn most_circling<T>(&self, network: &Network<T>) -> Option<Frequent> {
+        self.traffic.most_frequent(network, |sent, _| sent.circles)
+    }
+}
