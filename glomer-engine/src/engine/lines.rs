@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
-use glomer_runtime::sim::Address;
+use glomer_runtime::sim::{Address, Delivery, Role};
 
-use super::limits::memory_limit;
 use super::problem::{Problem, ProblemKind};
 use super::record::warnings::Topic;
 use super::watch::{Alarm, Written};
-use super::{Engine, wire};
+use super::{Engine, Phase, Warn, wire};
 use crate::workloads::text::excerpt;
 
 /// Maximum number of lines that a run keeps after a stray one.
@@ -122,12 +121,11 @@ impl Engine {
 
     /// Returns whether the network has room for a message that a node causes. If not, ends the run.
     pub(super) fn admits(&mut self, node: usize, body: &str) -> bool {
-        let bytes = memory_limit(self.nodes.len());
-        let has_room = self.in_flight + body.len() <= bytes;
-        if !has_room {
-            self.failed(node, ProblemKind::Flood { bytes });
-        }
-        has_room
+        let Some(flood) = self.allowance.check_network(self.nodes.len(), body) else {
+            return true;
+        };
+        self.failed(node, flood);
+        false
     }
 
     /// Returns the line as Maelstrom reads it, if Maelstrom accepts more than JSON allows.
@@ -155,6 +153,36 @@ impl Engine {
                 "{node} wrote a message whose src is {src:?}. The network delivers it as a message \
                  from {src}, but src should be the name of the sender, {node:?}"
             ));
+        }
+    }
+
+    /// Turns on warnings about messages after which Maelstrom stops reading a node.
+    pub fn warn_of_unread_output(&mut self, warn: Warn) {
+        self.unread_nodes.turn_on(warn);
+    }
+
+    /// Checks whether Maelstrom would stop reading a node after a message to `dest`.
+    fn check_dest(&mut self, node: usize, dest: Address, body: &str) {
+        // Maelstrom's run would have ended before the epilogue.
+        if self.epilogue.cut.is_some() {
+            return;
+        }
+        let sender = &self.names[node];
+        let receiver = &self.names[dest.index()];
+        match self.network.role(dest) {
+            Role::Server if dest.index() != node && matches!(self.phase, Phase::Starting) => {
+                self.unread_nodes.note_early(node, receiver, body);
+            }
+            Role::Client if self.clients.owner(dest).is_none() => {
+                let is_on_time =
+                    self.plan.delivery == Delivery::OnTime && !self.plan.latency.mean().is_zero();
+                if !is_on_time
+                    && let Some(text) = self.unread_nodes.note_late(sender, receiver, body)
+                {
+                    self.warn(text);
+                }
+            }
+            _ => {}
         }
     }
 }

@@ -9,7 +9,6 @@ use serde_json::json;
 
 use super::clients::{Expired, Mismatch, Owner};
 use super::journal::{EventKind, MissingReply};
-use super::limits::PER_MESSAGE;
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
 use super::problem::{NonReply, ProblemKind};
@@ -185,7 +184,7 @@ impl Engine {
             let kind = foreign.as_deref().or(kind.as_deref()).unwrap_or_default();
             self.network.send_as(now, src, dest, kind, body.clone())
         };
-        self.in_flight += PER_MESSAGE + body.len();
+        self.allowance.add_in_flight(&body);
         self.record(now, EventKind::Send, id, src, dest, &body);
         let event = Event::Sent {
             id,
@@ -229,9 +228,7 @@ impl Engine {
 
     /// Records that a message was received or dropped.
     pub(super) fn record_end(&mut self, now: Duration, kind: EventKind, end: &Passage<Arc<str>>) {
-        self.in_flight = self
-            .in_flight
-            .saturating_sub(PER_MESSAGE + end.message.len());
+        self.allowance.remove_in_flight(&end.message);
         self.record(now, kind, end.id, end.src, end.dest, &end.message);
         let event = if kind == EventKind::Recv {
             Event::Received(end)
@@ -397,7 +394,7 @@ impl Engine {
                     let answer = json_text(&reply.body);
                     return self.failed(node, ProblemKind::InitFailed { answer });
                 }
-                self.read_init_reply(node, &reply.body);
+                self.unread_nodes.read_init_reply(node, &reply.body);
                 match self.phase {
                     // At the start of the run, all nodes wait for each other.
                     Phase::Starting => {

@@ -11,7 +11,6 @@ pub mod epilogue;
 mod faults;
 mod file_names;
 mod healing;
-pub mod limits;
 mod lines;
 mod messages;
 mod net;
@@ -25,7 +24,6 @@ mod replay_clock;
 mod replies;
 mod retries;
 mod steps;
-mod unread;
 mod watch;
 mod writes;
 
@@ -41,9 +39,9 @@ pub(crate) use output::Work;
 pub use output::{Action, Status};
 pub use record::hits::Hits;
 pub use record::{impact, journal, problem, shortcuts, sightings, stderr};
-pub use unread::Warn;
-pub use watch::loops;
 pub(crate) use watch::traffic;
+pub use watch::unread::Warn;
+pub use watch::{limits, loops};
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -74,8 +72,8 @@ use self::replies::Replies;
 use self::sightings::{BEFORE_START, Lookout};
 use self::steps::Step;
 use self::traffic::Frequent;
-use self::unread::UnreadNodes;
 use self::watch::Watch;
+use self::watch::unread::UnreadNodes;
 use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
 use crate::faults::pace::Pace;
@@ -242,8 +240,6 @@ pub struct Engine {
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
     journal: Journal,
-    /// Memory of the messages in flight in bytes.
-    in_flight: usize,
     allowance: Allowance,
     watch: Watch,
     warnings: Warnings,
@@ -355,7 +351,6 @@ impl Engine {
             rejected: BTreeSet::new(),
             history_bytes: 0,
             journal: Journal::default(),
-            in_flight: 0,
             allowance: Allowance::default(),
             watch: Watch::default(),
             warnings: Warnings::default(),

@@ -22,7 +22,9 @@ impl Engine {
         }
         let next = match &mut self.phase {
             Phase::Starting if self.unready.is_empty() => {
-                self.warn_of_early_messages();
+                for text in self.unread_nodes.early_warnings(&self.plan.setting.nodes) {
+                    self.warn(text);
+                }
                 self.unready = (0..self.nodes.len()).collect();
                 self.phase = Phase::SettingUp;
                 for node in 0..self.nodes.len() {

@@ -1,5 +1,7 @@
 //! Watches the traffic of a run for message loops and storms, and names the most frequent message.
 //!
+//! Two smaller parts stand beside the [`Watch`]: [`limits`] for memory, and [`unread`] for a quirk of Maelstrom.
+//!
 //! # Invariants
 //!
 //! - The watch changes a run in only two ways: by an [`Alarm`], and by the [delay](Watch::delay) of a message. Both
@@ -7,10 +9,12 @@
 //! - It draws no random numbers and reads no clock, so the seed decides what it finds.
 //! - Apart from one number for each message in flight, its memory is bounded.
 
+pub mod limits;
 pub mod loops;
 mod storm;
 mod tally;
 pub(crate) mod traffic;
+pub(super) mod unread;
 
 use std::sync::Arc;
 use std::time::Duration;

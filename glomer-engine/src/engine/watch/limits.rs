@@ -1,8 +1,10 @@
 //! Limits on the memory that the messages of nodes can fill. docs/reference/limits.md lists them.
+//!
+//! Invariant: only client requests raise a limit, so nodes cannot make room for themselves.
 
 use glomer_checkers_core::edn::Edn;
 
-use super::problem::{Problem, ProblemKind};
+use crate::engine::record::problem::{Problem, ProblemKind};
 
 /// The share of a node in the [`memory_limit`], in bytes.
 pub const PER_NODE: usize = 2 << 20;
@@ -11,7 +13,7 @@ pub const PER_NODE: usize = 2 << 20;
 const FEWEST_NODES: usize = 64;
 
 /// Approximate memory of a message in flight without its body, in bytes.
-pub(super) const PER_MESSAGE: usize = 256;
+const PER_MESSAGE: usize = 256;
 
 /// Memory for the data of services, and what each request of a client adds to it, in bytes.
 const SERVICES: usize = 64 << 20;
@@ -28,22 +30,37 @@ pub fn memory_limit(nodes: usize) -> usize {
     PER_NODE.saturating_mul(nodes.max(FEWEST_NODES))
 }
 
-/// The memory for replies and for services, which grows with the requests of clients.
+/// The memory for messages in flight, for replies and for services.
 #[derive(Default)]
-pub(super) struct Allowance {
+pub(crate) struct Allowance {
+    in_flight: usize,
     requests: usize,
     request_bytes: usize,
     large_replies: usize,
 }
 
 impl Allowance {
-    pub(super) fn add_request(&mut self, body: &str) {
+    pub(crate) fn add_in_flight(&mut self, body: &str) {
+        self.in_flight += PER_MESSAGE + body.len();
+    }
+
+    pub(crate) fn remove_in_flight(&mut self, body: &str) {
+        self.in_flight = self.in_flight.saturating_sub(PER_MESSAGE + body.len());
+    }
+
+    /// Returns the problem if the network of so many nodes has no room for a message.
+    pub(crate) fn check_network(&self, nodes: usize, body: &str) -> Option<ProblemKind> {
+        let bytes = memory_limit(nodes);
+        (self.in_flight + body.len() > bytes).then_some(ProblemKind::Flood { bytes })
+    }
+
+    pub(crate) fn add_request(&mut self, body: &str) {
         self.requests += 1;
         self.request_bytes += parsed_size(body);
     }
 
     /// Counts a reply to a client. Returns the problem if the reply exceeds the limit.
-    pub(super) fn add_reply(&mut self, node: &str, body: &str) -> Option<Problem> {
+    pub(crate) fn add_reply(&mut self, node: &str, body: &str) -> Option<Problem> {
         self.large_replies += parsed_size(body).saturating_sub(REPLY_FACTOR * self.request_bytes);
         (self.large_replies > LARGE_REPLIES).then(|| {
             let headline = format!(
@@ -57,7 +74,7 @@ impl Allowance {
     }
 
     /// Returns the problem if services that store so many bytes have no room for a request.
-    pub(super) fn check_services(&self, node: &str, stored: usize, body: &str) -> Option<Problem> {
+    pub(crate) fn check_services(&self, node: &str, stored: usize, body: &str) -> Option<Problem> {
         let limit = SERVICES + SERVICES_PER_REQUEST * self.requests;
         // A service keeps two strings for each value.
         (stored + body.len() + parsed_size(body) > limit).then(|| {
