@@ -12,6 +12,7 @@ mod faults;
 mod file_names;
 mod healing;
 mod lines;
+mod load;
 mod messages;
 mod net;
 mod operations;
@@ -20,12 +21,10 @@ mod output;
 mod phases;
 mod probes;
 mod record;
-mod replay_clock;
 mod replies;
 mod retries;
 mod steps;
 mod watch;
-mod writes;
 
 pub use crashes::CrashDetails;
 pub use faults::LinkState;
@@ -56,6 +55,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Held, Network, Role};
 
 use self::clients::Clients;
+use self::clients::load::Load;
 use self::crashes::Crashes;
 use self::epilogue::{Epilogue, Stuck};
 use self::impact::Impact;
@@ -67,27 +67,24 @@ use self::net::services::Services;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
 use self::record::warnings::Warnings;
-use self::replay_clock::ReplayClock;
 use self::replies::Replies;
 use self::sightings::{BEFORE_START, Lookout};
 use self::steps::Step;
 use self::traffic::Frequent;
 use self::watch::Watch;
 use self::watch::unread::UnreadNodes;
-use self::writes::ReadAfterWrite;
 use crate::faults::grudge::Grudge;
-use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::replay::CHECKED;
 use crate::faults::schedule::Schedule;
 use crate::faults::script::{FinalCrash, Script};
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
+use crate::workloads::FinalContext;
 use crate::workloads::cast::SettingExt;
 use crate::workloads::experiment::FullSpeed;
 use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
-use crate::workloads::{FinalContext, Notation};
 
 /// Size of a value from which only its start stays in memory, once the history goes to files.
 const EXCERPT_BYTES: usize = 2 << 10;
@@ -197,21 +194,10 @@ pub struct Engine {
     clients: Clients,
     thread_clients: Vec<Option<ThreadClient>>,
     invoked: Vec<Option<InvokedOp>>,
-    pace: Option<Pace>,
-    /// Whether no free thread could perform the next operation.
-    blocked: bool,
-    /// The remaining operations of each thread with their times, if the plan has a schedule.
-    scheduled: Option<Vec<VecDeque<(Duration, Notation)>>>,
-    replay_clock: ReplayClock,
+    load: Load,
     scheduled_crash: Option<FinalCrash>,
-    reads_after_writes: VecDeque<ReadAfterWrite>,
     /// Faults of the run so far. Its operations are in the history.
     script: Script,
-    /// Number of entries in the history up to the last invocation of the load phase.
-    load_entries: usize,
-    op_seeds: Rng,
-    /// Seed of the next operation, if the engine has already tried to start it.
-    op_seed: Option<u64>,
     final_rng: Rng,
     /// Whether the final phase waits for the driver.
     waits_after_recovery: bool,
@@ -287,7 +273,7 @@ impl Engine {
         if plan.faults.named(Duplicate.name()).is_none() {
             network.set_duplicate(plan.p_duplicate.unwrap_or(0.0));
         }
-        let mut followed = plan
+        let followed = plan
             .schedule
             .as_deref()
             .map(|schedule| Script::decode(schedule).expect(CHECKED));
@@ -299,6 +285,7 @@ impl Engine {
         {
             network.change(change.clone());
         }
+        let scheduled_crash = followed.as_ref().and_then(|script| script.final_crash);
         let op_seeds = seeds.fork();
         let pace_rng = seeds.fork();
         let nemesis_rng = seeds.fork();
@@ -323,18 +310,9 @@ impl Engine {
             clients: Clients::default(),
             thread_clients: (0..concurrency).map(|_| None).collect(),
             invoked: (0..concurrency).map(|_| None).collect(),
-            pace: plan
-                .interval
-                .map(|interval| Pace::new(interval, Duration::ZERO, pace_rng)),
-            blocked: false,
-            scheduled: followed.as_mut().map(Script::take_queues),
-            replay_clock: followed.as_ref().map(ReplayClock::new).unwrap_or_default(),
-            scheduled_crash: followed.and_then(|script| script.final_crash),
-            reads_after_writes: VecDeque::new(),
+            load: Load::new(&plan, followed, op_seeds, pace_rng),
+            scheduled_crash,
             script,
-            load_entries: 0,
-            op_seeds,
-            op_seed: None,
             final_rng,
             waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
@@ -431,14 +409,14 @@ impl Engine {
     /// Returns the operations and faults of the run so far.
     pub fn schedule(&self) -> Schedule {
         let mut script = self.script.clone();
-        script.add_invoked(&self.history.0[..self.load_entries]);
+        script.add_invoked(&self.history.0[..self.load.entries()]);
         script.into()
     }
 
     /// Takes the script of a run that is over. It lacks its operations, which are among the first
     /// entries of the history. Also returns the number of these entries.
     pub(crate) fn take_script(&mut self) -> (Script, usize) {
-        (std::mem::take(&mut self.script), self.load_entries)
+        (std::mem::take(&mut self.script), self.load.entries())
     }
 
     /// Returns the plan of the run.
@@ -717,14 +695,7 @@ impl Engine {
         let origin = self.origin.unwrap_or_default();
         let phase = match &self.phase {
             Phase::Load => {
-                let end = self.replay_clock.when(self.plan.time_limit);
-                let op = match &self.scheduled {
-                    Some(queues) => self.next_scheduled(queues).map(|(at, _)| at),
-                    None if self.blocked => None,
-                    None => self.pace.as_ref().map(Pace::next),
-                };
-                let read = self.reads_after_writes.front().map(|read| read.due);
-                let events = [end, op, read, self.next_nemesis_op()];
+                let events = [self.load.next_due(&self.threads), self.next_nemesis_op()];
                 events.into_iter().flatten().min().map(|at| origin + at)
             }
             Phase::Recovering(until) | Phase::BeforeEpilogue(until) | Phase::Lingering(until) => {

@@ -22,13 +22,13 @@ use crate::workloads::run::{ClientAction, Completion, Invocation};
 
 impl Engine {
     pub(super) fn invoke(&mut self, now: Duration, thread: usize, op: Invocation) {
-        if matches!(self.phase, Phase::Load) {
-            self.load_entries = self.history.0.len() + 1;
-        }
         self.threads.begin(thread);
         let process = self.threads.process(thread);
         let value = op.notation.value.clone();
         let invoked = self.note(now, OpType::Invoke, process, &op, value, None);
+        if matches!(self.phase, Phase::Load) {
+            self.load.note_invocation(thread, invoked, op.is_write);
+        }
         let deadline = self.operation_deadline(now);
         let operation = InvokedOp {
             op,
@@ -37,7 +37,6 @@ impl Engine {
             extensions: 0,
             late_requests: 0,
         };
-        self.begin_write(thread, &operation);
         self.invoked[thread] = Some(operation);
         let reusable = match &self.thread_clients[thread] {
             Some(client) => client.process == process || self.workload.keeps_clients(),
@@ -190,11 +189,13 @@ impl Engine {
         let Some(operation) = self.invoked[thread].take() else {
             return;
         };
-        let passed = now.saturating_sub(self.origin.unwrap_or_default());
-        self.end_write(thread, &operation, passed, end.kind == OpType::Ok);
         let InvokedOp {
             mut op, invoked, ..
         } = operation;
+        if op.is_write && matches!(self.phase, Phase::Load) {
+            let passed = now.saturating_sub(self.origin.unwrap_or_default());
+            self.end_write(thread, invoked.time..passed, end.kind == OpType::Ok);
+        }
         op.notation.extra.extend(end.extra);
         if end.kind == OpType::Ok {
             let event = Event::Success {
@@ -223,7 +224,7 @@ impl Engine {
             OpType::Invoke => {}
         }
         self.threads.end(thread, end.kind == OpType::Info);
-        self.blocked = false;
+        self.load.note_free_thread();
         if let Some(entry) = self.epilogue.history.0.last() {
             let begun = &self.epilogue.history.0[invoked.index - self.history.0.len()];
             let answer = self.plan.workload.answer(begun, Some(entry));

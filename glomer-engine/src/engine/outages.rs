@@ -102,7 +102,7 @@ impl Engine {
     /// Returns how the run ends, if its faults may kill all nodes at once. In a replay, only the schedule
     /// counts, so that shrinking can remove the crash.
     pub(super) fn final_crash(&self) -> Option<FinalCrash> {
-        if self.scheduled.is_some() {
+        if self.load.is_replay() {
             let implied = self.script.kills_all().then_some(FinalCrash::AfterTurn);
             return self.scheduled_crash.or(implied);
         }

@@ -1,15 +1,12 @@
 //! Moves a run from phase to phase, and starts the operations of each.
 
-use std::collections::VecDeque;
 use std::time::Duration;
-
-use glomer_runtime::Rng;
 
 use super::problem::Problem;
 use super::watch::Event;
 use super::{Engine, FinalPhase, Phase, Step, nanos};
-use crate::workloads::run::{FinalChoice, NextChoice};
-use crate::workloads::{FinalContext, Notation};
+use crate::workloads::FinalContext;
+use crate::workloads::run::FinalChoice;
 
 impl Engine {
     /// Continues the current phase, or starts the next one. Returns whether anything happened.
@@ -37,7 +34,7 @@ impl Engine {
                 self.journal.rebase(nanos(now));
                 Phase::Load
             }
-            Phase::Load => match self.main(now) {
+            Phase::Load => match self.continue_load(now) {
                 Some(progressed) => return progressed,
                 None => Phase::Draining,
             },
@@ -92,123 +89,6 @@ impl Engine {
     /// Returns whether the nodes get their recovery time before the epilogue.
     pub(super) fn recovers(&self) -> bool {
         self.workload.has_final_phase() || self.plan.setting.calms_down
-    }
-
-    /// Starts the operations of clients and of the nemesis that are due. Returns whether there were
-    /// any, or `None` when the time limit is reached.
-    pub(super) fn main(&mut self, now: Duration) -> Option<bool> {
-        let origin = self.origin?;
-        let passed = now - origin;
-        let mut progressed = false;
-        while self.next_nemesis_op().is_some_and(|due| due <= passed)
-            && let Some(at) = self.nemesis.next()
-        {
-            let mut op = self.nemesis.strike(&self.plan, at, passed);
-            self.crashes.draw_points(&mut op);
-            self.last_nemesis_op = passed;
-            self.perform_nemesis_op(now, op);
-            progressed = true;
-        }
-        progressed |= self.scheduled_ops(now, passed);
-        progressed |= self.read_after_writes(now, passed);
-        while self.scheduled.is_none()
-            && !self.blocked
-            && let Some(pace) = &self.pace
-            && pace.next() <= passed
-            && pace.next() < self.plan.time_limit
-        {
-            // An operation starts when it is due, unless it has to wait for a free thread.
-            let at = match self.op_seed {
-                None => pace.next(),
-                Some(_) => passed,
-            };
-            if at >= self.plan.time_limit {
-                break;
-            }
-            let seed = *self.op_seed.get_or_insert_with(|| self.op_seeds.next_u64());
-            let rng = &Rng::seeded(seed);
-            let chosen = match self.workload.next(&self.threads, at, rng) {
-                Ok(chosen) => chosen,
-                Err(error) => {
-                    self.stop(Problem::of_workload(error));
-                    return Some(true);
-                }
-            };
-            if matches!(chosen, NextChoice::Blocked) {
-                self.blocked = true;
-                break;
-            }
-            self.op_seed = None;
-            if let Some(pace) = &mut self.pace {
-                pace.took_place(at);
-            }
-            if let NextChoice::Op(thread, op) = chosen {
-                self.invoke(now, thread, op);
-            }
-            progressed = true;
-        }
-        let Some(end) = self.end_of_main_phase(passed) else {
-            return Some(progressed);
-        };
-        self.script.time_limit = end;
-        self.land_waiting_kill(now);
-        None
-    }
-
-    /// Returns the duration of the load phase, if it is over. The triggers of a replay may move its end.
-    pub(super) fn end_of_main_phase(&self, passed: Duration) -> Option<Duration> {
-        let end = self.replay_clock.when(self.plan.time_limit);
-        end.filter(|end| *end <= passed)
-    }
-
-    /// Returns when the nemesis acts next in the load phase, measured from the start of the phase.
-    ///
-    /// Operations that had to wait for the start of a node get a moment each, because a schedule has
-    /// only times to keep their order.
-    pub(super) fn next_nemesis_op(&self) -> Option<Duration> {
-        let at = self.nemesis.next();
-        let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
-        let at = self.replay_clock.when(at)?;
-        if at < self.last_nemesis_op {
-            Some(self.last_nemesis_op + Duration::from_nanos(1))
-        } else {
-            Some(at)
-        }
-    }
-
-    /// Starts the operations of the schedule that are due. Returns whether there were any.
-    fn scheduled_ops(&mut self, now: Duration, passed: Duration) -> bool {
-        let mut progressed = false;
-        while self.end_of_main_phase(passed).is_none()
-            && let Some(queues) = &self.scheduled
-            && let Some((at, thread)) = self.next_scheduled(queues)
-            && at <= passed
-        {
-            let queues = self.scheduled.as_mut();
-            let Some((_, notation)) = queues.and_then(|queues| queues[thread].pop_front()) else {
-                break;
-            };
-            progressed = true;
-            match self.workload.scheduled(thread, &notation) {
-                Ok(op) => self.invoke(now, thread, op),
-                Err(error) => {
-                    self.stop(Problem::of_workload(error));
-                    break;
-                }
-            }
-        }
-        progressed
-    }
-
-    /// Returns the next operation of the schedule that has a free thread: its time and its thread.
-    pub(super) fn next_scheduled(
-        &self,
-        queues: &[VecDeque<(Duration, Notation)>],
-    ) -> Option<(Duration, usize)> {
-        let threads = queues.iter().enumerate();
-        let free = threads.filter(|(thread, _)| self.threads.is_free(*thread));
-        free.filter_map(|(thread, queue)| Some((self.replay_clock.when(queue.front()?.0)?, thread)))
-            .min()
     }
 
     /// Starts the final operations that are due. Returns whether there were any.

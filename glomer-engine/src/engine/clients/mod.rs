@@ -1,5 +1,10 @@
 //! The clients on the network: their names, the numbers of their messages, and the requests in
 //! flight.
+//!
+//! Invariant: each request ends once, by its reply, its timeout, or the end of its client's wait.
+
+pub(super) mod load;
+mod replay_clock;
 
 use std::collections::BTreeSet;
 use std::fmt;
