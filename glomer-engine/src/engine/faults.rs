@@ -200,7 +200,7 @@ impl Engine {
 
     /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
     pub(super) fn complete_nemesis_op(&mut self, now: Duration) -> bool {
-        let are_ready = self.unready.is_empty() && self.crashes.halted_restart().is_none();
+        let are_ready = self.startup.are_all_ready() && self.crashes.halted_restart().is_none();
         let Some((op, ended)) = self.nemesis_completion.take_if(|_| are_ready) else {
             return false;
         };
@@ -217,7 +217,8 @@ impl Engine {
         self.mark_down(now, node);
         self.hits.stopped += 1;
         // The node may not have finished its start.
-        if self.unready.remove(&node) {
+        if !self.startup.is_ready(node) {
+            self.startup.end(node);
             self.clients.close_starting(&mut self.network, node);
         }
     }

@@ -1,113 +1,26 @@
-//! Starts nodes, and routes the messages of the network.
+//! Sends messages, and routes those that arrive to nodes, services and clients.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
-use serde_json::json;
 
-use super::clients::{Expired, Mismatch, Owner};
-use super::journal::{EventKind, MissingReply};
+use super::clients::{Expired, Owner};
+use super::journal::EventKind;
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
-use super::problem::{NonReply, ProblemKind};
 use super::watch::Event;
-use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
+use super::{Action, Engine, NodeState, Work, nanos, wire};
 use crate::faults::LinkKind;
-use crate::workloads::client_task::{ClientEvent, ClientRequest, Wait};
-use crate::workloads::received::{ReceivedReply, is_error};
-use crate::workloads::run::SetUp;
-use crate::workloads::text::{excerpt, json_text};
+use crate::workloads::client_task::{ClientEvent, ClientRequest};
+use crate::workloads::received::ReceivedReply;
+use crate::workloads::text::excerpt;
 
 /// The first message of a new connection.
 const RECONNECTED: &str = r#"{"type":"reconnected"}"#;
 
 impl Engine {
-    pub(super) fn start_node(&mut self, now: Duration, node: usize) {
-        self.nodes[node] = NodeState::Up;
-        self.unready.insert(node);
-        self.crashes.note_start(node);
-        self.set_up_with[node].clear();
-        self.network.bring_up(self.address(node));
-        self.act(Action::Spawn(node));
-        let client = self.open(Owner::Init(node));
-        self.inboxes.wait_for_init(node, client);
-        let init = json!({
-            "type": "init",
-            "node_id": &*self.names[node],
-            "node_ids": self.plan.setting.nodes,
-        });
-        let request = ClientRequest {
-            number: 0,
-            node,
-            body: init,
-            timeout: None,
-        };
-        self.request(now, client, request, self.plan.setting.init_timeout);
-    }
-
-    /// Sets up a node for the workload.
-    pub(super) fn set_up_node(&mut self, now: Duration, node: usize) {
-        let client = self.open(Owner::Setup(node));
-        self.set_up_deadlines[node] = now.saturating_add(self.grace());
-        self.workload
-            .set_up(node, self.names[client.index()].clone());
-        let set_up = self.workload.continue_set_up(now, node, ClientEvent::Wake);
-        self.handle_set_up(now, client, node, set_up, None);
-    }
-
-    /// Sends the requests of a set-up, or ends it. `last` is the last reply of the node.
-    pub(super) fn handle_set_up(
-        &mut self,
-        now: Duration,
-        client: Address,
-        node: usize,
-        set_up: SetUp,
-        last: Option<&Edn>,
-    ) {
-        match set_up {
-            SetUp::Wait(Wait { requests, wake }) => {
-                let deadline = self.set_up_deadlines[node];
-                let alarm = wake.map_or(deadline, |wake| wake.min(deadline));
-                self.clients.set_alarm(client, Some(alarm));
-                for request in requests {
-                    let kind = request.body["type"].as_str().unwrap_or_default();
-                    kind.clone_into(&mut self.set_up_with[node]);
-                    self.request(now, client, request, self.workload.timeout());
-                }
-            }
-            SetUp::Done => {
-                self.clients.close(&mut self.network, client);
-                self.set_up_with[node].clear();
-                self.unready.remove(&node);
-            }
-            SetUp::TimedOut => {
-                let mut problem = format!("no reply within {:?}", self.workload.timeout());
-                if let Some(mismatch) = self.clients.take_mismatch(client) {
-                    problem += &format!("; {mismatch}");
-                }
-                self.clients.close(&mut self.network, client);
-                self.setup_failed(node, problem);
-            }
-            SetUp::Failed(problem) => {
-                self.clients.close(&mut self.network, client);
-                self.setup_failed(
-                    node,
-                    match last {
-                        None => problem,
-                        Some(body) if is_error(body) => {
-                            format!("it replied with {}", json_text(body))
-                        }
-                        Some(body) => {
-                            format!("it replied with {}, but {problem}", json_text(body))
-                        }
-                    },
-                );
-            }
-        }
-    }
-
     pub(super) fn address(&self, node: usize) -> Address {
         // Nodes were the first on the network, in their order.
         self.network
@@ -150,17 +63,6 @@ impl Engine {
         let body = body.to_string();
         self.allowance.add_request(&body);
         self.send(now, client, self.address(node), body.into());
-    }
-
-    /// Returns the timeout of a client that starts or sets up a node after a restart. It runs from the arrival
-    /// of a request, which may wait in turn behind a slow message of a peer.
-    fn restart_timeout(&self, client: Address) -> Option<Duration> {
-        self.origin?;
-        match self.clients.owner(client)? {
-            Owner::Init(_) => Some(self.plan.setting.init_timeout),
-            Owner::Setup(_) => Some(self.workload.timeout()),
-            Owner::Thread(_) => None,
-        }
     }
 
     /// Returns the number that the next message gets.
@@ -250,8 +152,8 @@ impl Engine {
             self.clients.start_timeouts(passage.src, now + timeout);
             // The wait behind slow messages does not count for the whole set-up either.
             if let Some(Owner::Setup(node)) = self.clients.owner(passage.src) {
-                self.set_up_deadlines[node] =
-                    self.set_up_deadlines[node].saturating_add(now.saturating_sub(passage.sent));
+                self.startup
+                    .extend_deadline(node, now.saturating_sub(passage.sent));
             }
         }
         if let Fate::Dropped(why) = passage.fate {
@@ -388,90 +290,42 @@ impl Engine {
         reply: ReceivedReply,
     ) {
         match owner {
-            Owner::Init(node) => {
-                self.clients.close(&mut self.network, client);
-                if reply.body.get("type").and_then(Edn::name) != Some("init_ok") {
-                    let answer = json_text(&reply.body);
-                    return self.failed(node, ProblemKind::InitFailed { answer });
-                }
-                self.unread_nodes.read_init_reply(node, &reply.body);
-                match self.phase {
-                    // At the start of the run, all nodes wait for each other.
-                    Phase::Starting => {
-                        self.unready.remove(&node);
-                    }
-                    _ => self.set_up_node(now, node),
-                }
-            }
+            Owner::Init(node) => self.end_init(now, client, node, &reply.body),
             Owner::Setup(node) => {
-                let set_up = self.workload.continue_set_up(
-                    now,
-                    node,
-                    ClientEvent::Reply(number, reply.clone()),
-                );
-                self.handle_set_up(now, client, node, set_up, Some(&reply.body));
+                self.continue_set_up(now, client, node, ClientEvent::Reply(number, reply))
             }
             Owner::Thread(thread) => self.continue_operation(now, thread, number, kind, reply),
+        }
+    }
+
+    /// Notes a message for which its client does not wait. If it is a late reply, its node is making progress.
+    fn note_stray_reply(&mut self, now: Duration, client: Address, body: &str) {
+        if self.replies.take_late(client, body) {
+            self.renew_deadline(now);
+        }
+    }
+
+    /// Continues a client whose sleep has ended, or gives it up at its deadline.
+    pub(super) fn wake(&mut self, now: Duration, client: Address, owner: Owner) {
+        match owner {
+            Owner::Init(_) => {}
+            Owner::Setup(node) => self.wake_set_up(now, client, node),
+            Owner::Thread(thread) => self.wake_operation(now, thread),
         }
     }
 
     pub(super) fn expired(&mut self, now: Duration, expired: Expired) {
         let client = expired.client;
         match expired.owner {
-            Owner::Init(node) => {
-                let mismatch = self.clients.take_mismatch(client);
-                let instead = mismatch.map(|mismatch| json_text(&mismatch.body));
-                let problem = ProblemKind::NoInit {
-                    after: self.plan.setting.init_timeout,
-                    instead: instead.map(|body| NonReply::NoReply { body }),
-                };
-                self.failed(node, problem);
-            }
+            Owner::Init(node) => self.time_out_init(client, node),
             Owner::Setup(node) => {
-                let event = ClientEvent::Timeout(expired.number);
-                let set_up = self.workload.continue_set_up(now, node, event);
-                self.handle_set_up(now, client, node, set_up, None);
+                self.continue_set_up(now, client, node, ClientEvent::Timeout(expired.number))
             }
             Owner::Thread(thread) => {
                 let mismatch = self.clients.take_mismatch(client);
                 self.time_out_request(now, thread, &expired, mismatch);
             }
         }
-    }
-
-    /// Warns of a request without a reply to which the node wrote something else, once for each type
-    /// of request. `has_usual_timeout` says that the call had none of its own.
-    pub(super) fn explain_timeout(
-        &mut self,
-        thread: usize,
-        mismatch: Mismatch,
-        has_usual_timeout: bool,
-    ) {
-        let Some(operation) = &self.invoked[thread] else {
-            return;
-        };
-        let when = if has_usual_timeout {
-            format!("within {:?}", self.workload.timeout())
-        } else {
-            "in time".to_owned()
-        };
-        let reply = MissingReply {
-            operation: operation.invoked.index,
-            text: format!(
-                "{} did not reply to `{}` {when}: {mismatch}",
-                self.names[mismatch.node], mismatch.request,
-            ),
-            request: mismatch.request,
-        };
-        let text = reply.text.clone();
-        if self.journal.add_missing_reply(reply) {
-            self.warn(text);
-        }
-    }
-
-    fn setup_failed(&mut self, node: usize, problem: String) {
-        let request = self.set_up_with[node].clone();
-        self.failed(node, ProblemKind::SetupFailed { request, problem });
     }
 
     /// Opens the connections that can open now.
@@ -482,7 +336,7 @@ impl Engine {
         // A node that still starts would refuse the first messages.
         let pairs = self
             .network
-            .reconnect(|node| !self.unready.contains(&node.index()));
+            .reconnect(|node| self.startup.is_ready(node.index()));
         if self.plan.setting.links != LinkKind::Tcp {
             return;
         }

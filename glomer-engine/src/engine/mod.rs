@@ -21,8 +21,7 @@ mod output;
 mod phases;
 mod probes;
 mod record;
-mod replies;
-mod retries;
+mod starts;
 mod steps;
 mod watch;
 
@@ -42,20 +41,22 @@ pub(crate) use watch::traffic;
 pub use watch::unread::Warn;
 pub use watch::{limits, loops};
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Address, Held, Network, Role};
+use glomer_runtime::sim::{Held, Network, Role};
 
 use self::clients::Clients;
 use self::clients::load::Load;
+use self::clients::operations::Operations;
+use self::clients::replies::Replies;
+use self::clients::startup::Startup;
 use self::crashes::Crashes;
 use self::epilogue::{Epilogue, Stuck};
 use self::impact::Impact;
@@ -67,7 +68,6 @@ use self::net::services::Services;
 use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
 use self::record::warnings::Warnings;
-use self::replies::Replies;
 use self::sightings::{BEFORE_START, Lookout};
 use self::steps::Step;
 use self::traffic::Frequent;
@@ -82,7 +82,7 @@ use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, Ne
 use crate::workloads::FinalContext;
 use crate::workloads::cast::SettingExt;
 use crate::workloads::experiment::FullSpeed;
-use crate::workloads::run::{FinalChoice, Invocation, WorkloadRun};
+use crate::workloads::run::{FinalChoice, WorkloadRun};
 use crate::workloads::text::excerpt;
 use crate::workloads::threads::Threads;
 
@@ -151,23 +151,6 @@ enum NodeState {
     Paused,
 }
 
-/// An operation that has been invoked and has not completed.
-struct InvokedOp {
-    op: Invocation,
-    invoked: Moment,
-    /// When the run gives it up.
-    deadline: Duration,
-    /// How often the deadline has moved because its client sent few requests.
-    extensions: u32,
-    /// Number of its requests since the time limit, or since the run healed the network for it.
-    late_requests: usize,
-}
-
-struct ThreadClient {
-    address: Address,
-    process: u64,
-}
-
 /// A run, apart from its nodes.
 pub struct Engine {
     plan: Plan,
@@ -180,20 +163,14 @@ pub struct Engine {
     names: Vec<Arc<str>>,
     nodes: Vec<NodeState>,
     inboxes: Inboxes,
-    /// Nodes that have not replied to `init`, or are not set up yet.
-    unready: BTreeSet<usize>,
-    /// Type of the request that sets up each node; empty before and after the set-up.
-    set_up_with: Vec<String>,
-    /// When the run gives up the set-up of each node.
-    set_up_deadlines: Vec<Duration>,
+    startup: Startup,
     services: Services,
 
     workload: Box<dyn WorkloadRun>,
     threads: Threads,
     cast: Cast,
     clients: Clients,
-    thread_clients: Vec<Option<ThreadClient>>,
-    invoked: Vec<Option<InvokedOp>>,
+    operations: Operations,
     load: Load,
     scheduled_crash: Option<FinalCrash>,
     /// Faults of the run so far. Its operations are in the history.
@@ -221,8 +198,6 @@ pub struct Engine {
     /// The nodes that were stuck during a failover, while the run checks whether they recover.
     stuck_in_failover: Vec<Stuck>,
     replies: Replies,
-    /// The functions of which a node did not understand a request.
-    rejected: BTreeSet<String>,
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
     journal: Journal,
@@ -300,16 +275,13 @@ impl Engine {
             names,
             nodes: vec![NodeState::Down; count],
             inboxes: Inboxes::new(count),
-            unready: BTreeSet::new(),
-            set_up_with: vec![String::new(); count],
-            set_up_deadlines: vec![Duration::ZERO; count],
+            startup: Startup::new(count),
             services,
             workload: plan.workload.start(&plan.setting),
             threads: Threads::new(concurrency),
             cast: plan.setting.cast(),
             clients: Clients::default(),
-            thread_clients: (0..concurrency).map(|_| None).collect(),
-            invoked: (0..concurrency).map(|_| None).collect(),
+            operations: Operations::new(concurrency),
             load: Load::new(&plan, followed, op_seeds, pace_rng),
             scheduled_crash,
             script,
@@ -326,7 +298,6 @@ impl Engine {
             outage_rng: Rng::named(plan.seed, &["outages"]),
             stuck_in_failover: Vec::new(),
             replies: Replies::default(),
-            rejected: BTreeSet::new(),
             history_bytes: 0,
             journal: Journal::default(),
             allowance: Allowance::default(),
@@ -486,9 +457,8 @@ impl Engine {
 
     /// Returns the history, the journal and the problem of the run.
     pub fn finish(mut self) -> (History, Journal, Option<Problem>) {
-        let left = self.invoked.iter().enumerate();
-        let left = left.filter_map(|(thread, operation)| {
-            let invoked = operation.as_ref()?.invoked;
+        let left = (0..self.threads.count()).filter_map(|thread| {
+            let invoked = self.operations.get(thread)?.invoked();
             Some((thread, self.threads.process(thread), invoked))
         });
         if self.journal.verdict().is_none() {
@@ -522,7 +492,7 @@ impl Engine {
 
     /// Returns whether a running node has replied to `init` and is set up.
     pub fn is_ready(&self, node: usize) -> bool {
-        !self.unready.contains(&node)
+        self.startup.is_ready(node)
     }
 
     /// Returns whether a fault has paused a node.
@@ -543,28 +513,6 @@ impl Engine {
                 self.workload.has_final_phase() && !self.check_final_phase_ended(&problem);
             self.problem = Some(problem);
             self.phase = Phase::Over;
-        }
-    }
-
-    /// Names the request of the set-up during which a node crashed, or says that it crashed in a restart.
-    fn add_set_up(&self, problem: &mut Problem) {
-        let mut nodes = self.plan.setting.nodes.iter().zip(&self.set_up_with);
-        if let ProblemKind::Crashed { status, ready } = &mut problem.kind
-            && let Some((_, request)) = nodes.find(|(name, _)| Some(*name) == problem.node.as_ref())
-            && !request.is_empty()
-        {
-            *status += &format!(", after the `{request}` message");
-            *ready = true;
-        }
-        // The advice for a program that does not start would mislead, because this one has run before.
-        if let ProblemKind::Crashed {
-            status,
-            ready: ready @ false,
-        } = &mut problem.kind
-            && self.origin.is_some()
-        {
-            *status += ", while it restarted";
-            *ready = true;
         }
     }
 

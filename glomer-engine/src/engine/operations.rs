@@ -5,20 +5,26 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{Op, OpType, Process};
-use glomer_runtime::Error;
 use glomer_runtime::sim::Address;
+use glomer_runtime::{Error, Rng};
 
 use super::clients::{Expired, Mismatch, Owner};
 use super::epilogue::SentRequest;
+use super::journal::MissingReply;
 use super::problem::Problem;
 use super::record::warnings::Topic;
 use super::watch::Event;
-use super::{Engine, InvokedOp, Phase, ThreadClient, bytes, shorten};
+use super::{Engine, Phase, bytes, shorten};
 use crate::workloads::Notation;
 use crate::workloads::answer::{Answer, WITHOUT_REQUEST};
 use crate::workloads::client_task::{ClientEvent, Wait};
 use crate::workloads::received::{MalformedReply, ReceivedReply, is_error};
 use crate::workloads::run::{ClientAction, Completion, Invocation};
+
+/// The time that an operation gets once the load phase is over: this duration or this number of timeouts,
+/// whichever is longer.
+const GRACE: Duration = Duration::from_secs(60);
+const GRACE_TIMEOUTS: u32 = 12;
 
 impl Engine {
     pub(super) fn invoke(&mut self, now: Duration, thread: usize, op: Invocation) {
@@ -30,27 +36,10 @@ impl Engine {
             self.load.note_invocation(thread, invoked, op.is_write);
         }
         let deadline = self.operation_deadline(now);
-        let operation = InvokedOp {
-            op,
-            invoked,
-            deadline,
-            extensions: 0,
-            late_requests: 0,
-        };
-        self.invoked[thread] = Some(operation);
-        let reusable = match &self.thread_clients[thread] {
-            Some(client) => client.process == process || self.workload.keeps_clients(),
-            None => false,
-        };
-        if !reusable {
-            if let Some(old) = self.thread_clients[thread].take() {
-                self.clients.close(&mut self.network, old.address);
-            }
-            let address = self.open(Owner::Thread(thread));
-            self.expose_client(address, thread, process);
-            self.thread_clients[thread] = Some(ThreadClient { address, process });
-        }
-        let name = self.names[self.client_of(thread).index()].clone();
+        self.operations.begin(thread, op, invoked, deadline);
+
+        let client = self.client_for(thread, process);
+        let name = self.names[client.index()].clone();
         self.workload.invoke(thread, process, name, invoked);
         let mut action = self
             .workload
@@ -61,6 +50,45 @@ impl Engine {
             end.extra.push((WITHOUT_REQUEST.to_owned(), true.into()));
         }
         self.perform_action(now, thread, action);
+    }
+
+    /// Returns the thread's client, or a new one if that belongs to an earlier process.
+    fn client_for(&mut self, thread: usize, process: u64) -> Address {
+        if let Some((client, owner)) = self.operations.client(thread)
+            && (owner == process || self.workload.keeps_clients())
+        {
+            return client;
+        }
+        self.close_client(thread);
+        let client = self.open(Owner::Thread(thread));
+        self.expose_client(client, thread, process);
+        self.operations
+            .replace_client(thread, Some((client, process)));
+        client
+    }
+
+    fn close_client(&mut self, thread: usize) {
+        if let Some(client) = self.operations.replace_client(thread, None) {
+            self.clients.close(&mut self.network, client);
+        }
+    }
+
+    /// Lets network faults reach the new client of a process, if the workload's clients retry.
+    fn expose_client(&mut self, client: Address, thread: usize, process: u64) {
+        if !self.workload.clients_retry() || !matches!(self.phase, Phase::Load) {
+            return;
+        }
+        // Unlike the client's name, this one stays when shrinking removes a restart.
+        let name = format!("process {process}");
+        let rng = Rng::named(self.plan.seed, &["sides", &name]);
+        // Beside its own node, a client finds a deposed leader. Elsewhere, it loses requests and replies.
+        let side = if rng.chance(0.5) {
+            self.cast.node_index(thread)
+        } else {
+            rng.below(self.nodes.len() as u64) as usize
+        };
+        let side = self.address(side);
+        self.network.expose_client(client, side, &name);
     }
 
     /// Continues the operation of a thread after the reply to a request of this type.
@@ -91,10 +119,10 @@ impl Engine {
             let text = format!("{from} replied to {kind} with {body}, but {problem}");
             self.warn_of_malformed_reply(Some(kind.clone()), text);
         }
-        match &self.invoked[thread] {
+        match self.operations.get(thread) {
             Some(operation) if is_rejected && self.epilogue.cut.is_none() => {
                 self.replies.note_rejection(SentRequest {
-                    operation: operation.invoked.index,
+                    operation: operation.invoked().index,
                     node: node.to_string(),
                     kind,
                 });
@@ -120,24 +148,64 @@ impl Engine {
             self.explain_timeout(thread, mismatch, ends_operation);
         }
         if ends_operation {
-            self.note_timeout(thread, expired);
-            if let Some(operation) = &self.invoked[thread] {
-                let event = Event::Timeout {
-                    node: expired.node,
-                    function: &operation.op.notation.f,
-                };
-                self.watch.observe(now, &self.network, event);
-            }
+            self.note_timeout(now, thread, expired);
         }
         self.perform_action(now, thread, action);
     }
 
-    /// Continues the operation of a thread after a sleep, or ends it at its deadline.
-    pub(super) fn wake_operation(&mut self, now: Duration, thread: usize) {
-        let Some(operation) = &self.invoked[thread] else {
+    fn note_timeout(&mut self, now: Duration, thread: usize, expired: &Expired) {
+        let Some(operation) = self.operations.get(thread) else {
             return;
         };
-        let action = if now < operation.deadline || self.extend_deadline(now, thread) {
+        let event = Event::Timeout {
+            node: expired.node,
+            function: operation.function(),
+        };
+        self.watch.observe(now, &self.network, event);
+
+        if self.epilogue.cut.is_none() {
+            let request = SentRequest {
+                operation: operation.invoked().index,
+                node: self.names[expired.node].to_string(),
+                kind: expired.request.clone(),
+            };
+            let is_excused = !self.script.message_changes.is_empty()
+                || self.impact.faults.iter().any(|fault| fault.disturbs());
+            self.replies.note_timeout(expired, request, is_excused);
+        }
+    }
+
+    /// Warns of a request without a reply to which the node wrote something else, once for each type
+    /// of request. `has_usual_timeout` says that the call had none of its own.
+    fn explain_timeout(&mut self, thread: usize, mismatch: Mismatch, has_usual_timeout: bool) {
+        let Some(operation) = self.operations.get(thread) else {
+            return;
+        };
+        let when = if has_usual_timeout {
+            format!("within {:?}", self.workload.timeout())
+        } else {
+            "in time".to_owned()
+        };
+        let reply = MissingReply {
+            operation: operation.invoked().index,
+            text: format!(
+                "{} did not reply to `{}` {when}: {mismatch}",
+                self.names[mismatch.node], mismatch.request,
+            ),
+            request: mismatch.request,
+        };
+        let text = reply.text.clone();
+        if self.journal.add_missing_reply(reply) {
+            self.warn(text);
+        }
+    }
+
+    /// Continues the operation of a thread after a sleep, or ends it at its deadline.
+    pub(super) fn wake_operation(&mut self, now: Duration, thread: usize) {
+        let Some(operation) = self.operations.get(thread) else {
+            return;
+        };
+        let action = if now < operation.deadline() || self.extend_deadline(now, thread) {
             self.workload
                 .continue_operation(now, thread, ClientEvent::Wake)
         } else {
@@ -146,9 +214,45 @@ impl Engine {
         self.perform_action(now, thread, action);
     }
 
-    fn client_of(&self, thread: usize) -> Address {
-        let client = self.thread_clients[thread].as_ref();
-        client.expect("the thread has a client").address
+    /// Decides about the operation of a thread at its deadline. Returns whether it gets more time.
+    ///
+    /// If the run requires progress, an operation that never ends fails it. So the run first removes each excuse.
+    fn extend_deadline(&mut self, now: Duration, thread: usize) -> bool {
+        // The probes have their own deadline, and a trigger may keep a replay in its load phase.
+        let has_ended = self.epilogue.cut.is_none() && !matches!(self.phase, Phase::Load);
+        if !self.plan.setting.requires_progress || !has_ended {
+            return false;
+        }
+
+        let has_faults = matches!(self.phase, Phase::Draining) && !self.faults.is_empty();
+        if has_faults {
+            self.phase = Phase::Healing(self.nemesis.heal(&self.plan).into());
+        }
+        if has_faults || !self.is_network_healed() {
+            let deadline = self.heal_network(now).saturating_add(self.grace());
+            self.operations.note_healing(deadline);
+            return true;
+        }
+
+        let deadline = now.saturating_add(self.grace());
+        let Some(operation) = self.operations.get_mut(thread) else {
+            return false;
+        };
+        if operation.is_endless() {
+            self.epilogue.endless.insert(operation.invoked().index);
+            return false;
+        }
+        operation.extend(deadline)
+    }
+
+    /// Returns the deadline of an operation that begins now. While faults last, a client may have to wait for any time.
+    fn operation_deadline(&self, now: Duration) -> Duration {
+        let end = self.origin.unwrap_or_default() + self.plan.time_limit;
+        now.max(end).saturating_add(self.grace())
+    }
+
+    pub(super) fn grace(&self) -> Duration {
+        GRACE.max(self.workload.timeout().saturating_mul(GRACE_TIMEOUTS))
     }
 
     fn perform_action(
@@ -159,16 +263,16 @@ impl Engine {
     ) {
         match action {
             Ok(ClientAction::Wait(Wait { requests, wake })) => {
-                let Some(operation) = &mut self.invoked[thread] else {
+                let Some(operation) = self.operations.get_mut(thread) else {
                     return;
                 };
                 if !matches!(self.phase, Phase::Load) {
-                    operation.late_requests += requests.len();
+                    operation.add_late_requests(requests.len());
                 }
-                let InvokedOp {
-                    invoked, deadline, ..
-                } = *operation;
-                let address = self.client_of(thread);
+                let invoked = operation.invoked();
+                let deadline = operation.deadline();
+                let client = self.operations.client(thread);
+                let (address, _) = client.expect("the thread has a client");
                 let alarm = wake.map_or(deadline, |wake| wake.min(deadline));
                 self.clients.set_alarm(address, Some(alarm));
                 for request in requests {
@@ -186,12 +290,10 @@ impl Engine {
     }
 
     fn complete(&mut self, now: Duration, thread: usize, end: Completion) {
-        let Some(operation) = self.invoked[thread].take() else {
+        let Some((mut op, invoked)) = self.operations.end(thread) else {
             return;
         };
-        let InvokedOp {
-            mut op, invoked, ..
-        } = operation;
+
         if op.is_write && matches!(self.phase, Phase::Load) {
             let passed = now.saturating_sub(self.origin.unwrap_or_default());
             self.end_write(thread, invoked.time..passed, end.kind == OpType::Ok);
@@ -204,14 +306,15 @@ impl Engine {
             };
             self.watch.observe(now, &self.network, event);
         }
-        if let Some(client) = &self.thread_clients[thread] {
-            self.clients.forget(client.address);
+
+        if let Some((client, _)) = self.operations.client(thread) {
+            self.clients.forget(client);
         }
         // The new session counts its requests from the start, so it needs a new name.
-        let needs_name = end.has_crashed && self.workload.clients_retry();
-        if let Some(client) = self.thread_clients[thread].take_if(|_| needs_name) {
-            self.clients.close(&mut self.network, client.address);
+        if end.has_crashed && self.workload.clients_retry() {
+            self.close_client(thread);
         }
+
         let process = self.threads.process(thread);
         let value = end.value.unwrap_or_else(|| op.notation.value.clone());
         let completed = self.note(now, end.kind, process, &op, value, end.error);
@@ -233,7 +336,7 @@ impl Engine {
             && Answer::new(&self.history.0[invoked.index], self.history.0.last())
                 == Answer::Rejected
         {
-            self.rejected.insert(op.notation.f);
+            self.replies.note_rejected_function(op.notation.f);
         }
     }
 

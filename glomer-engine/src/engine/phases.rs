@@ -18,18 +18,17 @@ impl Engine {
             self.watch.observe(now, &self.network, Event::Healing);
         }
         let next = match &mut self.phase {
-            Phase::Starting if self.unready.is_empty() => {
+            Phase::Starting if self.startup.are_all_ready() => {
                 for text in self.unread_nodes.early_warnings(&self.plan.setting.nodes) {
                     self.warn(text);
                 }
-                self.unready = (0..self.nodes.len()).collect();
                 self.phase = Phase::SettingUp;
                 for node in 0..self.nodes.len() {
                     self.set_up_node(now, node);
                 }
                 return true;
             }
-            Phase::SettingUp if self.unready.is_empty() => {
+            Phase::SettingUp if self.startup.are_all_ready() => {
                 self.origin = Some(now);
                 self.journal.rebase(nanos(now));
                 Phase::Load

@@ -137,7 +137,7 @@ impl Engine {
 
     /// Starts the operations that are due, or ends the step. Returns whether anything happened.
     pub(super) fn probe(&mut self, now: Duration) -> bool {
-        let awaits_replies = self.awaits_replies();
+        let awaits_replies = self.replies.has_overdue();
         let Phase::Probing(probing) = &mut self.phase else {
             return false;
         };

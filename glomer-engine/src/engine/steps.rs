@@ -121,7 +121,7 @@ impl Engine {
 
     /// Returns whether nodes do not know a function. The run is then invalid, and waiting would not help.
     fn lacks_a_function(&self) -> bool {
-        self.rejected.iter().any(|f| {
+        self.replies.rejected_functions().iter().any(|f| {
             let mut ops = self.history.client_ops();
             !ops.any(|op| op.kind == OpType::Ok && op.f == *f)
         })
@@ -167,7 +167,7 @@ impl Engine {
         self.plan.setting.asks == Asks::Probes
             && self.status.ok > 0
             && !self.is_refuted()
-            && self.awaits_replies()
+            && self.replies.has_overdue()
     }
 
     /// Returns whether the workload's checker gets the probes. A custom checker may not expect them.

@@ -4,7 +4,10 @@
 //! Invariant: each request ends once, by its reply, its timeout, or the end of its client's wait.
 
 pub(super) mod load;
+pub(super) mod operations;
 mod replay_clock;
+pub(super) mod replies;
+pub(super) mod startup;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -94,7 +97,7 @@ impl fmt::Display for Mismatch {
 }
 
 /// A request that has timed out.
-pub(super) struct Expired {
+pub(crate) struct Expired {
     pub(super) client: Address,
     pub(super) owner: Owner,
     pub(super) msg_id: u64,
