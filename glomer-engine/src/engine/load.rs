@@ -47,26 +47,20 @@ impl Engine {
         {
             let mut op = self.nemesis.strike(&self.plan, at, passed);
             self.crashes.draw_points(&mut op);
-            self.last_nemesis_op = passed;
+            self.faults.note_op(passed);
             self.perform_nemesis_op(now, op);
             progressed = true;
         }
         progressed
     }
 
-    /// Returns when the nemesis acts next in the load phase, measured from the start of the phase.
-    ///
-    /// Operations that had to wait for the start of a node get a moment each, because a schedule has
-    /// only times to keep their order.
+    /// Returns when the nemesis acts next, measured from the start of the phase.
     pub(super) fn next_nemesis_op(&self) -> Option<Duration> {
-        let at = self.nemesis.next();
-        let at = at.filter(|at| self.nemesis_completion.is_none() && *at < self.plan.time_limit)?;
-        let at = self.load.when(at)?;
-        if at < self.last_nemesis_op {
-            Some(self.last_nemesis_op + Duration::from_nanos(1))
-        } else {
-            Some(at)
-        }
+        let planned = self
+            .nemesis
+            .next()
+            .filter(|at| *at < self.plan.time_limit)?;
+        self.faults.moment_for(self.load.when(planned)?)
     }
 
     fn scheduled_ops(&mut self, now: Duration, passed: Duration) -> bool {

@@ -77,7 +77,7 @@ impl Engine {
             .count(chosen, &self.names, (src, dest), &body);
         let id = if is_prompt {
             self.network.send_promptly(now, src, dest, body.clone())
-        } else if self.single_messages.is_empty() {
+        } else if self.faults.last_single_message().is_none() {
             self.network.send(now, src, dest, body.clone())
         } else {
             let kind = wire::type_of(&body);

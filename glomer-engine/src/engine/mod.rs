@@ -5,12 +5,11 @@
 //! the creation of the engine. The same seed and the same input give the same output.
 
 pub mod clients;
-mod crash_points;
-mod crashes;
+mod effects;
 pub mod epilogue;
 mod faults;
-mod file_names;
 mod healing;
+mod kills;
 mod lines;
 mod load;
 mod messages;
@@ -25,11 +24,11 @@ mod starts;
 mod steps;
 mod watch;
 
-pub use crashes::CrashDetails;
-pub use faults::LinkState;
+pub use effects::LinkState;
 #[allow(deprecated, reason = "programs may use the former name")]
 #[doc(hidden)]
-pub use faults::Links;
+pub use effects::Links;
+pub use faults::crashes::CrashDetails;
 pub use healing::CALM_LATENCY;
 pub use net::foreign::{foreign_kind, readable};
 pub use net::wire;
@@ -50,15 +49,16 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Held, Network, Role};
+use glomer_runtime::sim::{Network, Role};
 
 use self::clients::Clients;
 use self::clients::load::Load;
 use self::clients::operations::Operations;
 use self::clients::replies::Replies;
 use self::clients::startup::Startup;
-use self::crashes::Crashes;
 use self::epilogue::{Epilogue, Stuck};
+use self::faults::ActiveFaults;
+use self::faults::crashes::Crashes;
 use self::impact::Impact;
 use self::journal::{Journal, NetEvent, StoredEvents};
 use self::limits::Allowance;
@@ -73,7 +73,6 @@ use self::steps::Step;
 use self::traffic::Frequent;
 use self::watch::Watch;
 use self::watch::unread::UnreadNodes;
-use crate::faults::grudge::Grudge;
 use crate::faults::plan::Plan;
 use crate::faults::replay::CHECKED;
 use crate::faults::schedule::Schedule;
@@ -180,15 +179,7 @@ pub struct Engine {
     waits_after_recovery: bool,
 
     nemesis: Nemesis,
-    /// The completion of the nemesis's operation, while it waits for nodes to start, and the indices
-    /// of the periods that it ends.
-    nemesis_completion: Option<(Op, Vec<usize>)>,
-    /// Time of the nemesis's last operation in the load phase.
-    last_nemesis_op: Duration,
-    /// Names of the active faults, in the order in which they began.
-    faults: Vec<String>,
-    /// Active partitions, with the names of their faults.
-    grudges: Vec<(String, Grudge)>,
+    faults: ActiveFaults,
     crashes: Crashes,
 
     history: History,
@@ -205,8 +196,6 @@ pub struct Engine {
     watch: Watch,
     warnings: Warnings,
     unread_nodes: UnreadNodes,
-    /// Messages that a fault loses, delays or holds. The end of the fault releases them.
-    single_messages: Vec<Held>,
     prompt_messages: PromptMessages,
     status: Status,
     hits: Hits,
@@ -288,10 +277,7 @@ impl Engine {
             final_rng,
             waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
-            nemesis_completion: None,
-            last_nemesis_op: Duration::ZERO,
-            faults: Vec::new(),
-            grudges: Vec::new(),
+            faults: ActiveFaults::default(),
             crashes: Crashes::default(),
             history: History::default(),
             epilogue: Epilogue::default(),
@@ -304,7 +290,6 @@ impl Engine {
             watch: Watch::default(),
             warnings: Warnings::default(),
             unread_nodes: UnreadNodes::default(),
-            single_messages: Vec::new(),
             prompt_messages: PromptMessages::default(),
             status: Status::default(),
             hits: Hits::default(),
@@ -690,7 +675,7 @@ impl Engine {
             phase,
             left,
             messages: self.network.sent(),
-            faults: self.faults.clone(),
+            faults: self.faults.names().to_vec(),
             ..self.status.clone()
         }
     }

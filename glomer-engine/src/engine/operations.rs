@@ -224,7 +224,7 @@ impl Engine {
             return false;
         }
 
-        let has_faults = matches!(self.phase, Phase::Draining) && !self.faults.is_empty();
+        let has_faults = matches!(self.phase, Phase::Draining) && !self.faults.names().is_empty();
         if has_faults {
             self.phase = Phase::Healing(self.nemesis.heal(&self.plan).into());
         }

@@ -40,7 +40,7 @@ impl Engine {
             // A client that retries may wait for the end of a fault.
             Phase::Draining
                 if (self.threads.all_free() || self.workload.clients_retry())
-                    && self.nemesis_completion.is_none() =>
+                    && !self.faults.has_pending_op() =>
             {
                 if self.heals_before_epilogue() {
                     Phase::Healing(self.nemesis.heal(&self.plan).into())
@@ -48,7 +48,7 @@ impl Engine {
                     self.close_history(now)
                 }
             }
-            Phase::Healing(ops) if self.nemesis_completion.is_none() => match ops.pop_front() {
+            Phase::Healing(ops) if !self.faults.has_pending_op() => match ops.pop_front() {
                 Some(op) => {
                     self.perform_nemesis_op(now, op);
                     return true;

@@ -144,7 +144,7 @@ impl Engine {
         let step = probing.step;
         let is_idle = match step {
             Step::AwaitReplies if !awaits_replies => true,
-            Step::PowerOn => self.nemesis_completion.is_none(),
+            Step::PowerOn => !self.faults.has_pending_op(),
             _ if step.waits() => now >= probing.deadline,
             _ => probing.next_due().is_none() && self.threads.all_free(),
         };

@@ -10,28 +10,29 @@
 //! - The node restarts after a kill that ends it a second time, at this step.
 //! - The node has replied to a client during the last write of the run. Only the client knows whether that reply
 //!   is the acknowledgement, so the node stays halted until the client has reacted.
+//!
+//! Invariant: at most one kill waits, and at most one node is halted. The script gets each choice of a drawn kill, so
+//! that a replay draws nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_runtime::sim::{Address, NodeStep, Passage, Role};
+use glomer_runtime::sim::{Address, NodeStep};
 
-use super::clients::Owner;
 use super::crash_points::CrashPoints;
-use super::impact::AwaitedStep;
-use super::net::foreign::foreign_kind;
-use super::{Engine, Phase, Step, wire};
+use crate::engine::net::foreign::foreign_kind;
+use crate::engine::net::wire;
+use crate::engine::record::impact::AwaitedStep;
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
 use crate::faults::schedule::codec::step_value;
-use crate::faults::script::FinalCrash;
+use crate::faults::script::Script;
 use crate::faults::step_kind::{StepKind, Verb};
 use crate::faults::{Effect, NemesisOp};
 
 /// The time after which a kill stops counting steps, because its victims are idle. A round waits at least as long for
 /// the first step.
-const MAX_WAIT: Duration = Duration::from_millis(500);
+pub(crate) const MAX_WAIT: Duration = Duration::from_millis(500);
 
 /// What a driver must know about a node that has just been killed.
 #[derive(Debug)]
@@ -51,9 +52,11 @@ pub struct CrashDetails {
 }
 
 #[derive(Default)]
-pub(super) struct Crashes {
+pub(crate) struct Crashes {
     /// `None` unless the run draws kills in virtual time.
     points: Option<CrashPoints>,
+    /// Whether a drawn kill may move to another victim.
+    may_move: bool,
     waiting: Option<WaitingKill>,
     restarts: BTreeMap<usize, RestartCrash>,
     halt: Option<Halt>,
@@ -159,13 +162,14 @@ enum HaltEnd {
 }
 
 impl Crashes {
-    pub(super) fn use_virtual_time(&mut self, plan: &Plan) {
+    pub(crate) fn use_virtual_time(&mut self, plan: &Plan) {
+        self.may_move = plan.setting.faults_in_rounds;
         let draws = plan.schedule.is_none() && plan.has_crashes();
         self.points = draws.then(|| CrashPoints::new(plan.seed, plan.setting.nodes.len()));
     }
 
     /// Adds to a kill that the run has drawn where it lands, unless its round has decided that.
-    pub(super) fn draw_points(&self, operation: &mut NemesisOp) {
+    pub(crate) fn draw_points(&self, operation: &mut NemesisOp) {
         let effects = &mut operation.strike.effects;
         if let Some(points) = &self.points
             && operation.fault.cut_kind() == Some(CutKind::Kill)
@@ -176,7 +180,7 @@ impl Crashes {
         }
     }
 
-    pub(super) fn note_start(&mut self, node: usize) {
+    pub(crate) fn note_start(&mut self, node: usize) {
         if let Some(points) = &mut self.points {
             points.note_start(node);
         }
@@ -189,7 +193,7 @@ impl Crashes {
     }
 
     /// Removes the effects that say where a kill lands, and prepares the crash of its restart.
-    pub(super) fn land(&mut self, effects: &mut Vec<Effect>) {
+    pub(crate) fn land(&mut self, effects: &mut Vec<Effect>) {
         for effect in effects.iter() {
             if let Effect::InRestart(steps) = *effect
                 && let Some(node) = effects.iter().find_map(Effect::victim)
@@ -209,17 +213,17 @@ impl Crashes {
     }
 
     /// Returns the node whose restart is about to crash.
-    pub(super) fn halted_restart(&self) -> Option<usize> {
+    pub(crate) fn halted_restart(&self) -> Option<usize> {
         let halt = self.halt.as_ref()?;
         matches!(halt.end, HaltEnd::Restart(_)).then_some(halt.node)
     }
 
-    pub(super) fn is_abandoned(&self, client: Address) -> bool {
+    pub(crate) fn is_abandoned(&self, client: Address) -> bool {
         self.abandoned.contains(&client)
     }
 
     /// Returns when a kill lands, or a halt ends.
-    pub(super) fn next_due(&self) -> Option<Duration> {
+    pub(crate) fn next_due(&self) -> Option<Duration> {
         let kill = self.waiting.as_ref().and_then(|waiting| waiting.due);
         let release = match self.halt.as_ref().map(|halt| halt.end) {
             Some(HaltEnd::At(end) | HaltEnd::Restart(end)) => Some(end),
@@ -229,7 +233,7 @@ impl Crashes {
     }
 
     /// Keeps a line if its node is halted, and returns whether it is.
-    pub(super) fn withhold(&mut self, node: usize, line: &[u8]) -> bool {
+    pub(crate) fn withhold(&mut self, node: usize, line: &[u8]) -> bool {
         let Some(halt) = self.halt.as_mut().filter(|halt| halt.node == node) else {
             return false;
         };
@@ -238,7 +242,7 @@ impl Crashes {
     }
 
     /// Notes that a message has arrived, or was dropped.
-    pub(super) fn note_arrival(&mut self, now: Duration, id: u64) {
+    pub(crate) fn note_arrival(&mut self, now: Duration, id: u64) {
         if let Some(halt) = &mut self.halt
             && halt.end == HaltEnd::Arrival(id)
         {
@@ -248,7 +252,7 @@ impl Crashes {
     }
 
     /// Drops the rest of a node's turn, because the node ends. Returns what its driver must know beside the kill.
-    pub(super) fn end_node(&mut self, node: usize, drops_unsynced: bool) -> Option<CrashDetails> {
+    pub(crate) fn end_node(&mut self, node: usize, drops_unsynced: bool) -> Option<CrashDetails> {
         let mut details = CrashDetails {
             node,
             after: None,
@@ -276,31 +280,12 @@ impl Crashes {
     }
 
     /// Drops the rest of a node's output, although the node keeps its memory.
-    pub(super) fn drop_output(&mut self, node: usize) {
+    pub(crate) fn drop_output(&mut self, node: usize) {
         self.halt.take_if(|halt| halt.node == node);
     }
-}
 
-fn kind_of(body: &str) -> String {
-    // A search asks this for each message, and most bodies begin with their type.
-    let leading = || {
-        let (kind, _) = body.strip_prefix(r#"{"type":""#)?.split_once('"')?;
-        (!kind.contains('\\')).then(|| kind.to_owned())
-    };
-    let kind = foreign_kind(body)
-        .or_else(leading)
-        .or_else(|| wire::type_of(body));
-    kind.unwrap_or_else(|| "message".to_owned())
-}
-
-impl Engine {
-    /// Returns the node that must not continue its turn.
-    pub fn halted_node(&self) -> Option<usize> {
-        self.crashes.halt.as_ref().map(|halt| halt.node)
-    }
-
-    /// Keeps an operation that must wait for steps, and returns any other. In real time, nothing waits.
-    pub(super) fn postpone(&mut self, now: Duration, operation: NemesisOp) -> Option<NemesisOp> {
+    /// Keeps an operation that must wait for steps, and returns any other.
+    pub(crate) fn postpone(&mut self, now: Duration, operation: NemesisOp) -> Option<NemesisOp> {
         let mut from = None;
         let mut steps = None;
         for effect in &operation.strike.effects {
@@ -310,14 +295,11 @@ impl Engine {
                 _ => {}
             }
         }
-        if !self.is_virtual || from.is_none() && steps.is_none() {
+        if from.is_none() && steps.is_none() {
             return Some(operation);
         }
 
-        let passed = now - self.origin.unwrap_or_default();
-        self.nemesis
-            .wait_for_kill(passed..passed + MAX_WAIT + INSTANT);
-        self.crashes.waiting = Some(WaitingKill {
+        self.waiting = Some(WaitingKill {
             operation,
             due: from.is_none().then_some(now + MAX_WAIT),
             from,
@@ -327,17 +309,19 @@ impl Engine {
         None
     }
 
-    /// Performs the kill that waits, if one does. No later operation of the nemesis may overtake it.
-    pub(super) fn land_waiting_kill(&mut self, now: Duration) {
-        let Some(mut waiting) = self.crashes.waiting.take() else {
-            return;
-        };
+    /// Takes the kill that waits. A replay adds to `awaited` whether its step came.
+    pub(crate) fn take_kill(
+        &mut self,
+        script: &mut Script,
+        awaited: &mut Vec<AwaitedStep>,
+    ) -> Option<NemesisOp> {
+        let mut waiting = self.waiting.take()?;
         if let Some(kind) = waiting.from.filter(|kind| *kind != StepKind::NEVER) {
             let came = waiting.due.is_some();
-            match &mut self.crashes.points {
+            match &mut self.points {
                 Some(points) if !came => points.forget(&kind),
                 Some(_) => {}
-                None => self.impact.awaited_steps.push(AwaitedStep {
+                None => awaited.push(AwaitedStep {
                     kind: step_value(&kind).to_string(),
                     came,
                 }),
@@ -348,81 +332,88 @@ impl Engine {
                     !matches!(effect, Effect::FromStep(_) | Effect::AfterSteps(_))
                 });
                 effects.push(Effect::FromStep(StepKind::NEVER));
-                self.script.replace_last_effects(effects);
+                script.replace_last_effects(effects);
             }
         }
-        self.nemesis
-            .note_kill(now - self.origin.unwrap_or_default());
-        self.apply_nemesis_op(now, waiting.operation);
+        Some(waiting.operation)
     }
 
-    /// Lands the kill that is due, or lets a halted node continue.
-    pub(super) fn perform_due_crashes(&mut self, now: Duration) {
-        if self.crashes.next_due().is_none_or(|due| due > now) {
-            return;
-        }
-        self.land_waiting_kill(now);
-        if let Some(node) = self.crashes.halted_restart()
-            && let Some(crash) = self.crashes.restarts.remove(&node)
+    /// Takes the node whose restart crashes now, and whether it loses its unsynced writes.
+    pub(crate) fn take_restart_crash(&mut self) -> Option<(usize, bool)> {
+        let node = self.halted_restart()?;
+        Some((node, self.restarts.remove(&node)?.drops_unsynced))
+    }
+
+    pub(crate) fn abandon(&mut self, clients: Vec<Address>) {
+        self.abandoned.extend(clients);
+    }
+
+    pub(crate) fn halted_node(&self) -> Option<usize> {
+        self.halt.as_ref().map(|halt| halt.node)
+    }
+
+    /// Ends the halt. Returns the node, and the lines that it has written meanwhile.
+    pub(crate) fn release(&mut self) -> Option<(usize, Vec<Vec<u8>>)> {
+        self.halt.take().map(|halt| (halt.node, halt.withheld))
+    }
+
+    /// Returns whether the messages of nodes matter as steps. Further kills come only in the load phase.
+    pub(crate) fn needs_steps(&self, is_load_phase: bool) -> bool {
+        self.waiting.is_some()
+            || is_load_phase && self.points.as_ref().is_some_and(CrashPoints::draws_kinds)
+    }
+
+    /// Notes the path that a step gives to a file or a folder.
+    pub(crate) fn note_name(&mut self, step: &NodeStep, is_first_start: bool) {
+        if let Some(points) = &mut self.points
+            && let NodeStep::Creation(path) | NodeStep::Rename(_, path) = step
         {
-            let clients = self.clients.close_starting(&mut self.network, node);
-            self.crashes.abandoned.extend(clients);
-            self.crash(now, node, crash.drops_unsynced);
-            self.start_node(now, node);
-        }
-        if let Some(halt) = self.crashes.halt.take() {
-            for line in halt.withheld {
-                self.line(now, halt.node, &line);
-            }
+            points.note_name(path, is_first_start);
         }
     }
 
-    /// Notes that a node has changed a file, or is about to sync one.
-    pub(crate) fn note_file_step(&mut self, now: Duration, node: usize, step: NodeStep) {
-        if let Some(points) = &mut self.crashes.points
-            && let NodeStep::Creation(path) | NodeStep::Rename(_, path) = &step
-        {
-            points.note_name(path, self.origin.is_none());
-        }
-        if self.is_ready(node) {
-            return self.note_step(now, node, step);
-        }
-        if let Some(points) = &mut self.crashes.points {
+    /// Counts a call on a file by a node that still starts, and halts the node if its restart crashes there.
+    pub(crate) fn note_start_step(&mut self, now: Duration, node: usize, step: NodeStep) {
+        if let Some(points) = &mut self.points {
             points.note_start_step(node);
         }
-        if let Some(crash) = self.crashes.restarts.get_mut(&node) {
+        if let Some(crash) = self.restarts.get_mut(&node) {
             crash.steps = crash.steps.saturating_sub(1);
-            if crash.steps == 0 && self.crashes.halt.is_none() {
+            if crash.steps == 0 && self.halt.is_none() {
                 self.halt(node, step, HaltEnd::Restart(now + INSTANT));
             }
         }
     }
 
-    /// Counts a step of a node, and halts the node if a kill has waited for that step.
-    pub fn note_step(&mut self, now: Duration, node: usize, step: NodeStep) {
+    /// Counts a step of a node that is ready, and halts the node if a kill has waited for that step.
+    pub(crate) fn note_step(
+        &mut self,
+        now: Duration,
+        node: usize,
+        step: NodeStep,
+        script: &mut Script,
+    ) {
         if let Some((verb, object)) = Verb::from_step(&step)
-            && let Some(end) = self.count_step(now, node, verb, object)
+            && let Some(end) = self.count_step(now, node, verb, object, script)
         {
             self.halt(node, step, end);
         }
     }
 
-    /// Notes that a node handles a message. A kill that has waited for it lands after this turn.
-    pub(super) fn note_received(&mut self, now: Duration, message: &Passage<Arc<str>>) {
-        if self.needs_steps() && self.network.role(message.src) == Role::Server {
-            let kind = kind_of(&message.message);
-            self.count_step(now, message.dest.index(), Verb::Receive, &kind);
-        }
+    /// Counts a message that a node gets from a peer. A kill that has waited for it lands after this turn.
+    pub(crate) fn note_received(
+        &mut self,
+        now: Duration,
+        node: usize,
+        body: &str,
+        script: &mut Script,
+    ) {
+        self.count_step(now, node, Verb::Receive, &kind_of(body), script);
     }
 
-    fn needs_steps(&self) -> bool {
-        self.crashes.waiting.is_some()
-            || self
-                .crashes
-                .points
-                .as_ref()
-                .is_some_and(CrashPoints::draws_kinds)
-                && matches!(self.phase, Phase::Load)
+    /// Halts a node until a client has reacted to the reply with this number.
+    pub(crate) fn halt_for_reply(&mut self, node: usize, sent: NodeStep, id: u64) {
+        self.halt(node, sent, HaltEnd::Arrival(id));
     }
 
     /// Returns the end of the node's halt, if a kill has waited for this step.
@@ -432,20 +423,17 @@ impl Engine {
         node: usize,
         verb: Verb,
         object: &str,
+        script: &mut Script,
     ) -> Option<HaltEnd> {
-        if !self.is_ready(node) {
-            return None;
-        }
         let Crashes {
             points, waiting, ..
-        } = &mut self.crashes;
+        } = self;
         let preferred = points.as_mut().and_then(|points| {
             let kind = points.kind(verb, object);
             points.note_step(&kind).then_some(kind)
         });
         let waiting = waiting.as_mut()?;
 
-        // The schedule gets the step and the victim that a drawn kill takes, so a replay draws nothing.
         if points.is_some() && waiting.due.is_none() {
             let awaited = waiting
                 .from
@@ -453,9 +441,8 @@ impl Engine {
                 .filter(|from| from.matches(verb, object));
             let preferred = preferred.filter(|kind| !waiting.has_passed(kind));
             if let Some(kind) = awaited.cloned().or(preferred) {
-                waiting.aim(node, &kind, self.plan.setting.faults_in_rounds);
-                self.script
-                    .replace_last_effects(&waiting.operation.strike.effects);
+                waiting.aim(node, &kind, self.may_move);
+                script.replace_last_effects(&waiting.operation.strike.effects);
             }
             if verb.is_on_file() {
                 waiting.passed.insert((verb, object.to_owned()));
@@ -464,44 +451,24 @@ impl Engine {
         waiting.count(now, node, verb, object)
     }
 
-    /// Notes that a node has sent the message with this number.
-    pub(super) fn note_sent(
-        &mut self,
-        now: Duration,
-        node: usize,
-        id: u64,
-        dest: Address,
-        body: &str,
-    ) {
-        let may_acknowledge = self.ends_at_acknowledgement()
-            && self.crashes.halt.is_none()
-            && matches!(self.clients.waiting(dest), Some(Owner::Thread(_)));
-        if !may_acknowledge && !self.needs_steps() {
-            return;
-        }
-        let step = NodeStep::Sent(kind_of(body), self.names[dest.index()].to_string());
-        if may_acknowledge {
-            self.halt(node, step, HaltEnd::Arrival(id));
-        } else {
-            self.note_step(now, node, step);
-        }
-    }
-
-    /// Returns whether the last write is under way, and its acknowledgement will end all nodes.
-    fn ends_at_acknowledgement(&self) -> bool {
-        let Phase::Probing(probing) = &self.phase else {
-            return false;
-        };
-        self.is_virtual
-            && matches!(probing.step, Step::LastWrite { crash, .. } if crash != FinalCrash::AfterTurn)
-    }
-
     fn halt(&mut self, node: usize, after: NodeStep, end: HaltEnd) {
-        self.crashes.halt = Some(Halt {
+        self.halt = Some(Halt {
             node,
             after,
             withheld: Vec::new(),
             end,
         });
     }
+}
+
+pub(crate) fn kind_of(body: &str) -> String {
+    // A search asks this for each message, and most bodies begin with their type.
+    let leading = || {
+        let (kind, _) = body.strip_prefix(r#"{"type":""#)?.split_once('"')?;
+        (!kind.contains('\\')).then(|| kind.to_owned())
+    };
+    let kind = foreign_kind(body)
+        .or_else(leading)
+        .or_else(|| wire::type_of(body));
+    kind.unwrap_or_else(|| "message".to_owned())
 }

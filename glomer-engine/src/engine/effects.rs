@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
-use glomer_runtime::sim::{Handling, Health, Host, Latency};
+use glomer_runtime::sim::{Address, Handling, Health, Host, Latency};
 
+use super::faults::PendingOp;
 use super::watch::Event;
 use super::{Action, Engine, NodeState, Phase, Work};
 use crate::faults::effect::noted_value;
+use crate::faults::grudge::Grudge;
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
 use crate::faults::{Effect, NemesisOp, Strike};
@@ -111,10 +113,10 @@ impl Engine {
         let op = Op::new(OpType::Info, Process::Nemesis, f, strike.value);
         self.push(now, op.clone());
         if !begins {
-            self.faults.retain(|active| *active != name);
+            self.faults.end(&name);
             self.watch.observe(now, &self.network, Event::EndOfFault);
-        } else if !strike.effects.is_empty() && !self.faults.contains(&name) {
-            self.faults.push(name.clone());
+        } else if !strike.effects.is_empty() {
+            self.faults.begin(&name);
         }
 
         let time = self.history_time(now);
@@ -139,7 +141,7 @@ impl Engine {
             match credited {
                 Some(fault) => {
                     let has_hit = self.hits != before;
-                    let last = self.single_messages.last().copied();
+                    let last = self.faults.last_single_message();
                     self.impact
                         .count_effect(&self.plan, time, fault, effect, has_hit, last);
                 }
@@ -176,7 +178,8 @@ impl Engine {
                 ..FaultPeriod::default()
             });
         }
-        self.nemesis_completion = Some((Op { value, ..op }, ended));
+        let completion = Op { value, ..op };
+        self.faults.set_pending_op(PendingOp { completion, ended });
         self.complete_nemesis_op(now);
     }
 
@@ -200,15 +203,17 @@ impl Engine {
 
     /// Completes the operation of the nemesis, unless nodes still start. Returns whether it did.
     pub(super) fn complete_nemesis_op(&mut self, now: Duration) -> bool {
-        let are_ready = self.startup.are_all_ready() && self.crashes.halted_restart().is_none();
-        let Some((op, ended)) = self.nemesis_completion.take_if(|_| are_ready) else {
+        if !self.startup.are_all_ready() || self.crashes.halted_restart().is_some() {
+            return false;
+        }
+        let Some(PendingOp { completion, ended }) = self.faults.take_pending_op() else {
             return false;
         };
         for index in ended {
             let time = self.history_time(now);
             self.journal.faults_mut()[index].stop = Some(time);
         }
-        self.push(now, op);
+        self.push(now, completion);
         true
     }
 
@@ -256,7 +261,17 @@ impl Engine {
         let src = self.address(from);
         let dest = self.address(to);
         let held = self.network.arrange(src, dest, kind, how);
-        self.single_messages.push(held);
+        self.faults.add_single_message(held);
+    }
+
+    /// Returns the sender and the receiver of each link in a grudge.
+    fn links_of(&self, grudge: &Grudge) -> Vec<(Address, Address)> {
+        let mut links = Vec::new();
+        for (node, others) in grudge {
+            let dest = self.address(*node);
+            links.extend(others.iter().map(|other| (self.address(*other), dest)));
+        }
+        links
     }
 
     /// Applies an effect. Returns the new state of the node, if the effect concerns one.
@@ -268,22 +283,10 @@ impl Engine {
     ) -> Option<(usize, Condition)> {
         match effect {
             Effect::Partition(grudge) => {
-                for (node, others) in &grudge {
-                    for other in others {
-                        let src = self.address(*other);
-                        let dest = self.address(*node);
-                        self.network.block(src, dest);
-                    }
-                }
-                self.grudges.push((fault.to_owned(), grudge));
+                let links = self.links_of(&grudge);
+                self.faults.partition(&mut self.network, fault, links);
             }
-            Effect::Heal => {
-                self.network.heal();
-                let grudges = std::mem::take(&mut self.grudges);
-                for (other, grudge) in grudges.into_iter().filter(|(by, _)| by != fault) {
-                    self.apply_effect(now, &other, Effect::Partition(grudge));
-                }
-            }
+            Effect::Heal => self.faults.heal(&mut self.network, fault),
             Effect::Kill(node) | Effect::PowerLoss(node) => {
                 let condition = self.crash(now, node, matches!(effect, Effect::PowerLoss(_)));
                 return Some((node, condition));
@@ -323,11 +326,8 @@ impl Engine {
             }
             Effect::Hold(grudge) => {
                 self.network.release_links(now);
-                for (node, others) in &grudge {
-                    for other in others {
-                        self.network
-                            .hold_link(self.address(*other), self.address(*node));
-                    }
+                for (src, dest) in self.links_of(&grudge) {
+                    self.network.hold_link(src, dest);
                 }
             }
             Effect::LateCopy(p) => self.network.set_late_copy(now, p),
@@ -366,11 +366,7 @@ impl Engine {
             Effect::HoldNext(from, to, kind) => {
                 self.change_next_message(from, to, &kind, Handling::Hold)
             }
-            Effect::Release => {
-                for held in std::mem::take(&mut self.single_messages) {
-                    self.network.release(now, held);
-                }
-            }
+            Effect::Release => self.faults.release_single_messages(now, &mut self.network),
             // `Crashes::land` has removed these effects.
             Effect::AfterSteps(_) | Effect::FromStep(_) | Effect::InRestart(_) => {}
             Effect::DiskLatency(node, latency) => {
