@@ -123,6 +123,6 @@ impl Engine {
             return false;
         };
         self.is_virtual
-            && matches!(probing.step, Step::LastWrite { crash, .. } if crash != FinalCrash::AfterTurn)
+            && matches!(probing.step(), Step::LastWrite { crash, .. } if crash != FinalCrash::AfterTurn)
     }
 }

@@ -56,6 +56,8 @@ use self::clients::load::Load;
 use self::clients::operations::Operations;
 use self::clients::replies::Replies;
 use self::clients::startup::Startup;
+use self::epilogue::probing::Probing;
+use self::epilogue::step::Step;
 use self::epilogue::{Epilogue, Stuck};
 use self::faults::ActiveFaults;
 use self::faults::crashes::Crashes;
@@ -65,11 +67,9 @@ use self::limits::Allowance;
 use self::net::inboxes::Inboxes;
 use self::net::prompt::PromptMessages;
 use self::net::services::Services;
-use self::probes::Probing;
 use self::problem::{Problem, ProblemKind};
 use self::record::warnings::Warnings;
 use self::sightings::{BEFORE_START, Lookout};
-use self::steps::Step;
 use self::traffic::Frequent;
 use self::watch::Watch;
 use self::watch::unread::UnreadNodes;
@@ -506,7 +506,7 @@ impl Engine {
         let phase = match &self.phase {
             Phase::Final(phase) => phase,
             // A value that the final reads lack may only be late, unless a node ends the run.
-            Phase::Probing(probing) if probing.step != Step::Reread => return true,
+            Phase::Probing(probing) if probing.step() != Step::Reread => return true,
             Phase::BeforeEpilogue(_) | Phase::Probing(_) | Phase::Lingering(_) => {
                 return problem.node.is_some();
             }
@@ -668,7 +668,7 @@ impl Engine {
             Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
             Phase::Final(_) => ("final operations", None),
             Phase::BeforeEpilogue(_) | Phase::Lingering(_) => ("probing", None),
-            Phase::Probing(probing) => (probing.step.activity(), None),
+            Phase::Probing(probing) => (probing.step().activity(), None),
             Phase::Over => ("over", None),
         };
         Status {

@@ -26,67 +26,14 @@ use std::time::Duration;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::verdict::{Validity, Verdict};
 
-use super::probes::TICK;
+use super::epilogue::probing::TICK;
+use super::epilogue::step::Step;
 use super::{Engine, Phase};
-use crate::faults::script::FinalCrash;
 use crate::workloads::Asks;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
-    /// Clients retry the final reads that failed or lack something.
-    Reread,
-    /// One client of each node performs the probes.
-    Probe,
-    /// These clients read until they see what the probes wrote.
-    ReadBack,
-    /// These clients write again, for example to one of their new keys. Another `ReadBack` follows, and may lead
-    /// to further writes.
-    SecondWrite,
-    /// The run waits for late replies.
-    AwaitReplies,
-    /// The nodes get their recovery time. A cluster may serve before it can spare a node, for example
-    /// while it admits a member that lost its disk.
-    Settle,
-    /// One node is cut off, and the others perform the probes. They need not see each other's writes,
-    /// because the lost node may be their hub.
-    Failover { lost: usize, round: usize },
-    /// The network heals after a failed failover, and all nodes try the same again.
-    Control,
-    /// All nodes perform the probes after a failover or the crash of all nodes.
-    ProbeAgain,
-    /// One node performs the probes alone, so that no later write stores what its last one did not.
-    LastWrite { writer: usize, crash: FinalCrash },
-    /// All nodes are dead.
-    PowerOff,
-    /// The nodes restart.
-    PowerOn,
-}
 
 /// Minimum number of times that the probes run during one failover, counted over all serving nodes. Each time has a
 /// new key, so that a sharded store does not pass because the probes missed the lost node's keys.
 const FAILOVER_SAMPLES: usize = 4;
-
-impl Step {
-    /// Returns whether clients read until they have seen all writes.
-    pub(super) fn reads(self) -> bool {
-        matches!(self, Step::Reread | Step::ReadBack)
-    }
-
-    /// Returns whether the step only waits for its deadline.
-    pub(super) fn waits(self) -> bool {
-        matches!(self, Step::AwaitReplies | Step::Settle | Step::PowerOff)
-    }
-
-    /// Describes the step for the progress line.
-    pub(super) fn activity(self) -> &'static str {
-        match self {
-            Step::Reread => "repeating final reads",
-            Step::AwaitReplies => "waiting for late replies",
-            Step::Settle => "recovering",
-            _ => "probing",
-        }
-    }
-}
 
 impl Engine {
     /// Returns whether the user's checks of states see the current moment.
@@ -155,7 +102,7 @@ impl Engine {
             && ops().any(|op| !served.contains(&*op.f))
     }
 
-    fn nodes_with_clients(&self) -> usize {
+    pub(super) fn nodes_with_clients(&self) -> usize {
         self.threads.count().min(self.cast.client_nodes().len())
     }
 

@@ -1,13 +1,16 @@
 //! The record of the liveness check that ends a run.
 
+pub(super) mod probing;
+pub(super) mod step;
+
 use std::collections::BTreeSet;
 
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 
-use super::loops::Loop;
-use super::shortcuts::Shortcuts;
+use crate::engine::record::shortcuts::Shortcuts;
+use crate::engine::watch::loops::Loop;
 
 /// What happened after the main phase, where a run's history and figures end.
 /// On a healed network, clients retry the incomplete final reads, and then probe each node. The run
