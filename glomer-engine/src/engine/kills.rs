@@ -6,8 +6,9 @@ use std::time::Duration;
 use glomer_runtime::sim::{Address, NodeStep, Passage, Role};
 
 use super::clients::Owner;
+use super::epilogue::step::Step;
 use super::faults::crashes::{MAX_WAIT, kind_of};
-use super::{Engine, Phase, Step};
+use super::{Engine, Phase};
 use crate::faults::NemesisOp;
 use crate::faults::rounds::INSTANT;
 use crate::faults::script::FinalCrash;

@@ -7,7 +7,7 @@ use glomer_runtime::sim::{Address, Delivery, Role};
 use super::problem::{Problem, ProblemKind};
 use super::record::warnings::Topic;
 use super::watch::{Alarm, Written};
-use super::{Engine, Phase, Warn, wire};
+use super::{Engine, Phase, wire};
 use crate::workloads::text::excerpt;
 
 /// Maximum number of lines that a run keeps after a stray one.
@@ -154,11 +154,6 @@ impl Engine {
                  from {src}, but src should be the name of the sender, {node:?}"
             ));
         }
-    }
-
-    /// Turns on warnings about messages after which Maelstrom stops reading a node.
-    pub fn warn_of_unread_output(&mut self, warn: Warn) {
-        self.unread_nodes.turn_on(warn);
     }
 
     /// Checks whether Maelstrom would stop reading a node after a message to `dest`.

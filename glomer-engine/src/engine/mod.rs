@@ -3,12 +3,15 @@
 //! The input of the engine is the time, the lines that nodes write, and the ends of processes. The
 //! output is the actions for the driver, and the time of the next event. Times are measured from
 //! the creation of the engine. The same seed and the same input give the same output.
+//!
+//! This file has the loop. The folders have the *parts*, which own the state and never see the [`Engine`]. The other
+//! files pass events from part to part. ARCHITECTURE.md lists the folders in their layers.
 
 pub mod clients;
+mod driver;
 mod effects;
 pub mod epilogue;
 mod faults;
-mod healing;
 mod kills;
 mod lines;
 mod load;
@@ -29,24 +32,23 @@ pub use effects::LinkState;
 #[doc(hidden)]
 pub use effects::Links;
 pub use faults::crashes::CrashDetails;
-pub use healing::CALM_LATENCY;
 pub use net::foreign::{foreign_kind, readable};
 pub use net::wire;
 pub(crate) use output::Work;
 pub use output::{Action, Status};
+pub use phases::CALM_LATENCY;
 pub use record::hits::Hits;
+pub use record::values::{bytes, shorten};
 pub use record::{impact, journal, problem, shortcuts, sightings, stderr};
 pub(crate) use watch::traffic;
 pub use watch::unread::Warn;
 pub use watch::{limits, loops};
 
-use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::{History, Op};
+use glomer_checkers_core::history::History;
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Network, Role};
@@ -56,92 +58,27 @@ use self::clients::load::Load;
 use self::clients::operations::Operations;
 use self::clients::replies::Replies;
 use self::clients::startup::Startup;
-use self::epilogue::probing::Probing;
-use self::epilogue::step::Step;
 use self::epilogue::{Epilogue, Stuck};
 use self::faults::ActiveFaults;
 use self::faults::crashes::Crashes;
 use self::impact::Impact;
-use self::journal::{Journal, NetEvent, StoredEvents};
+use self::journal::Journal;
 use self::limits::Allowance;
 use self::net::inboxes::Inboxes;
 use self::net::prompt::PromptMessages;
 use self::net::services::Services;
-use self::problem::{Problem, ProblemKind};
+use self::phases::Phase;
+use self::problem::Problem;
 use self::record::warnings::Warnings;
-use self::sightings::{BEFORE_START, Lookout};
-use self::traffic::Frequent;
 use self::watch::Watch;
 use self::watch::unread::UnreadNodes;
 use crate::faults::plan::Plan;
 use crate::faults::replay::CHECKED;
-use crate::faults::schedule::Schedule;
 use crate::faults::script::{FinalCrash, Script};
-use crate::faults::{Duplicate, Fault, LinkKind, Loss, MessageChange, Nemesis, NemesisOp};
-use crate::workloads::FinalContext;
+use crate::faults::{Duplicate, Fault, LinkKind, Loss, Nemesis};
 use crate::workloads::cast::SettingExt;
-use crate::workloads::experiment::FullSpeed;
-use crate::workloads::run::{FinalChoice, WorkloadRun};
-use crate::workloads::text::excerpt;
+use crate::workloads::run::WorkloadRun;
 use crate::workloads::threads::Threads;
-
-/// Size of a value from which only its start stays in memory, once the history goes to files.
-const EXCERPT_BYTES: usize = 2 << 10;
-
-enum Phase {
-    /// Nodes start and reply to `init`.
-    Starting,
-    /// The workload sets up the nodes.
-    SettingUp,
-    /// Clients and the nemesis perform operations.
-    Load,
-    /// The time limit is reached. Operations in flight end.
-    Draining,
-    /// The nemesis ends all faults.
-    Healing(VecDeque<NemesisOp>),
-    /// Nodes recover until this time.
-    Recovering(Duration),
-    /// Threads perform their final operations.
-    Final(FinalPhase),
-    /// The history and the figures are complete, and the run continues at this time.
-    BeforeEpilogue(Duration),
-    /// The liveness check: threads find out whether the nodes work on a healed network.
-    Probing(Probing),
-    /// All checks are over, and the network stays healed until this time, to see whether a message still circles.
-    Lingering(Duration),
-    /// The run is over.
-    Over,
-}
-
-struct FinalPhase {
-    start: Duration,
-    /// For each thread: the number of operations that it has started, and when it may continue;
-    /// `None` when it is done.
-    threads: Vec<(usize, Option<Duration>)>,
-}
-
-/// Returns the approximate size of a value in memory.
-pub fn bytes(value: &Edn) -> usize {
-    let within = match value {
-        Edn::List(items) | Edn::Vector(items) | Edn::Set(items) => items.iter().map(bytes).sum(),
-        Edn::Map(entries) => (entries.iter())
-            .map(|(key, value)| bytes(key) + bytes(value))
-            .sum(),
-        Edn::Tagged(_, value) => bytes(value),
-        Edn::String(text) => text.len(),
-        _ => 0,
-    };
-    size_of::<Edn>() + within
-}
-
-/// Truncates a long result.
-pub fn shorten(op: &mut Op) {
-    if op.kind != glomer_checkers_core::history::OpType::Invoke && bytes(&op.value) > EXCERPT_BYTES
-    {
-        let shown = excerpt(op.value.to_string().as_bytes());
-        op.value = Edn::Tagged("glomer/cut".to_owned(), Box::new(shown.into()));
-    }
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum NodeState {
@@ -157,52 +94,56 @@ pub struct Engine {
     phase: Phase,
     /// Start of the load phase.
     origin: Option<Duration>,
+    /// Whether the final phase waits for the driver.
+    waits_after_recovery: bool,
+    work: Vec<Work>,
 
+    // The nodes and their messages.
     network: Network<Arc<str>>,
     names: Vec<Arc<str>>,
     nodes: Vec<NodeState>,
     inboxes: Inboxes,
-    startup: Startup,
     services: Services,
+    prompt_messages: PromptMessages,
+    watch: Watch,
+    allowance: Allowance,
+    unread_nodes: UnreadNodes,
 
+    // The clients.
     workload: Box<dyn WorkloadRun>,
     threads: Threads,
     cast: Cast,
     clients: Clients,
-    operations: Operations,
+    startup: Startup,
     load: Load,
-    scheduled_crash: Option<FinalCrash>,
-    /// Faults of the run so far. Its operations are in the history.
-    script: Script,
+    operations: Operations,
+    replies: Replies,
     final_rng: Rng,
-    /// Whether the final phase waits for the driver.
-    waits_after_recovery: bool,
 
+    // The faults, including those of the epilogue.
     nemesis: Nemesis,
     faults: ActiveFaults,
     crashes: Crashes,
-
-    history: History,
-    epilogue: Epilogue,
+    scheduled_crash: Option<FinalCrash>,
     /// Random numbers for the steps that repeat the probes.
     outage_rng: Rng,
     /// The nodes that were stuck during a failover, while the run checks whether they recover.
     stuck_in_failover: Vec<Stuck>,
-    replies: Replies,
+
+    // The record, which becomes the `Run`.
+    history: History,
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
+    /// Faults of the run so far. Its operations are in the history.
+    script: Script,
     journal: Journal,
-    allowance: Allowance,
-    watch: Watch,
+    epilogue: Epilogue,
     warnings: Warnings,
-    unread_nodes: UnreadNodes,
-    prompt_messages: PromptMessages,
     status: Status,
     hits: Hits,
     impact: Impact,
     problem: Option<Problem>,
     lacks_final_phase: bool,
-    work: Vec<Work>,
 }
 
 impl fmt::Debug for Engine {
@@ -216,6 +157,7 @@ impl fmt::Debug for Engine {
 impl Engine {
     /// Creates an engine; [`start`](Engine::start) starts the run.
     pub fn new(plan: Plan) -> Engine {
+        // The order of the draws from `seeds` decides which run a seed gives.
         let seeds = Rng::seeded(plan.seed);
         let mut network = Network::new(plan.latency, seeds.fork());
         network.set_delivery(plan.delivery);
@@ -237,6 +179,7 @@ impl Engine {
         if plan.faults.named(Duplicate.name()).is_none() {
             network.set_duplicate(plan.p_duplicate.unwrap_or(0.0));
         }
+
         let followed = plan
             .schedule
             .as_deref()
@@ -250,6 +193,7 @@ impl Engine {
             network.change(change.clone());
         }
         let scheduled_crash = followed.as_ref().and_then(|script| script.final_crash);
+
         let op_seeds = seeds.fork();
         let pace_rng = seeds.fork();
         let nemesis_rng = seeds.fork();
@@ -301,24 +245,6 @@ impl Engine {
         }
     }
 
-    /// Changes the fate of single messages between nodes, before the run starts.
-    pub(crate) fn change_messages(&mut self, changes: Vec<MessageChange>) {
-        for change in changes {
-            self.script.message_changes.push(change.clone());
-            self.network.change(change);
-        }
-    }
-
-    /// Prepares a run in virtual time, in which a node handles each message after a random delay of up
-    /// to `turn_latency`.
-    pub(crate) fn use_virtual_time(&mut self, turn_latency: Duration) {
-        // The network uses the seed itself.
-        self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
-        self.crashes.use_virtual_time(&self.plan);
-        self.watch.use_virtual_time(self.nodes.len());
-        self.is_virtual = true;
-    }
-
     /// Starts the run.
     pub fn start(&mut self, now: Duration) {
         if let Err(error) = self.plan.check_progress() {
@@ -326,241 +252,6 @@ impl Engine {
         }
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
-        }
-    }
-
-    /// Returns the next actions, in order. The engine has no further ones until the next input.
-    pub fn actions(&mut self) -> Vec<Action> {
-        let actions = self.take_work().into_iter().filter_map(|work| match work {
-            Work::Action(action) => Some(action),
-            Work::SetWallClock(..) | Work::CompleteCrash(_) => None,
-        });
-        actions.collect()
-    }
-
-    /// Like [`actions`](Engine::actions), including the work that only virtual time has.
-    pub(crate) fn take_work(&mut self) -> Vec<Work> {
-        std::mem::take(&mut self.work)
-    }
-
-    fn act(&mut self, action: Action) {
-        self.work.push(Work::Action(action));
-    }
-
-    /// Returns whether the run is over.
-    pub fn is_over(&self) -> bool {
-        matches!(self.phase, Phase::Over)
-    }
-
-    /// Returns the start of the load phase.
-    pub fn origin(&self) -> Option<Duration> {
-        self.origin
-    }
-
-    /// Converts a time to the history's clock, in ns.
-    fn history_time(&self, now: Duration) -> i64 {
-        nanos(now.saturating_sub(self.origin.unwrap_or_default()))
-    }
-
-    /// Returns the operations and faults of the run so far.
-    pub fn schedule(&self) -> Schedule {
-        let mut script = self.script.clone();
-        script.add_invoked(&self.history.0[..self.load.entries()]);
-        script.into()
-    }
-
-    /// Takes the script of a run that is over. It lacks its operations, which are among the first
-    /// entries of the history. Also returns the number of these entries.
-    pub(crate) fn take_script(&mut self) -> (Script, usize) {
-        (std::mem::take(&mut self.script), self.load.entries())
-    }
-
-    /// Returns the plan of the run.
-    pub fn plan(&self) -> &Plan {
-        &self.plan
-    }
-
-    /// Returns the history so far.
-    pub fn recorded(&self) -> &[Op] {
-        &self.history.0
-    }
-
-    /// Returns the record of the run so far. The run continues.
-    pub fn snapshot(&self) -> (History, Journal) {
-        (self.history.clone(), self.journal.copy())
-    }
-
-    /// Returns whether the values of the history exceed their maximum size in memory.
-    pub fn history_exceeds_memory(&self) -> bool {
-        self.history_bytes > self.plan.history_limits.memory
-    }
-
-    /// Truncates long results in the history, from this entry on. The schedule needs the values of
-    /// invocations.
-    pub fn shorten_values(&mut self, from: usize) {
-        self.history.0[from..].iter_mut().for_each(shorten);
-    }
-
-    /// Says that the driver stores messages if they exceed this size in bytes.
-    pub fn store_messages_after(&mut self, bytes: usize) {
-        self.journal.store_after(bytes);
-    }
-
-    /// Returns the approximate size of the messages that the driver can store, in bytes. Before the
-    /// first operation, their times are not known.
-    pub fn waiting_messages(&self) -> usize {
-        let has_times = self.origin.is_some() || self.is_over();
-        if has_times { self.journal.waiting() } else { 0 }
-    }
-
-    /// Takes the messages for the driver to store.
-    pub fn take_messages(&mut self) -> Vec<NetEvent> {
-        self.journal.take_waiting()
-    }
-
-    /// Only counts messages from now on. A reason becomes a warning.
-    pub fn forget_messages(&mut self, why: Option<String>) {
-        self.journal.end();
-        if let Some(why) = why {
-            self.warn(format!("the report lacks later messages: {why}"));
-        }
-    }
-
-    /// Adds the messages that the driver stored, after the run.
-    pub fn add_stored_messages(&mut self, stored: Box<dyn StoredEvents>) {
-        self.journal.add_stored(stored);
-    }
-
-    /// Ends the run like an interruption by the user.
-    pub fn interrupt(&mut self) {
-        self.stop(Problem::interrupted());
-    }
-
-    pub(crate) fn is_interrupted(&self) -> bool {
-        self.problem.as_ref().is_some_and(Problem::is_interruption)
-    }
-
-    /// Returns the history, the journal and the problem of the run.
-    pub fn finish(mut self) -> (History, Journal, Option<Problem>) {
-        let left = (0..self.threads.count()).filter_map(|thread| {
-            let invoked = self.operations.get(thread)?.invoked();
-            Some((thread, self.threads.process(thread), invoked))
-        });
-        if self.journal.verdict().is_none() {
-            self.journal.judge(self.workload.check(left.collect()));
-        }
-        (self.history, self.journal, self.problem)
-    }
-
-    /// Takes the epilogue. Call this after the run.
-    pub(crate) fn take_epilogue(&mut self) -> Epilogue {
-        self.epilogue.unusable = self.replies.unusable();
-        self.watch.add_shortcuts(&mut self.epilogue.shortcuts);
-        std::mem::take(&mut self.epilogue)
-    }
-
-    /// Counts what the faults affected.
-    pub fn hits(&self) -> Hits {
-        self.hits
-    }
-
-    /// Takes what each fault affected. Call this after the run.
-    pub(crate) fn take_impact(&mut self) -> Impact {
-        self.impact.rounds = self.nemesis.round_counts();
-        std::mem::take(&mut self.impact)
-    }
-
-    /// Returns the warnings of the run.
-    pub fn warnings(&self) -> &[String] {
-        self.warnings.texts()
-    }
-
-    /// Returns whether a running node has replied to `init` and is set up.
-    pub fn is_ready(&self, node: usize) -> bool {
-        self.startup.is_ready(node)
-    }
-
-    /// Returns whether a fault has paused a node.
-    pub fn is_paused(&self, node: usize) -> bool {
-        self.nodes[node] == NodeState::Paused
-    }
-
-    /// Returns whether the run ended before the final phase of its workload was over.
-    pub fn lacks_final_phase(&self) -> bool {
-        self.lacks_final_phase
-    }
-
-    /// Ends the run at once. Only the first problem counts.
-    pub fn stop(&mut self, mut problem: Problem) {
-        if self.problem.is_none() {
-            self.add_set_up(&mut problem);
-            self.lacks_final_phase =
-                self.workload.has_final_phase() && !self.check_final_phase_ended(&problem);
-            self.problem = Some(problem);
-            self.phase = Phase::Over;
-        }
-    }
-
-    /// Returns whether every thread has completed the final phase.
-    fn check_final_phase_ended(&mut self, problem: &Problem) -> bool {
-        let phase = match &self.phase {
-            Phase::Final(phase) => phase,
-            // A value that the final reads lack may only be late, unless a node ends the run.
-            Phase::Probing(probing) if probing.step() != Step::Reread => return true,
-            Phase::BeforeEpilogue(_) | Phase::Probing(_) | Phase::Lingering(_) => {
-                return problem.node.is_some();
-            }
-            _ => return self.is_over(),
-        };
-        let last = self.history.0.last().map_or(0, |op| op.time);
-        let last = self.origin.unwrap_or_default() + Duration::from_nanos(last.unsigned_abs());
-        let elapsed = last.saturating_sub(phase.start);
-        self.threads.all_free()
-            && phase
-                .threads
-                .iter()
-                .enumerate()
-                .all(|(thread, (done, next))| {
-                    let cx = FinalContext {
-                        thread,
-                        done: *done,
-                        elapsed,
-                        rng: &self.final_rng,
-                    };
-                    next.is_none() || matches!(self.workload.final_step(cx), Ok(FinalChoice::Done))
-                })
-    }
-
-    /// Returns the name of a node.
-    pub fn node_name(&self, node: usize) -> &str {
-        &self.names[node]
-    }
-
-    /// Returns a warning for each change to a message that no node sent.
-    pub(crate) fn unused_changes(&mut self) -> Vec<String> {
-        let unused: Vec<String> = self.network.unused_changes().collect();
-        for text in &unused {
-            self.warnings.add(text.clone());
-        }
-        unused
-    }
-
-    /// Adds a warning to the run.
-    pub fn warn(&mut self, text: String) {
-        self.act(Action::Warn(text.clone()));
-        self.warnings.add(text);
-    }
-
-    /// Notes that the process of a node ended on its own, or did not start.
-    pub fn failed(&mut self, node: usize, kind: ProblemKind) {
-        self.stop(Problem::of(&self.names[node], kind));
-    }
-
-    /// Notes that a node has this number of unread bytes, and that a message was not added to them.
-    /// This is a problem unless the node is paused.
-    pub fn not_reading(&mut self, node: usize, waiting: usize) {
-        if !self.is_paused(node) {
-            self.failed(node, ProblemKind::NotReading { waiting });
         }
     }
 
@@ -601,15 +292,24 @@ impl Engine {
         self.deliver_due(now);
     }
 
+    /// Returns the next actions, in order. The engine has no further ones until the next input.
+    pub fn actions(&mut self) -> Vec<Action> {
+        let actions = self.take_work().into_iter().filter_map(|work| match work {
+            Work::Action(action) => Some(action),
+            Work::SetWallClock(..) | Work::CompleteCrash(_) => None,
+        });
+        actions.collect()
+    }
+
+    /// Like [`actions`](Engine::actions), including the work that only virtual time has.
+    pub(crate) fn take_work(&mut self) -> Vec<Work> {
+        std::mem::take(&mut self.work)
+    }
+
     /// Returns the time of the engine's next event.
     pub fn deadline(&self) -> Option<Duration> {
         let deadlines = [self.next_event(), self.next_timeout()];
         deadlines.into_iter().flatten().min()
-    }
-
-    /// Returns how long a client waits for a reply, unless the request has a timeout of its own.
-    pub fn client_timeout(&self) -> Duration {
-        self.workload.timeout()
     }
 
     /// Returns when the next request times out.
@@ -635,13 +335,7 @@ impl Engine {
                 Some(*until)
             }
             Phase::Probing(probing) => probing.next_due(),
-            Phase::Final(phase) => {
-                let threads = phase.threads.iter().enumerate();
-                threads
-                    .filter(|(thread, _)| self.threads.is_free(*thread))
-                    .filter_map(|(_, (_, next))| *next)
-                    .min()
-            }
+            Phase::Final(phase) => phase.next_due(&self.threads),
             _ => None,
         };
         let events = [
@@ -653,73 +347,47 @@ impl Engine {
         events.into_iter().flatten().min()
     }
 
-    /// Returns the state of the run.
-    pub fn status(&self, now: Duration) -> Status {
-        let since = |origin: Duration| now.saturating_sub(origin);
-        let (phase, left) = match &self.phase {
-            Phase::Starting => ("starting", None),
-            Phase::SettingUp => ("setting up", None),
-            Phase::Load => {
-                let passed = since(self.origin.unwrap_or(now));
-                ("running", Some(self.plan.time_limit.saturating_sub(passed)))
-            }
-            Phase::Draining => ("finishing", None),
-            Phase::Healing(_) => ("healing", None),
-            Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
-            Phase::Final(_) => ("final operations", None),
-            Phase::BeforeEpilogue(_) | Phase::Lingering(_) => ("probing", None),
-            Phase::Probing(probing) => (probing.step().activity(), None),
-            Phase::Over => ("over", None),
-        };
-        Status {
-            phase,
-            left,
-            messages: self.network.sent(),
-            faults: self.faults.names().to_vec(),
-            ..self.status.clone()
+    /// Ends the run at once. Only the first problem counts.
+    pub fn stop(&mut self, mut problem: Problem) {
+        if self.problem.is_none() {
+            self.add_set_up(&mut problem);
+            self.lacks_final_phase =
+                self.workload.has_final_phase() && !self.check_final_phase_ended(&problem);
+            self.problem = Some(problem);
+            self.phase = Phase::Over;
         }
     }
 
-    pub(crate) fn note_paused_poller(&mut self) {
-        self.epilogue.shortcuts.paused_poller = true;
+    /// Returns whether the run is over.
+    pub fn is_over(&self) -> bool {
+        matches!(self.phase, Phase::Over)
     }
 
-    pub(crate) fn takes_shortcuts(&self, now: Duration) -> bool {
-        let full_speed = self.plan.setting.experiment.full_speed;
-        full_speed.is_none_or(|full_speed| now < full_speed.since)
-    }
-
-    /// Ends a run without shortcuts at its bound. Real time is no part of that, so the seed decides.
-    pub(crate) fn limit_work(&mut self, turns_and_polls: u64) {
-        if let Some(FullSpeed { max_work, .. }) = self.plan.setting.experiment.full_speed
-            && turns_and_polls + self.journal.total() > max_work
-            && !self.is_over()
-        {
-            let headline = format!(
-                "the run without shortcuts exceeded {max_work} turns, message events and polls"
-            );
-            self.stop(Problem {
-                node: None,
-                ..Problem::of("", ProblemKind::past_limit("too-much-work", headline))
-            });
+    /// Returns the history, the journal and the problem of the run.
+    pub fn finish(mut self) -> (History, Journal, Option<Problem>) {
+        let left = (0..self.threads.count()).filter_map(|thread| {
+            let invoked = self.operations.get(thread)?.invoked();
+            Some((thread, self.threads.process(thread), invoked))
+        });
+        if self.journal.verdict().is_none() {
+            self.journal.judge(self.workload.check(left.collect()));
         }
+        (self.history, self.journal, self.problem)
     }
 
-    /// Returns `None` unless the run follows markers.
-    #[inline]
-    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
-        let follow = self.plan.setting.experiment.follow.as_ref()?;
-        let time = match self.origin {
-            Some(origin) => nanos(now) - nanos(origin),
-            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
-            None => return None,
-        };
-        Some(Lookout::new(follow, &mut self.journal.sightings, time))
+    /// Adds a warning to the run.
+    pub fn warn(&mut self, text: String) {
+        self.act(Action::Warn(text.clone()));
+        self.warnings.add(text);
     }
 
-    /// Returns the most frequent type among the last messages.
-    pub(crate) fn most_frequent(&self) -> Option<Frequent> {
-        self.watch.most_frequent(&self.network)
+    fn act(&mut self, action: Action) {
+        self.work.push(Work::Action(action));
+    }
+
+    /// Converts a time to the history's clock, in ns.
+    fn history_time(&self, now: Duration) -> i64 {
+        nanos(now.saturating_sub(self.origin.unwrap_or_default()))
     }
 }
 

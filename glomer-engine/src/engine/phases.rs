@@ -1,12 +1,66 @@
-//! Moves a run from phase to phase, and starts the operations of each.
+//! Moves a run from phase to phase, performs the final operations, and heals the network.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
+use glomer_runtime::sim::Latency;
+
+use super::epilogue::probing::Probing;
+use super::epilogue::step::Step;
 use super::problem::Problem;
+use super::traffic::CIRCLE_ADVICE;
 use super::watch::Event;
-use super::{Engine, FinalPhase, Phase, Step, nanos};
+use super::{Engine, nanos};
+use crate::faults::NemesisOp;
 use crate::workloads::FinalContext;
 use crate::workloads::run::FinalChoice;
+use crate::workloads::threads::Threads;
+
+/// Maximum latency of a healed network.
+pub const CALM_LATENCY: Duration = Duration::from_millis(5);
+
+/// The time after the last slow message in which a chain of timers ends.
+const LINGER: Duration = Duration::from_millis(60);
+
+pub(super) enum Phase {
+    /// Nodes start and reply to `init`.
+    Starting,
+    /// The workload sets up the nodes.
+    SettingUp,
+    /// Clients and the nemesis perform operations.
+    Load,
+    /// The time limit is reached. Operations in flight end.
+    Draining,
+    /// The nemesis ends all faults.
+    Healing(VecDeque<NemesisOp>),
+    /// Nodes recover until this time.
+    Recovering(Duration),
+    /// Threads perform their final operations.
+    Final(FinalPhase),
+    /// The history and the figures are complete, and the run continues at this time.
+    BeforeEpilogue(Duration),
+    /// The liveness check: threads find out whether the nodes work on a healed network.
+    Probing(Probing),
+    /// All checks are over, and the network stays healed until this time, to see whether a message still circles.
+    Lingering(Duration),
+    /// The run is over.
+    Over,
+}
+
+pub(super) struct FinalPhase {
+    start: Duration,
+    /// For each thread: the number of operations that it has started, and when it may continue;
+    /// `None` when it is done.
+    threads: Vec<(usize, Option<Duration>)>,
+}
+
+impl FinalPhase {
+    pub(super) fn next_due(&self, threads: &Threads) -> Option<Duration> {
+        let all = self.threads.iter().enumerate();
+        let free = all.filter(|(thread, _)| threads.is_free(*thread));
+        free.filter_map(|(_, (_, next))| *next).min()
+    }
+}
 
 impl Engine {
     /// Continues the current phase, or starts the next one. Returns whether anything happened.
@@ -91,7 +145,7 @@ impl Engine {
     }
 
     /// Starts the final operations that are due. Returns whether there were any.
-    pub(super) fn final_ops(&mut self, now: Duration) -> bool {
+    fn final_ops(&mut self, now: Duration) -> bool {
         let mut progressed = false;
         for thread in 0..self.threads.count() {
             let Phase::Final(phase) = &mut self.phase else {
@@ -126,5 +180,85 @@ impl Engine {
             self.phase = self.close_history(now);
         }
         progressed
+    }
+
+    /// Returns whether every thread has completed the final phase.
+    pub(super) fn check_final_phase_ended(&mut self, problem: &Problem) -> bool {
+        let phase = match &self.phase {
+            Phase::Final(phase) => phase,
+            // A value that the final reads lack may only be late, unless a node ends the run.
+            Phase::Probing(probing) if probing.step() != Step::Reread => return true,
+            Phase::BeforeEpilogue(_) | Phase::Probing(_) | Phase::Lingering(_) => {
+                return problem.node.is_some();
+            }
+            _ => return self.is_over(),
+        };
+        let last = self.history.0.last().map_or(0, |op| op.time);
+        let last = self.origin.unwrap_or_default() + Duration::from_nanos(last.unsigned_abs());
+        let elapsed = last.saturating_sub(phase.start);
+        self.threads.all_free()
+            && phase
+                .threads
+                .iter()
+                .enumerate()
+                .all(|(thread, (done, next))| {
+                    let cx = FinalContext {
+                        thread,
+                        done: *done,
+                        elapsed,
+                        rng: &self.final_rng,
+                    };
+                    next.is_none() || matches!(self.workload.final_step(cx), Ok(FinalChoice::Done))
+                })
+    }
+
+    /// Ends the loss, duplication and long latencies that otherwise last the whole run. Returns the
+    /// time at which the network is healed, which is after its last slow message.
+    pub(super) fn heal_network(&mut self, now: Duration) -> Duration {
+        let latency = self.plan.latency.mean().min(CALM_LATENCY);
+        self.network.set_latency(Latency::constant(latency));
+        self.network.set_loss(0.0);
+        self.network.set_duplicate(0.0);
+        if self.workload.clients_retry() {
+            self.network.shelter_clients();
+        }
+        let last = self.network.last_due();
+        last.filter(|due| *due > now + CALM_LATENCY).unwrap_or(now)
+    }
+
+    pub(super) fn is_network_healed(&self) -> bool {
+        let network = &self.network;
+        network.latency().mean() <= CALM_LATENCY
+            && network.loss() == 0.0
+            && network.duplicate() == 0.0
+    }
+
+    /// Warns if the run ends while a message still circles.
+    ///
+    /// Periodic gossip looks like that if its period equals the latency. So such a run first lingers on the healed
+    /// network, where timers no longer follow the messages.
+    pub(super) fn look_for_circle(&mut self, now: Duration) {
+        match self.phase {
+            Phase::Lingering(until) if until <= now => self.phase = Phase::Over,
+            Phase::Over if self.problem.is_none() && self.watch.has_unreported_circle(now) => {
+                if self.plan.latency.mean() > CALM_LATENCY && self.epilogue.cut.is_some() {
+                    self.phase = Phase::Lingering(self.heal_network(now) + LINGER);
+                    return;
+                }
+            }
+            _ => return,
+        }
+
+        if self.watch.has_unreported_circle(now)
+            && let Some(message) = self.watch.most_circling(&self.network)
+        {
+            let mut text = format!(
+                "the run ended while a message still circled, each copy causing the next: {message}. {CIRCLE_ADVICE}"
+            );
+            if !self.is_virtual {
+                text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";
+            }
+            self.warn(text);
+        }
     }
 }

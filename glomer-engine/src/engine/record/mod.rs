@@ -7,4 +7,5 @@ pub mod problem;
 pub mod shortcuts;
 pub mod sightings;
 pub mod stderr;
+pub(super) mod values;
 pub(super) mod warnings;

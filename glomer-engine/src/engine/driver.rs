@@ -1,0 +1,287 @@
+//! What a driver sets, tells and asks, beside the loop.
+
+use std::time::Duration;
+
+use glomer_checkers_core::history::{History, Op};
+
+use super::epilogue::Epilogue;
+use super::impact::Impact;
+use super::journal::{Journal, NetEvent, StoredEvents};
+use super::problem::{Problem, ProblemKind};
+use super::sightings::{BEFORE_START, Lookout};
+use super::traffic::Frequent;
+use super::{Engine, Hits, NodeState, Phase, Status, Warn, nanos, shorten};
+use crate::faults::MessageChange;
+use crate::faults::plan::Plan;
+use crate::faults::schedule::Schedule;
+use crate::faults::script::Script;
+use crate::workloads::experiment::FullSpeed;
+
+/// Before the run.
+impl Engine {
+    /// Changes the fate of single messages between nodes, before the run starts.
+    pub(crate) fn change_messages(&mut self, changes: Vec<MessageChange>) {
+        for change in changes {
+            self.script.message_changes.push(change.clone());
+            self.network.change(change);
+        }
+    }
+
+    /// Prepares a run in virtual time, in which a node handles each message after a random delay of up
+    /// to `turn_latency`.
+    pub(crate) fn use_virtual_time(&mut self, turn_latency: Duration) {
+        // The network uses the seed itself.
+        self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
+        self.crashes.use_virtual_time(&self.plan);
+        self.watch.use_virtual_time(self.nodes.len());
+        self.is_virtual = true;
+    }
+
+    /// Says that the driver stores messages if they exceed this size in bytes.
+    pub fn store_messages_after(&mut self, bytes: usize) {
+        self.journal.store_after(bytes);
+    }
+
+    /// Turns on warnings about messages after which Maelstrom stops reading a node.
+    pub fn warn_of_unread_output(&mut self, warn: Warn) {
+        self.unread_nodes.turn_on(warn);
+    }
+
+    /// If the run heals its network before the final phase, makes it wait at the end of the
+    /// recovery time until the driver has inspected the nodes.
+    pub fn wait_after_recovery(&mut self) {
+        self.waits_after_recovery = self.plan.setting.calms_down;
+    }
+}
+
+/// What happens during the run.
+impl Engine {
+    /// Notes that the process of a node ended on its own, or did not start.
+    pub fn failed(&mut self, node: usize, kind: ProblemKind) {
+        self.stop(Problem::of(&self.names[node], kind));
+    }
+
+    /// Notes that a node has this number of unread bytes, and that a message was not added to them.
+    /// This is a problem unless the node is paused.
+    pub fn not_reading(&mut self, node: usize, waiting: usize) {
+        if !self.is_paused(node) {
+            self.failed(node, ProblemKind::NotReading { waiting });
+        }
+    }
+
+    /// Ends the run like an interruption by the user.
+    pub fn interrupt(&mut self) {
+        self.stop(Problem::interrupted());
+    }
+
+    pub(crate) fn note_paused_poller(&mut self) {
+        self.epilogue.shortcuts.paused_poller = true;
+    }
+
+    /// Ends a run without shortcuts at its bound. Real time is no part of that, so the seed decides.
+    pub(crate) fn limit_work(&mut self, turns_and_polls: u64) {
+        if let Some(FullSpeed { max_work, .. }) = self.plan.setting.experiment.full_speed
+            && turns_and_polls + self.journal.total() > max_work
+            && !self.is_over()
+        {
+            let headline = format!(
+                "the run without shortcuts exceeded {max_work} turns, message events and polls"
+            );
+            self.stop(Problem {
+                node: None,
+                ..Problem::of("", ProblemKind::past_limit("too-much-work", headline))
+            });
+        }
+    }
+
+    /// Returns `None` unless the run follows markers.
+    #[inline]
+    pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
+        let follow = self.plan.setting.experiment.follow.as_ref()?;
+        let time = match self.origin {
+            Some(origin) => nanos(now) - nanos(origin),
+            None if follow.during.contains(&BEFORE_START) => BEFORE_START,
+            None => return None,
+        };
+        Some(Lookout::new(follow, &mut self.journal.sightings, time))
+    }
+
+    /// Truncates long results in the history, from this entry on. The schedule needs the values of
+    /// invocations.
+    pub fn shorten_values(&mut self, from: usize) {
+        self.history.0[from..].iter_mut().for_each(shorten);
+    }
+
+    /// Takes the messages for the driver to store.
+    pub fn take_messages(&mut self) -> Vec<NetEvent> {
+        self.journal.take_waiting()
+    }
+
+    /// Only counts messages from now on. A reason becomes a warning.
+    pub fn forget_messages(&mut self, why: Option<String>) {
+        self.journal.end();
+        if let Some(why) = why {
+            self.warn(format!("the report lacks later messages: {why}"));
+        }
+    }
+
+    /// Returns whether the run waits at the end of the recovery time, and lets it continue.
+    pub fn continue_after_recovery(&mut self, now: Duration) -> bool {
+        matches!(self.phase, Phase::Recovering(until) if until <= now)
+            && std::mem::take(&mut self.waits_after_recovery)
+    }
+}
+
+/// The state of the run.
+impl Engine {
+    /// Returns the plan of the run.
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
+    /// Returns the start of the load phase.
+    pub fn origin(&self) -> Option<Duration> {
+        self.origin
+    }
+
+    /// Returns the name of a node.
+    pub fn node_name(&self, node: usize) -> &str {
+        &self.names[node]
+    }
+
+    /// Returns how long a client waits for a reply, unless the request has a timeout of its own.
+    pub fn client_timeout(&self) -> Duration {
+        self.workload.timeout()
+    }
+
+    /// Returns whether a running node has replied to `init` and is set up.
+    pub fn is_ready(&self, node: usize) -> bool {
+        self.startup.is_ready(node)
+    }
+
+    /// Returns whether a fault has paused a node.
+    pub fn is_paused(&self, node: usize) -> bool {
+        self.nodes[node] == NodeState::Paused
+    }
+
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.problem.as_ref().is_some_and(Problem::is_interruption)
+    }
+
+    pub(crate) fn takes_shortcuts(&self, now: Duration) -> bool {
+        let full_speed = self.plan.setting.experiment.full_speed;
+        full_speed.is_none_or(|full_speed| now < full_speed.since)
+    }
+
+    /// Returns the state of the run.
+    pub fn status(&self, now: Duration) -> Status {
+        let since = |origin: Duration| now.saturating_sub(origin);
+        let (phase, left) = match &self.phase {
+            Phase::Starting => ("starting", None),
+            Phase::SettingUp => ("setting up", None),
+            Phase::Load => {
+                let passed = since(self.origin.unwrap_or(now));
+                ("running", Some(self.plan.time_limit.saturating_sub(passed)))
+            }
+            Phase::Draining => ("finishing", None),
+            Phase::Healing(_) => ("healing", None),
+            Phase::Recovering(until) => ("recovering", Some(until.saturating_sub(now))),
+            Phase::Final(_) => ("final operations", None),
+            Phase::BeforeEpilogue(_) | Phase::Lingering(_) => ("probing", None),
+            Phase::Probing(probing) => (probing.step().activity(), None),
+            Phase::Over => ("over", None),
+        };
+        Status {
+            phase,
+            left,
+            messages: self.network.sent(),
+            faults: self.faults.names().to_vec(),
+            ..self.status.clone()
+        }
+    }
+
+    /// Returns the operations and faults of the run so far.
+    pub fn schedule(&self) -> Schedule {
+        let mut script = self.script.clone();
+        script.add_invoked(&self.history.0[..self.load.entries()]);
+        script.into()
+    }
+
+    /// Returns the history so far.
+    pub fn recorded(&self) -> &[Op] {
+        &self.history.0
+    }
+
+    /// Returns the record of the run so far. The run continues.
+    pub fn snapshot(&self) -> (History, Journal) {
+        (self.history.clone(), self.journal.copy())
+    }
+
+    /// Returns whether the values of the history exceed their maximum size in memory.
+    pub fn history_exceeds_memory(&self) -> bool {
+        self.history_bytes > self.plan.history_limits.memory
+    }
+
+    /// Returns the approximate size of the messages that the driver can store, in bytes. Before the
+    /// first operation, their times are not known.
+    pub fn waiting_messages(&self) -> usize {
+        let has_times = self.origin.is_some() || self.is_over();
+        if has_times { self.journal.waiting() } else { 0 }
+    }
+
+    /// Returns the most frequent type among the last messages.
+    pub(crate) fn most_frequent(&self) -> Option<Frequent> {
+        self.watch.most_frequent(&self.network)
+    }
+
+    /// Counts what the faults affected.
+    pub fn hits(&self) -> Hits {
+        self.hits
+    }
+
+    /// Returns the warnings of the run.
+    pub fn warnings(&self) -> &[String] {
+        self.warnings.texts()
+    }
+}
+
+/// After the run.
+impl Engine {
+    /// Adds the messages that the driver stored, after the run.
+    pub fn add_stored_messages(&mut self, stored: Box<dyn StoredEvents>) {
+        self.journal.add_stored(stored);
+    }
+
+    /// Returns a warning for each change to a message that no node sent.
+    pub(crate) fn unused_changes(&mut self) -> Vec<String> {
+        let unused: Vec<String> = self.network.unused_changes().collect();
+        for text in &unused {
+            self.warnings.add(text.clone());
+        }
+        unused
+    }
+
+    /// Returns whether the run ended before the final phase of its workload was over.
+    pub fn lacks_final_phase(&self) -> bool {
+        self.lacks_final_phase
+    }
+
+    /// Takes the script of a run that is over. It lacks its operations, which are among the first
+    /// entries of the history. Also returns the number of these entries.
+    pub(crate) fn take_script(&mut self) -> (Script, usize) {
+        (std::mem::take(&mut self.script), self.load.entries())
+    }
+
+    /// Takes the epilogue. Call this after the run.
+    pub(crate) fn take_epilogue(&mut self) -> Epilogue {
+        self.epilogue.unusable = self.replies.unusable();
+        self.watch.add_shortcuts(&mut self.epilogue.shortcuts);
+        std::mem::take(&mut self.epilogue)
+    }
+
+    /// Takes what each fault affected. Call this after the run.
+    pub(crate) fn take_impact(&mut self) -> Impact {
+        self.impact.rounds = self.nemesis.round_counts();
+        std::mem::take(&mut self.impact)
+    }
+}
