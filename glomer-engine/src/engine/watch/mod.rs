@@ -13,6 +13,8 @@ pub mod limits;
 pub mod loops;
 mod storm;
 mod tally;
+#[cfg(test)]
+mod tests;
 pub(crate) mod traffic;
 pub(super) mod unread;
 
