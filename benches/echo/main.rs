@@ -37,14 +37,14 @@ struct Contestant {
     program: &'static str,
     /// Requests per round, for about one second.
     requests: u64,
-    /// Whether it is another library, and neither Glomer nor the floor.
+    /// Whether it is another library, and neither Glomer nor the baseline.
     is_peer: bool,
 }
 
 const CONTESTANTS: [Contestant; 7] = [
     Contestant {
-        name: "floor: `serde_json` by hand",
-        program: env!("CARGO_BIN_EXE_echo-floor"),
+        name: "baseline: `serde_json` by hand",
+        program: env!("CARGO_BIN_EXE_echo-baseline"),
         requests: 1_000_000,
         is_peer: false,
     },
@@ -142,7 +142,7 @@ fn main() -> ExitCode {
     } else {
         (1, 1000, 10)
     };
-    // Arguments select programs by parts of their names. The floor always takes part.
+    // Arguments select programs by parts of their names. The baseline always takes part.
     let picked: Vec<String> = std::env::args()
         .skip(1)
         .filter(|argument| !argument.starts_with('-'))
@@ -201,23 +201,23 @@ fn main() -> ExitCode {
 }
 
 fn print_table(contestants: &[(&Contestant, Measured)]) {
-    let floor = &contestants[0].1;
+    let baseline = &contestants[0].1;
     println!(
-        "| {:27} | {:>10} | {:>5} | {:>12} | {:>9} | {:>10} | {:>7} | at the end of input |",
-        "node", "messages/s", "floor", "its spread", "CPU", "round trip", "p99"
+        "| {:27} | {:>10} | {:>8} | {:>12} | {:>9} | {:>10} | {:>7} | at the end of input |",
+        "node", "messages/s", "baseline", "its spread", "CPU", "round trip", "p99"
     );
     println!(
-        "| {:-<27} | {:->9}: | {:->4}: | {:->11}: | {:->8}: | {:->9}: | {:->6}: | {:-<19} |",
+        "| {:-<27} | {:->9}: | {:->7}: | {:->11}: | {:->8}: | {:->9}: | {:->6}: | {:-<19} |",
         "", "", "", "", "", "", "", ""
     );
     for (contestant, measured) in contestants {
         let rate = measured.rate();
         println!(
-            "| {:27} | {:>10} | {:>5.2} | {:>12} | {:>6.2} µs | {:>7.1} µs | {:>4.0} µs | {} |",
+            "| {:27} | {:>10} | {:>8.2} | {:>12} | {:>6.2} µs | {:>7.1} µs | {:>4.0} µs | {} |",
             contestant.name,
             thousands(rate),
-            rate / floor.rate(),
-            measured.spread(floor),
+            rate / baseline.rate(),
+            measured.spread(baseline),
             median(measured.runs.iter().map(|run| run.cost)),
             median(measured.medians.iter().copied()) / 1000.0,
             median(measured.p99s.iter().copied()) / 1000.0,

@@ -1,5 +1,5 @@
 //! Measures the cost of a turn: `cargo bench -p glomer-clock`. Each program answers lines, once in
-//! virtual time, and once through a pipe, which is its floor.
+//! virtual time, and once through a pipe, which is its baseline.
 
 use std::env;
 use std::error::Error;
@@ -42,7 +42,7 @@ fn main() -> Result<()> {
     if built.is_ok_and(|status| status.success()) {
         programs.push(("Go", vec![&go]));
     }
-    println!("| program | a turn in virtual time | its floor | ratio |");
+    println!("| program | a turn in virtual time | its baseline | ratio |");
     println!("| --- | ---: | ---: | ---: |");
     for (name, words) in programs {
         let command = || {

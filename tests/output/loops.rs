@@ -59,7 +59,7 @@ fn a_forwarding_loop_is_named_while_it_runs_and_an_interrupted_search_names_its_
         "{text}"
     );
     assert!(text.contains("` to n0 1000 times"), "{text}");
-    assert!(text.contains("\nA message circles, "), "{text}");
+    assert!(text.contains("\nThe run has a message loop, "), "{text}");
 
     let (code, text) = glomer(&sandbox, &format!("{TEST} --runs 5 --jobs 1 -- interrupts"));
     assert_eq!(code, Some(255), "{text}");
@@ -415,7 +415,7 @@ fn gossip_that_still_circles_at_the_end_has_a_warning_and_periodic_gossip_has_no
     let endless = test().run_programs(|_| Program::with(|_| gossip::State(true)));
     let warnings = endless.warnings().concat();
     assert!(
-        warnings.contains("still circled") && warnings.contains("`gossip` between n0, n1 and n2"),
+        warnings.contains("message loop") && warnings.contains("`gossip` between n0, n1 and n2"),
         "{warnings}"
     );
     endless.assert_valid();

@@ -76,7 +76,7 @@ fn a_shape_tells_two_kinds_of_random_names_apart() {
         ("tmp??????", "<code>tmp"),
         ("????????????????.log", ".log</code>"),
         ("?{16}.log", ".log</code>"),
-        ("????????????????.sst", "waited in vain"),
+        ("????????????????.sst", "never reached its crash point"),
     ] {
         let fault = crash(
             "kill",
@@ -97,15 +97,16 @@ fn a_crash_that_no_run_meets_is_a_caveat() {
     }
     let sandbox = removes_first(RANDOM_LETTERS, 1);
     let fault = crash("kill", r#"#glomer/crash {:from-step [:write "tmpqrtyzx"]}"#);
-    let caveat = r#"Valid, but a crash of the schedule waited in vain for [:write "tmpqrtyzx"]"#;
+    let caveat =
+        r#"Valid, but a crash of the schedule never reached its crash point [:write "tmpqrtyzx"]"#;
     let (code, text) = replay(&sandbox, 0, fault, "renames");
     assert!(code == Some(0) && text.contains(caveat), "{text}");
     let (_, text) = sandbox.glomer(&["explain", "store/latest"]);
-    assert!(text.contains("waited in vain"), "{text}");
+    assert!(text.contains("never reached its crash point"), "{text}");
     let (code, text) = glomer(&sandbox, &format!("{REPLAY} --runs 3"), "renames");
     assert!(code == Some(0) && text.contains(caveat), "{text}");
 
-    // A kill that has waited in vain in its first run misses nothing.
+    // A kill that never reached its crash point in its first run misses nothing.
     replay(
         &sandbox,
         0,
@@ -135,7 +136,7 @@ fn a_crash_that_only_variants_meet_is_no_caveat() {
     faults[0]["begin"] = json!(0.3);
     faults[0]["end"] = json!(1.4);
     let (_, text) = replay(&sandbox, 0, faults, "appends");
-    assert!(text.contains("waited in vain"), "{text}");
+    assert!(text.contains("never reached its crash point"), "{text}");
     let (_, text) = glomer(&sandbox, &format!("{REPLAY} --runs 6"), "appends");
     assert!(text.contains("Everything looks good"), "{text}");
 }

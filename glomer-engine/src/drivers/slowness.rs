@@ -69,7 +69,7 @@ impl fmt::Display for Observation {
         match &self.work {
             Work::Message(message) if message.circles() => write!(
                 f,
-                "A message circles, each copy causing the next: {message}.\n{CIRCLE_ADVICE}."
+                "The run has a message loop, each copy causing the next: {message}.\n{CIRCLE_ADVICE}."
             ),
             Work::Message(message) if self.real_time > LONG_TURN * self.turns as u32 => write!(
                 f,

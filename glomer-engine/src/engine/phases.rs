@@ -253,7 +253,7 @@ impl Engine {
             && let Some(message) = self.watch.most_circling(&self.network)
         {
             let mut text = format!(
-                "the run ended while a message still circled, each copy causing the next: {message}. {CIRCLE_ADVICE}"
+                "the run ended during a message loop, each copy causing the next: {message}. {CIRCLE_ADVICE}"
             );
             if !self.is_virtual {
                 text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";

@@ -49,7 +49,7 @@ impl Verb {
 }
 
 impl StepKind {
-    /// The kind in the schedule of a kill that has waited in vain. Its replay waits as long, and misses nothing.
+    /// The kind in the schedule of a kill that never reached its crash point. Its replay waits as long, and misses nothing.
     pub(crate) const NEVER: StepKind = StepKind {
         verb: Verb::Never,
         object: String::new(),

@@ -423,7 +423,7 @@ impl Summary {
     fn missed_crash_point(&self) -> Option<String> {
         let step = self.awaited_steps.iter().find(|step| !step.came)?;
         Some(format!(
-            "a crash of the schedule waited in vain for {}, so its bug may still be there",
+            "a crash of the schedule never reached its crash point {}, so its bug may still be there",
             step.kind
         ))
     }

@@ -34,7 +34,7 @@ fn warnings(trigger: &str, after: u64, last: u64) -> Vec<String> {
     });
     assert!(pings > 100);
     let mut warnings = ran.warnings;
-    warnings.retain(|warning| warning.contains("circled"));
+    warnings.retain(|warning| warning.contains("message loop"));
     warnings
 }
 

@@ -123,7 +123,7 @@ impl CrashPoints {
         kind.is_on_file() && self.rng.chance(TAKES_NEW_KIND)
     }
 
-    /// Forgets a kind for which a kill has waited in vain. If a node shows it again, it counts as new.
+    /// Forgets a kind that never came while a kill waited for it. If a node shows it again, it counts as new.
     pub(super) fn forget(&mut self, kind: &StepKind) {
         self.counts.remove(kind);
     }

@@ -1,4 +1,4 @@
-//! The floor: a loop that can only echo, with types and borrowed strings. It is as fast as possible
+//! The baseline: a loop that can only echo, with types and borrowed strings. It is as fast as possible
 //! with plain `serde_json`.
 
 use std::borrow::Cow;
