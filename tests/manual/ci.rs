@@ -1,5 +1,9 @@
 //! The scripts of CI check what they claim to, and the configuration of Cargo keeps builds short and quiet.
 
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
 use super::readme::read;
 
 /// `--all-targets` leaves out test programs with `test = false`, and overrides `--test`.
@@ -21,11 +25,31 @@ fn checks_of_all_targets_name_the_other_test_programs_separately() {
 /// A runner, which sets `CI`, has no other build.
 #[test]
 fn the_scripts_share_their_builds_with_plain_cargo_commands() {
-    for file in [".ci/common", ".ci/run"] {
-        let script = read(file).replace(r#"[ -z "${CI:-}" ] || export CARGO_INCREMENTAL=0"#, "");
-        for variable in ["CARGO_INCREMENTAL", "CARGO_PROFILE_", "RUSTFLAGS"] {
-            assert!(!script.contains(variable), "{file} sets {variable}");
-        }
+    let is_setting = |line: &&str| {
+        ["CARGO_INCREMENTAL", "CARGO_PROFILE_", "RUSTFLAGS"]
+            .iter()
+            .any(|name| line.contains(name))
+    };
+    assert_eq!(read(".ci/run").lines().find(is_setting), None);
+
+    // The script changes the folder `target` beside its own folder, so it runs as if it were elsewhere.
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("ci-common/.ci");
+    fs::create_dir_all(&folder).unwrap();
+    // It would also install a missing Python.
+    Command::new("python3").arg("-V").output().unwrap();
+    for (ci, expected) in [("", None), ("true", Some("CARGO_INCREMENTAL=0"))] {
+        let output = Command::new("bash")
+            .args(["-c", &(read(".ci/common") + "env")])
+            .arg(folder.join("run"))
+            .env_clear()
+            .env("PATH", std::env::var_os("PATH").unwrap())
+            .env("CI", ci)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let variables = String::from_utf8(output.stdout).unwrap();
+        let settings = Vec::from_iter(variables.lines().filter(is_setting));
+        assert_eq!(settings, expected.as_slice());
     }
 }
 

@@ -8,6 +8,7 @@ use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
+use glomer_workbench::history::OpType;
 use glomer_workbench::workloads::{Echo as Echoes, GCounter};
 use serde_json::json;
 
@@ -377,18 +378,26 @@ fn slow_a_new_write_in_each_failed_attempt_hides_no_loop() {
 mod gossip {
     use glomer_runtime::prelude::*;
 
-    /// Whether it answers gossip with gossip.
-    #[derive(Debug)]
-    pub(super) struct State(pub(super) bool);
+    #[derive(Debug, PartialEq)]
+    pub(super) enum State {
+        Periodic,
+        /// Also serves no client for two minutes, which is over 1,000 periods.
+        Late,
+        /// Answers gossip with gossip.
+        Endless,
+    }
 
     #[handler("echo", reply = "echo")]
-    fn echo(_: &State, echo: String) -> String {
+    async fn echo(state: &Shared<State>, cx: &Context, echo: String) -> String {
+        if state.with(|state| *state == State::Late) {
+            cx.sleep(super::secs(120).saturating_sub(cx.now())).await;
+        }
         echo
     }
 
     #[every("100ms")]
     fn tell(state: &State, cx: &Context) {
-        if !state.0 || cx.now().as_millis() < 200 {
+        if *state != State::Endless || cx.now().as_millis() < 200 {
             cx.peers()
                 .for_each(|peer| cx.send(peer, Gossip { hops: 0 }));
         }
@@ -396,7 +405,7 @@ mod gossip {
 
     #[handler("gossip")]
     fn gossip(state: &State, cx: &Context, hops: u32) {
-        if state.0 {
+        if *state == State::Endless {
             cx.send(cx.sender(), Gossip { hops: hops + 1 });
         }
     }
@@ -409,10 +418,19 @@ fn gossip_that_still_circles_at_the_end_has_a_warning_and_periodic_gossip_has_no
         let test = Test::new(Echoes).nodes(3).time_limit(secs(20)).seeds([1]);
         test.latency(Latency::constant(ms(100))).turn_latency(ms(0))
     };
-    let periodic = test().run_programs(|_| Program::with(|_| gossip::State(false)));
+    let periodic = test().run_programs(|_| Program::with(|_| gossip::State::Periodic));
     assert_eq!(periodic.warnings(), [""; 0]);
 
-    let endless = test().run_programs(|_| Program::with(|_| gossip::State(true)));
+    // Only a node whose clients time out can be in a loop during the run.
+    let late = test().time_limit(secs(125)).judge(|tested| {
+        let mut ops = tested.run.history.client_ops();
+        assert!(ops.any(|op| op.kind == OpType::Info));
+        assert_eq!(tested.run.warnings, [""; 0]);
+    });
+    late.run_programs(|_| Program::with(|_| gossip::State::Late))
+        .assert_valid();
+
+    let endless = test().run_programs(|_| Program::with(|_| gossip::State::Endless));
     let warnings = endless.warnings().concat();
     assert!(
         warnings.contains("message loop") && warnings.contains("`gossip` between n0, n1 and n2"),

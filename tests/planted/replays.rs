@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_runtime::sim::secs;
 use glomer_workbench::Test;
 use glomer_workbench::faults::schedule::Schedule;
@@ -14,6 +15,40 @@ use super::{counter_cluster, lock_cluster, node};
 
 /// Number of variants of a stored run that the correct node must pass.
 const VARIANTS: u64 = 5;
+
+/// Returns words of the invariant that a bug breaks in its schedule, or else of the checker's headline.
+fn reason(name: &str) -> &'static str {
+    match name {
+        "raft-truncates-log" => "lost an applied entry",
+        "raft-counts-older-terms" | "raft-acknowledges-early" => "lacks the committed entry",
+        "raft-counts-old-votes" | "raft-elects-with-half" => "leads in term",
+        "raft-votes-twice" => "changed its vote",
+        "raft-confirms-old-rounds" => "confirmed a round",
+        "primary-acknowledges-early"
+        | "primary-old-primary-answers"
+        | "primary-lagging-backup-takes-over"
+        | "primary-obeys-old-primary"
+        | "primary-adds-lagging-backup"
+        | "primary-restarts-empty" => "lacks an acknowledged operation",
+        "two-phase-forgets-promise" => "forgot a promise",
+        "two-phase-decides-anew" | "two-phase-gives-up-alone" => "that others aborted",
+        "two-phase-takes-silence-for-consent" => "never promised",
+        "two-phase-reads-without-locks" => "changed after a transaction read it",
+        "lease-ignores-clock-error"
+        | "lease-counts-from-reply"
+        | "lease-revives-lease"
+        | "lease-releases-for-others"
+        | "lease-forgets-leases" => "also holds lock",
+        "tally-counts-twice" => " counts ",
+        "tally-takes-old-parts" | "tally-forgets-parts" => "lost a part",
+        "broadcast-does-not-retry" => "lost",
+        "broadcast-forgets" => "forgot a message",
+        "kafka-gives-an-offset-twice" => "disagree about an offset",
+        "counter-loses-adds" => "?",
+        "lock-has-two-holders" => "?",
+        _ => panic!("add the reason for which {name} fails"),
+    }
+}
 
 /// Returns the name of each planted bug, and a test that finds it.
 fn bugs() -> impl Iterator<Item = (&'static str, Test)> {
@@ -44,7 +79,8 @@ fn regression(name: &str, test: Test) -> Test {
 }
 
 #[test]
-fn each_planted_bug_fails_its_schedule() {
+fn each_planted_bug_fails_its_schedule_for_its_own_reason() {
+    let mut others = Vec::new();
     for (name, test) in bugs() {
         let test = regression(name, test);
         // With its variants, a failing test would continue for up to 10 s, to count those that fail.
@@ -54,7 +90,17 @@ fn each_planted_bug_fails_its_schedule() {
             tests = test.run_programs(node(name, false));
         }
         assert!(tests.count(Validity::False) > 0, "{name}: {tests}");
+
+        let failed = tests.refused().unwrap();
+        let found = match failed.run.problem.as_ref().map(|problem| &problem.kind) {
+            Some(ProblemKind::Invariant { message, .. }) => message.clone(),
+            _ => failed.main_failure(),
+        };
+        if !found.contains(reason(name)) {
+            others.push(format!("{name}: {found}"));
+        }
     }
+    assert!(others.is_empty(), "{others:#?}");
 }
 
 #[test]

@@ -336,9 +336,14 @@ fn a_function_that_never_succeeds_is_not_valid() {
     let counted = || Test::new(GCounter).time_limit(secs(5)).seeds(0..2);
     let tests = counted().run_with(|_| Unread);
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
-    let text = panic_message(|| counted().run_with(|_| Unread).assert_valid());
+    let refused = tests.refused().unwrap();
+    let ops = refused.run.history.client_ops();
+    let served = ops.filter(|op| op.kind == OpType::Ok).map(|op| &*op.f);
+    assert_eq!(BTreeSet::from_iter(served), ["add"].into());
+    let headlines = Vec::from_iter(refused.reasons().map(|reason| reason.headline()));
+    assert_eq!(headlines, ["no `read` succeeded"]);
+    let text = panic_message(move || tests.assert_valid());
     assert!(text.contains("no `read` succeeded"), "{text}");
-    assert!(!text.contains("no operation succeeded"), "{text}");
 }
 
 /// Rejects every other request.
