@@ -22,6 +22,24 @@ mod how_to {
 #[allow(dead_code)]
 mod example {
     include!("snippets/readme.rs");
+    include!("snippets/eventually.rs");
+
+    #[test]
+    fn the_example_of_eventually_fails_only_if_a_node_lacks_a_value() {
+        use glomer_test::internal::checks::finding::Finding;
+        use glomer_test::{Test, workloads};
+
+        let test = Test::new(workloads::Broadcast::default()).eventually(all_agree);
+        let test = test.seeds([1]).shrink(std::time::Duration::ZERO);
+        test.clone().run::<State>().assert_valid();
+
+        let tests = test.p_loss(0.9).run::<State>();
+        let mut failures = tests.refused().unwrap().failures();
+        assert!(
+            failures.any(|finding| matches!(finding, Finding::Unsettled(_))),
+            "{tests}"
+        );
+    }
 
     pub(super) fn failure() -> String {
         let panic = std::panic::catch_unwind(no_value_is_lost).expect_err("the test passes");
