@@ -1,5 +1,6 @@
 //! Tests that the README and the pages of `docs/` are true.
 
+mod architecture;
 mod ci;
 mod dependencies;
 mod model;

@@ -21,7 +21,7 @@ fn root() -> PathBuf {
 }
 
 /// Returns all files with this extension in a folder and its subfolders.
-fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
+pub(super) fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {
         let entry = entry.unwrap();
