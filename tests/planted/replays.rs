@@ -19,8 +19,9 @@ const VARIANTS: u64 = 5;
 /// Returns words of the invariant that a bug breaks in its schedule, or else of the checker's headline.
 fn reason(name: &str) -> &'static str {
     match name {
-        "raft-truncates-log" => "lost an applied entry",
-        "raft-counts-older-terms" | "raft-acknowledges-early" => "lacks the committed entry",
+        "raft-truncates-log" | "raft-counts-older-terms" | "raft-acknowledges-early" => {
+            "lacks the committed entry"
+        }
         "raft-counts-old-votes" | "raft-elects-with-half" => "leads in term",
         "raft-votes-twice" => "changed its vote",
         "raft-confirms-old-rounds" => "confirmed a round",
@@ -44,8 +45,8 @@ fn reason(name: &str) -> &'static str {
         "broadcast-does-not-retry" => "lost",
         "broadcast-forgets" => "forgot a message",
         "kafka-gives-an-offset-twice" => "disagree about an offset",
-        "counter-loses-adds" => "?",
-        "lock-has-two-holders" => "?",
+        "counter-loses-adds" => "too low",
+        "lock-has-two-holders" => "after one of a later holder",
         _ => panic!("add the reason for which {name} fails"),
     }
 }

@@ -341,7 +341,8 @@ fn a_function_that_never_succeeds_is_not_valid() {
     let served = ops.filter(|op| op.kind == OpType::Ok).map(|op| &*op.f);
     assert_eq!(BTreeSet::from_iter(served), ["add"].into());
     let headlines = Vec::from_iter(refused.reasons().map(|reason| reason.headline()));
-    assert_eq!(headlines, ["no `read` succeeded"]);
+    // The first reason quotes the error of the stuck nodes.
+    assert_eq!(headlines[1..], ["no `read` succeeded"]);
     let text = panic_message(move || tests.assert_valid());
     assert!(text.contains("no `read` succeeded"), "{text}");
 }
