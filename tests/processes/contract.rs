@@ -80,6 +80,7 @@ const CONTRACT: &[Row] = &[
     ("in either order", STORE, "backwards stores-one-key", Invalid("lacks the write to key "), "backwards"),
     ("a write leaves other keys alone", STORE, "store-replaced", Invalid("lacks the write to key "), "conflicts"),
     ("old keys keep their values", STORE, "evicts", Invalid("lacks the write to key "), "waits-for-leader"),
+    ("even if nodes do not replicate", STORES, "keeps-to-itself evicts", Invalid("lacks the write to key "), "larger-wins"),
     ("the same with one step at a time", SINGLE_STEPS, "single-steps first-write-stays", Invalid("the second write"), "single-steps"),
     ("an append extends the list", LISTS, "first-write-stays", Invalid("Why: "), "empty-lists"),
     ("steps take effect in order", STORE, "reads-before-writes", Invalid("Why: internal"), "through-n0"),

@@ -18,6 +18,7 @@ pub(super) struct OldKeys {
     keys: BTreeMap<u64, Key>,
     nodes: Vec<String>,
     max_length: usize,
+    expects_agreement: bool,
 }
 
 struct Key {
@@ -60,6 +61,7 @@ impl OldKeys {
             keys: BTreeMap::new(),
             nodes: setting.client_nodes().to_vec(),
             max_length: setting.max_txn_length,
+            expects_agreement: true,
         }
     }
 
@@ -97,14 +99,16 @@ impl OldKeys {
         }
     }
 
-    /// Stops following the keys. A node that lacks even the writes of the probes will not agree on older ones.
+    /// Stops comparing nodes, because one that lacks even the writes of the probes will not agree on older ones. Each
+    /// node must still have its own writes.
     pub(super) fn give_up(&mut self) {
-        self.keys.clear();
+        self.expects_agreement = false;
     }
 
     fn lacking(&self, node: usize) -> impl Iterator<Item = (Lack, u64)> {
         let keys = self.keys.iter();
         keys.filter_map(move |(number, key)| Some((key.lack(node)?, *number)))
+            .filter(|(lack, _)| self.expects_agreement || *lack == Lack::OwnWrite)
     }
 
     pub(super) fn count(&self, node: usize) -> usize {
