@@ -118,7 +118,7 @@ impl Engine {
         self.crashes.needs_steps(matches!(self.phase, Phase::Load))
     }
 
-    /// Returns whether the last write is under way, and its acknowledgement will end all nodes.
+    /// Returns whether the final crash kills all nodes as soon as the current write is acknowledged.
     fn ends_at_acknowledgement(&self) -> bool {
         let Phase::Probing(probing) = &self.phase else {
             return false;

@@ -76,7 +76,7 @@ impl MessageCount {
         }
     }
 
-    /// Counts a message of a node.
+    /// Counts a message of a node. Returns the limit that it exceeds, if any.
     pub(super) fn add(&mut self, now: Duration, body: &str) -> Option<Excess> {
         self.advance(now);
         self.sent += 1;
