@@ -81,6 +81,7 @@ const CONTRACT: &[Row] = &[
     ("a write leaves other keys alone", STORE, "store-replaced", Invalid("lacks the write to key "), "conflicts"),
     ("old keys keep their values", STORE, "evicts", Invalid("lacks the write to key "), "waits-for-leader"),
     ("even if nodes do not replicate", STORES, "keeps-to-itself evicts", Invalid("lacks the write to key "), "larger-wins"),
+    ("or replicate only first writes", STORES, "replica-keeps-first evicts", Invalid("lacks the write to key "), "through-n0"),
     ("the same with one step at a time", SINGLE_STEPS, "single-steps first-write-stays", Invalid("the second write"), "single-steps"),
     ("an append extends the list", LISTS, "first-write-stays", Invalid("Why: "), "empty-lists"),
     ("steps take effect in order", STORE, "reads-before-writes", Invalid("Why: internal"), "through-n0"),
@@ -94,6 +95,8 @@ const CONTRACT: &[Row] = &[
     ("each write reaches other nodes", STORES, "replicates-one-key", Caveat("'s write to key "), "through-n0"),
     ("even if its transaction ends with a read", STORES, "last-step-decides", Caveat("'s write to key "), "conflicts"),
     ("an overwrite reaches other nodes", STORES, "replica-keeps-first", Caveat("'s second write to key "), "larger-wins"),
+    ("a node without replication is still valid", STORES, "keeps-to-itself", Caveat("'s write to key "), "backwards"),
+    ("a loss that a fault excuses hides no miss", PARTITIONED_STORES, "replica-keeps-first evicts", Caveat("'s second write to key "), "backwards"),
 
     ("nodes serve writes without a fault", BROADCAST, "refuses-writes", Caveat("got an error without a fault"), "waits-for-leader"),
     ("nodes serve reads without a fault", BROADCAST, "refuses-reads", Caveat("got an error without a fault"), "waits-for-leader"),

@@ -22,6 +22,10 @@ impl Engine {
     pub(super) fn begin_step(&mut self, now: Duration, step: Step) -> Phase {
         self.prepare_step(now, step);
         let healed = self.heal_network(now);
+        if !self.journal.faults().is_empty() || self.plan.p_loss.is_some() {
+            self.workload.note_fault();
+        }
+
         let nodes = self.cast.client_nodes().len();
         let has_final_phase = self.workload.has_final_phase();
         let mut probing = Probing::new(step, &self.plan, nodes, healed, has_final_phase);
@@ -112,7 +116,6 @@ impl Engine {
         tries: Vec<usize>,
         unseen: Option<Unseen>,
     ) {
-        let had_fault = !self.journal.faults().is_empty() || self.plan.p_loss.is_some();
         let is_edge_case = unseen.as_ref().is_some_and(|unseen| unseen.is_edge_case);
         let unseen = if answer.is_result() || is_edge_case {
             unseen
@@ -122,8 +125,7 @@ impl Engine {
         let is_old = unseen
             .as_ref()
             .is_some_and(|unseen| unseen.is_of_main_phase);
-        let is_allowed = is_old && had_fault
-            || is_edge_case && !answer.is_result()
+        let is_allowed = is_edge_case && !answer.is_result()
             || unseen.as_ref().is_some_and(|unseen| !unseen.is_guaranteed);
 
         let node_index = self.cast.node_index(thread);

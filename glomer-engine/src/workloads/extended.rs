@@ -199,6 +199,10 @@ impl<Op: Clone, Output: Clone, A, B> Readback<Either<Op, A>, Either<Output, B>>
         }
     }
 
+    fn note_fault(&mut self) {
+        self.0.note_fault();
+    }
+
     fn repeat_probes(&mut self) {
         self.0.repeat_probes();
     }

@@ -34,6 +34,9 @@ pub trait Readback<Op, Output> {
     /// Notes an operation that ended.
     fn note(&mut self, thread: usize, stage: Stage, operation: &Operation<Op, Output>);
 
+    /// Notes that the run has had a fault, which may weaken a guarantee.
+    fn note_fault(&mut self) {}
+
     /// Prepares another round of probes, which belongs to an outage.
     fn repeat_probes(&mut self) {}
 
@@ -44,6 +47,8 @@ pub trait Readback<Op, Output> {
     }
 
     /// Returns the next read of a thread and what it should show, or `None` if the thread has seen all.
+    ///
+    /// Guaranteed writes come first, because a thread stops at the first write that never shows.
     fn unseen(&self, thread: usize) -> Option<(Op, Unseen)>;
 }
 

@@ -125,6 +125,9 @@ pub(crate) trait WorkloadRun {
     /// Chooses the next probe of a thread, after `done` of them have passed.
     fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String>;
 
+    /// Notes that the run has had a fault.
+    fn note_fault(&mut self);
+
     /// Prepares another round of probes.
     fn repeat_probes(&mut self, rng: &Rng);
 
@@ -398,6 +401,12 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let op = self.workload.probe(self.cast.node_index(thread), done);
         op.map(|op| self.choose(thread, op, Stage::Probe))
             .transpose()
+    }
+
+    fn note_fault(&mut self) {
+        if let Some(readback) = &mut self.readback {
+            readback.note_fault();
+        }
     }
 
     fn repeat_probes(&mut self, rng: &Rng) {

@@ -18,7 +18,7 @@ pub(super) struct OldKeys {
     keys: BTreeMap<u64, Key>,
     nodes: Vec<String>,
     max_length: usize,
-    expects_agreement: bool,
+    had_fault: bool,
 }
 
 struct Key {
@@ -61,7 +61,7 @@ impl OldKeys {
             keys: BTreeMap::new(),
             nodes: setting.client_nodes().to_vec(),
             max_length: setting.max_txn_length,
-            expects_agreement: true,
+            had_fault: false,
         }
     }
 
@@ -99,16 +99,18 @@ impl OldKeys {
         }
     }
 
-    /// Stops comparing nodes, because one that lacks even the writes of the probes will not agree on older ones. Each
-    /// node must still have its own writes.
+    pub(super) fn note_fault(&mut self) {
+        self.had_fault = true;
+    }
+
+    /// Stops following the keys. A node that lacks even the writes of the probes will not agree on older ones.
     pub(super) fn give_up(&mut self) {
-        self.expects_agreement = false;
+        self.keys.clear();
     }
 
     fn lacking(&self, node: usize) -> impl Iterator<Item = (Lack, u64)> {
         let keys = self.keys.iter();
         keys.filter_map(move |(number, key)| Some((key.lack(node)?, *number)))
-            .filter(|(lack, _)| self.expects_agreement || *lack == Lack::OwnWrite)
     }
 
     pub(super) fn count(&self, node: usize) -> usize {
@@ -139,7 +141,7 @@ impl OldKeys {
             }
         };
         let unseen = Unseen {
-            is_guaranteed: lack == Lack::OwnWrite,
+            is_guaranteed: lack == Lack::OwnWrite && !self.had_fault,
             is_of_main_phase: true,
             ..Unseen::new(lacking.len() as u64, example, [key.index])
         };

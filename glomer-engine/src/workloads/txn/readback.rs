@@ -205,6 +205,37 @@ impl TxnReads {
         is_due.then(|| Txn(vec![Mop::from_micro_op(MicroOp::Write { key, value })]))
     }
 
+    fn unseen_probe<Mop: FromMicroOp>(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
+        let own = self.written.get_key_value(&thread)?;
+        let reads_others = self.is_strict || self.requires_progress;
+        let others = self.written.iter();
+        let others = others.filter(|(writer, _)| reads_others && **writer != thread);
+        let lacking: Vec<(usize, &Write)> = [own]
+            .into_iter()
+            .chain(others)
+            .flat_map(|(writer, writes)| writes.iter().map(|write| (*writer, write)))
+            .filter(|(_, write)| !self.seen.contains(&(thread, write.key)))
+            .collect();
+
+        let &(writer, first) = lacking.first()?;
+        let is_guaranteed = self.is_strict || writer == thread;
+        let whose = if is_guaranteed {
+            "the".to_owned()
+        } else {
+            format!("{}'s", self.nodes[writer])
+        };
+        let second = if first.is_second { " second" } else { "" };
+        let example = format!("{whose}{second} write to key {}", first.key);
+        let unseen = Unseen {
+            is_guaranteed,
+            ..Unseen::new(lacking.len() as u64, example, [first.index])
+        };
+
+        let reads = lacking.iter().take(self.max_length.max(1));
+        let reads = reads.map(|(_, write)| Mop::from_micro_op(MicroOp::Read { key: write.key }));
+        Some((Txn(reads.collect()), unseen))
+    }
+
     fn unseen_overwrite<Mop: FromMicroOp>(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
         let overwrites = self.overwrites.as_ref()?.iter();
         let mut lacking = overwrites.filter(|(_, write)| !write.seen_by.contains(&thread));
@@ -236,6 +267,10 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
         }
     }
 
+    fn note_fault(&mut self) {
+        self.old_keys.note_fault();
+    }
+
     fn second_write(&self, thread: usize) -> Option<Txn<Mop>> {
         let [first, _] = &self.written.get(&thread)?[..] else {
             return None;
@@ -251,42 +286,22 @@ impl<Mop: FromMicroOp> Readback<Txn<Mop>, Txn<Mop>> for TxnReads {
     }
 
     fn unseen(&self, thread: usize) -> Option<(Txn<Mop>, Unseen)> {
-        let own = self.written.get_key_value(&thread)?;
-        let reads_others = self.is_strict || self.requires_progress;
-        let others = self.written.iter();
-        let others = others.filter(|(writer, _)| reads_others && **writer != thread);
-        let lacking: Vec<(usize, &Write)> = [own]
-            .into_iter()
-            .chain(others)
-            .flat_map(|(writer, writes)| writes.iter().map(|write| (*writer, write)))
-            .filter(|(_, write)| !self.seen.contains(&(thread, write.key)))
-            .collect();
+        let has_written_again = self.written.get(&thread)?.first()?.is_second;
+        let probe = self.unseen_probe(thread);
+        let old = self.old_keys.unseen(thread);
+        let count = probe
+            .iter()
+            .chain(&old)
+            .map(|(_, unseen)| unseen.count)
+            .sum();
 
-        let Some(&(writer, first)) = lacking.first() else {
-            if !own.1.first()?.is_second {
-                return None;
-            }
-            return self
-                .old_keys
-                .unseen(thread)
-                .or_else(|| self.unseen_overwrite(thread));
-        };
-        let is_guaranteed = self.is_strict || writer == thread;
-        let whose = if is_guaranteed {
-            "the".to_owned()
-        } else {
-            format!("{}'s", self.nodes[writer])
-        };
-        let second = if first.is_second { " second" } else { "" };
-        let example = format!("{whose}{second} write to key {}", first.key);
-        let count = lacking.len() + self.old_keys.count(thread);
-        let unseen = Unseen {
-            is_guaranteed,
-            ..Unseen::new(count as u64, example, [first.index])
-        };
-
-        let reads = lacking.iter().take(self.max_length.max(1));
-        let reads = reads.map(|(_, write)| Mop::from_micro_op(MicroOp::Read { key: write.key }));
-        Some((Txn(reads.collect()), unseen))
+        // Agreement on old keys can wait until the probes have shown that the nodes replicate.
+        let old = old.filter(|(_, unseen)| unseen.is_guaranteed || has_written_again);
+        let reads = probe.into_iter().chain(old);
+        match reads.min_by_key(|(_, unseen)| !unseen.is_guaranteed) {
+            Some((read, unseen)) => Some((read, Unseen { count, ..unseen })),
+            None if has_written_again => self.unseen_overwrite(thread),
+            None => None,
+        }
     }
 }
