@@ -114,7 +114,7 @@ impl Engine {
 
         if self.admits(node, body) {
             let id = self.next_message_id();
-            self.send(now, src, dest, body.into());
+            self.send(now, Role::Server, src, dest, body.into());
             self.note_sent(now, node, id, dest, body);
         }
     }

@@ -62,7 +62,7 @@ impl Engine {
         }
         let body = body.to_string();
         self.allowance.add_request(&body);
-        self.send(now, client, self.address(node), body.into());
+        self.send(now, Role::Client, client, self.address(node), body.into());
     }
 
     /// Returns the number that the next message gets.
@@ -70,7 +70,14 @@ impl Engine {
         self.network.sent()
     }
 
-    pub(super) fn send(&mut self, now: Duration, src: Address, dest: Address, body: Arc<str>) {
+    pub(super) fn send(
+        &mut self,
+        now: Duration,
+        writer: Role,
+        src: Address,
+        dest: Address,
+        body: Arc<str>,
+    ) {
         let chosen = &self.plan.setting.experiment.prompt;
         let is_prompt = self
             .prompt_messages
@@ -90,6 +97,7 @@ impl Engine {
         self.record(now, EventKind::Send, id, src, dest, &body);
         let event = Event::Sent {
             id,
+            writer,
             src,
             dest,
             body,
@@ -239,7 +247,7 @@ impl Engine {
             && self.admits(src.index(), &reply)
         {
             self.watch.observe(now, &self.network, Event::Served(dest));
-            self.send(now, dest, src, reply.into());
+            self.send(now, Role::Service, dest, src, reply.into());
         }
     }
 
@@ -344,8 +352,8 @@ impl Engine {
         let loss = self.network.loss();
         self.network.set_loss(0.0);
         for (one, other) in pairs {
-            self.send(now, one, other, RECONNECTED.into());
-            self.send(now, other, one, RECONNECTED.into());
+            self.send(now, Role::Server, one, other, RECONNECTED.into());
+            self.send(now, Role::Server, other, one, RECONNECTED.into());
         }
         self.network.set_loss(loss);
     }

@@ -39,6 +39,8 @@ pub(crate) enum Event<'a> {
     /// A message from any sender has entered the network.
     Sent {
         id: u64,
+        /// Who wrote it. A node may write any `src`.
+        writer: Role,
         src: Address,
         dest: Address,
         body: Arc<str>,
@@ -106,10 +108,12 @@ impl Watch {
             Event::Served(service) => self.loops.note_served(now, network.sent(), service.index()),
             Event::Sent {
                 id,
+                writer,
                 src,
                 dest,
                 body,
             } => self.traffic.add(Sent {
+                writer,
                 src,
                 dest,
                 body,
@@ -188,7 +192,7 @@ impl Watch {
             Excess::Messages(limit) => {
                 // A storm has long queues, so most replies among the last messages lack their requests.
                 let request = self.traffic.most_frequent(network, |sent, fields| {
-                    network.role(sent.src) == Role::Server && !fields.is_reply()
+                    sent.writer == Role::Server && !fields.is_reply()
                 });
                 let frequent = request.or_else(|| self.most_frequent(network))?;
                 Some(ProblemKind::Storm {

@@ -49,14 +49,18 @@ impl Rig {
     }
 
     fn send(&mut self, from: &str, to: &str, body: impl ToString) {
-        let [src, dest] = [from, to].map(|name| self.network.lookup(name).unwrap());
+        self.send_as(from, from, to, body);
+    }
+
+    fn send_as(&mut self, from: &str, src: &str, to: &str, body: impl ToString) {
+        let [writer, src, dest] = [from, src, to].map(|name| self.network.lookup(name).unwrap());
         let body: Arc<str> = body.to_string().into();
-        match self.network.role(src) {
+        match self.network.role(writer) {
             Role::Client => self.observe(Event::Request),
             Role::Service => self.observe(Event::Served(src)),
             Role::Server => {
                 let written = Written {
-                    node: src.index(),
+                    node: writer.index(),
                     name: from,
                     dest,
                     line: body.as_bytes(),
@@ -70,6 +74,7 @@ impl Rig {
         let id = self.network.send(self.now, src, dest, body.clone());
         self.observe(Event::Sent {
             id,
+            writer: self.network.role(writer),
             src,
             dest,
             body,
@@ -206,6 +211,22 @@ fn a_storm_names_a_request_of_a_node_even_among_more_replies_and_client_requests
         line,
         r#"{"src":"n0","dest":"n1","body":{"type":"gossip","msg_id":"new"}}"#
     );
+}
+
+#[test]
+fn a_request_that_nodes_pass_on_under_the_name_of_its_client_counts_as_theirs() {
+    let mut rig = Rig::new();
+    rig.takes_shortcuts = false;
+    let add = r#"{"type":"add"}"#;
+    (0..99_999).for_each(|_| rig.send_as("n0", "c0", "n1", add));
+    rig.send("n1", "n0", r#"{"type":"heartbeat"}"#);
+    rig.send_as("n0", "c0", "n1", add);
+
+    let [Alarm::Storm(ProblemKind::Storm { kind, .. })] = &rig.alarms[..] else {
+        panic!("{:?}", rig.alarms)
+    };
+    assert_eq!(kind, "add");
+    assert!(!rig.most_frequent().is_from_clients);
 }
 
 #[test]

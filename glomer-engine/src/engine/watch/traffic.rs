@@ -28,6 +28,7 @@ pub(super) struct Traffic {
 }
 
 pub(super) struct Sent {
+    pub(super) writer: Role,
     pub(super) src: Address,
     pub(super) dest: Address,
     pub(super) body: Arc<str>,
@@ -59,7 +60,6 @@ impl Traffic {
         network: &Network<T>,
         counts: impl Fn(&Sent, &Fields) -> bool,
     ) -> Option<Frequent> {
-        let is_client = |end: Address| network.role(end) == Role::Client;
         let mut tally = Tally::default();
         let mut requests = BTreeMap::new();
         let mut counted = Vec::new();
@@ -78,7 +78,7 @@ impl Traffic {
 
             // In a tie, the requests of clients come first, because they cause the rest.
             let key = Reverse((
-                is_client(sent.src),
+                sent.writer == Role::Client,
                 fields.kind(&sent.body).unwrap_or_default(),
             ));
             if let Some(id) = fields.request_id() {
@@ -91,7 +91,7 @@ impl Traffic {
         let (key, count) = *tally.ranked().first()?;
         counted.retain(|(other, _)| other == key);
         let name = |end: Address| {
-            if is_client(end) {
+            if network.role(end) == Role::Client {
                 "clients".to_owned()
             } else {
                 network.name(end).to_owned()
