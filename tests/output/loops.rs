@@ -412,7 +412,7 @@ mod gossip {
 }
 
 #[test]
-fn gossip_that_still_circles_at_the_end_has_a_warning_and_periodic_gossip_has_none() {
+fn gossip_that_still_loops_at_the_end_has_a_warning_and_periodic_gossip_has_none() {
     // Each message arrives just when the timer of its receiver is due.
     let test = || {
         let test = Test::new(Echoes).nodes(3).time_limit(secs(20)).seeds([1]);

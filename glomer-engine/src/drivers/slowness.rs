@@ -9,7 +9,7 @@ use std::{fmt, mem};
 use glomer_checkers_core::internal::counted;
 
 use crate::engine::Engine;
-use crate::engine::traffic::{CIRCLE_ADVICE, Frequent, some_names};
+use crate::engine::traffic::{Frequent, LOOP_ADVICE, some_names};
 
 /// The real time over which the speed of a run is measured.
 const WINDOW: Duration = Duration::from_secs(3);
@@ -67,9 +67,9 @@ impl fmt::Display for Observation {
             counted(self.turns as usize, "turn")
         )?;
         match &self.work {
-            Work::Message(message) if message.circles() => write!(
+            Work::Message(message) if message.is_looping() => write!(
                 f,
-                "The run has a message loop, each copy causing the next: {message}.\n{CIRCLE_ADVICE}."
+                "The run has a message loop, each copy causing the next: {message}.\n{LOOP_ADVICE}."
             ),
             Work::Message(message) if self.real_time > LONG_TURN * self.turns as u32 => write!(
                 f,
@@ -156,7 +156,7 @@ impl Window {
         let is_idle =
             (self.turns - idle) * FEW_TURNS < self.turns && self.idle_time * 2 > self.elapsed;
         let work = match engine.most_frequent()? {
-            message if message.circles() => Work::Message(message),
+            message if message.is_looping() => Work::Message(message),
             _ if !spinning.is_empty() => {
                 Work::Spinning(spinning.iter().copied().map(name).collect())
             }

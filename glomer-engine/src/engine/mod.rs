@@ -281,7 +281,7 @@ impl Engine {
                 self.wake(now, client, owner);
             }
             let progressed = self.advance(now);
-            self.look_for_circle(now);
+            self.look_for_loop(now);
             self.reconnect(now);
             let arrives = self.network.next_due().is_some_and(|due| due <= now);
             if !progressed && !arrives {

@@ -8,7 +8,7 @@ use glomer_runtime::sim::Latency;
 use super::epilogue::probing::Probing;
 use super::epilogue::step::Step;
 use super::problem::Problem;
-use super::traffic::CIRCLE_ADVICE;
+use super::traffic::LOOP_ADVICE;
 use super::watch::Event;
 use super::{Engine, nanos};
 use crate::faults::NemesisOp;
@@ -41,7 +41,7 @@ pub(super) enum Phase {
     BeforeEpilogue(Duration),
     /// The liveness check: threads find out whether the nodes work on a healed network.
     Probing(Probing),
-    /// All checks are over, and the network stays healed until this time, to see whether a message still circles.
+    /// All checks are over, and the network stays healed until this time, to see whether a message loop continues.
     Lingering(Duration),
     /// The run is over.
     Over,
@@ -233,14 +233,14 @@ impl Engine {
             && network.duplicate() == 0.0
     }
 
-    /// Warns if the run ends while a message still circles.
+    /// Warns if the run ends while a message loop continues.
     ///
     /// Periodic gossip looks like that if its period equals the latency. So such a run first lingers on the healed
     /// network, where timers no longer follow the messages.
-    pub(super) fn look_for_circle(&mut self, now: Duration) {
+    pub(super) fn look_for_loop(&mut self, now: Duration) {
         match self.phase {
             Phase::Lingering(until) if until <= now => self.phase = Phase::Over,
-            Phase::Over if self.problem.is_none() && self.watch.has_unreported_circle(now) => {
+            Phase::Over if self.problem.is_none() && self.watch.has_unreported_loop(now) => {
                 if self.plan.latency.mean() > CALM_LATENCY && self.epilogue.cut.is_some() {
                     self.phase = Phase::Lingering(self.heal_network(now) + LINGER);
                     return;
@@ -249,11 +249,11 @@ impl Engine {
             _ => return,
         }
 
-        if self.watch.has_unreported_circle(now)
-            && let Some(message) = self.watch.most_circling(&self.network)
+        if self.watch.has_unreported_loop(now)
+            && let Some(message) = self.watch.most_frequent_in_loops(&self.network)
         {
             let mut text = format!(
-                "the run ended during a message loop, each copy causing the next: {message}. {CIRCLE_ADVICE}"
+                "the run ended during a message loop, each copy causing the next: {message}. {LOOP_ADVICE}"
             );
             if !self.is_virtual {
                 text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";

@@ -1,10 +1,10 @@
 //! The engine in virtual time: a cluster of functions instead of processes.
 
 mod answers;
-mod circles;
 mod custom_workloads;
 mod draws;
 mod maelstrom;
+mod message_loops;
 mod schedules;
 mod unread_output;
 

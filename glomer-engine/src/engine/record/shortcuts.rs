@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub struct Shortcuts {
     /// Whether the engine delayed the messages of a [loop](crate::engine::loops).
     pub delayed_loop: bool,
-    /// Whether messages still circled at the end of such a run.
+    /// Whether a message loop continued at the end of such a run.
     pub loop_outlasts_run: bool,
     /// Whether the tracer paused a thread that polls.
     pub paused_poller: bool,

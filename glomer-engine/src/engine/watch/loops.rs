@@ -1,8 +1,8 @@
-//! Finds messages that circle without end.
+//! Finds message loops.
 //!
 //! A *chain* is a series of messages in which each one makes its receiver send the next at once. Heartbeats and
 //! polling wait for a timer, so their chains are short. A new request that succeeds is progress, and shortens its
-//! chain. So the messages deep within a chain *circle*.
+//! chain. So the messages deep within a chain are *looping*.
 //!
 //! A node is in a *loop* if an operation has timed out there, none of its function has succeeded there since, and the
 //! node has meanwhile sent many such messages. Contended retries end at some time, so they do not count.
@@ -28,7 +28,7 @@ use serde_json::Value;
 use super::tally::{Fields, Tally, write_error};
 use crate::engine::record::shortcuts::Shortcuts;
 
-/// Number of earlier messages in a chain from which a message circles.
+/// Number of earlier messages in a chain from which a message is looping.
 const DEPTH: u32 = 100;
 /// The number from which the content of a message is read, to look for progress. Most runs have no such message.
 const READ_DEPTH: u32 = DEPTH / 2;
@@ -134,13 +134,13 @@ pub(super) struct Loops {
 struct Sender {
     /// The functions that time out at the node. The other fields begin again at the first timeout.
     blocked: BTreeSet<String>,
-    /// The number of its messages that circle.
+    /// The number of its messages that are looping.
     sent: u64,
     /// The number of its messages from `READ_DEPTH` on.
     read: u64,
     /// The number of each message, by the hash of its receiver and content.
     counts: FxHashMap<u64, u64>,
-    /// The messages that circle, by receiver and type.
+    /// The messages that are looping, by receiver and type.
     types: Tally<(String, String)>,
     /// The requests that wait for a reply, by their `msg_id`.
     requests: FxHashMap<u64, Request>,
@@ -230,7 +230,7 @@ impl Loops {
         }
 
         let (cause, until) = self.causes.entry(receiver).or_default();
-        // Of several possible causes, the last one counts, unless another one circles.
+        // Of several possible causes, the last one counts, unless another one is looping.
         if now > *until || *cause <= DEPTH.max(depth) {
             *cause = depth;
         }
@@ -266,15 +266,15 @@ impl Loops {
         let Some(depth) = self.depth(now, node) else {
             return false;
         };
-        let circles = depth > DEPTH;
+        let is_looping = depth > DEPTH;
         self.depths.insert(id, depth);
         if depth >= READ_DEPTH {
             let sender = self.senders.entry(node).or_default();
-            sender.count(dest, body, circles);
+            sender.count(dest, body, is_looping);
             sender.read += 1;
             self.has_suspect |= sender.read >= SUSPICIOUS && !sender.blocked.is_empty();
         }
-        if !circles || self.senders[&node].blocked.is_empty() {
+        if !is_looping || self.senders[&node].blocked.is_empty() {
             return false;
         }
 
@@ -288,12 +288,12 @@ impl Loops {
         self.has_found_loop
     }
 
-    /// Returns whether a message in flight circles.
-    pub(super) fn circles(&self, id: u64) -> bool {
+    /// Returns whether a message in flight is looping.
+    pub(super) fn is_looping(&self, id: u64) -> bool {
         self.depths.get(&id).is_some_and(|depth| *depth > DEPTH)
     }
 
-    pub(super) fn has_unreported_circle(&self, now: Duration) -> bool {
+    pub(super) fn has_unreported_loop(&self, now: Duration) -> bool {
         let handled = self.causes.values().filter(|(_, until)| now <= *until);
         let mut depths = self.depths.values().chain(handled.map(|(depth, _)| depth));
         !self.has_found_loop && depths.any(|depth| *depth > DEPTH)
@@ -370,7 +370,7 @@ impl Sender {
     }
 
     /// Counts a message, unless it is malformed.
-    fn count(&mut self, dest: &str, body: &str, circles: bool) -> Option<()> {
+    fn count(&mut self, dest: &str, body: &str, is_looping: bool) -> Option<()> {
         let mut message: Value = serde_json::from_str(body).ok()?;
         let fields = Fields::deserialize(&message).ok()?;
         let kind = fields.kind(body)?;
@@ -399,7 +399,7 @@ impl Sender {
             };
             self.requests.insert(id, request);
         }
-        if circles {
+        if is_looping {
             let alike = self.types.add((dest.to_owned(), kind), &fields, true);
             alike.equal = alike.equal.max(*count);
             self.sent += 1;

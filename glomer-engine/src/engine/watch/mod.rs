@@ -117,7 +117,7 @@ impl Watch {
                 src,
                 dest,
                 body,
-                circles: self.loops.circles(id),
+                is_looping: self.loops.is_looping(id),
             }),
             Event::Received(passage) => self.note_receipt(now, network, passage),
             Event::Dropped(passage) => self.loops.note_drop(passage.id),
@@ -221,9 +221,9 @@ impl Watch {
         self.loops.at(node, name)
     }
 
-    /// Returns whether a message still circles, and no loop has raised an alarm.
-    pub(crate) fn has_unreported_circle(&self, now: Duration) -> bool {
-        self.loops.has_unreported_circle(now)
+    /// Returns whether a message loop continues, and none has raised an alarm.
+    pub(crate) fn has_unreported_loop(&self, now: Duration) -> bool {
+        self.loops.has_unreported_loop(now)
     }
 
     /// Returns the most frequent type among the last messages.
@@ -231,8 +231,9 @@ impl Watch {
         self.traffic.most_frequent(network, |_, _| true)
     }
 
-    /// Returns the most frequent type among those of the last messages that circle.
-    pub(crate) fn most_circling<T>(&self, network: &Network<T>) -> Option<Frequent> {
-        self.traffic.most_frequent(network, |sent, _| sent.circles)
+    /// Returns the most frequent type among those of the last messages that are looping.
+    pub(crate) fn most_frequent_in_loops<T>(&self, network: &Network<T>) -> Option<Frequent> {
+        self.traffic
+            .most_frequent(network, |sent, _| sent.is_looping)
     }
 }

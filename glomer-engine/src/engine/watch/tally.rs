@@ -82,18 +82,18 @@ pub(super) struct Count {
     /// The code and the text of an error that such a message was, or got as its reply.
     pub(super) error: Option<(i64, String)>,
     replies: u64,
-    circling: u64,
+    looping: u64,
 }
 
 impl Count {
-    pub(super) fn circles(&self) -> bool {
-        self.circling * 2 > self.total
+    pub(super) fn is_looping(&self) -> bool {
+        self.looping * 2 > self.total
     }
 
     /// A reply counts half, because its request says more. In a loop, the step that fails counts double, such as
     /// the `cas` after a `read`.
     fn weight(&self) -> u64 {
-        let is_retry = self.circles() && self.error.is_some();
+        let is_retry = self.is_looping() && self.error.is_some();
         (2 * self.total - self.replies) * (1 + u64::from(is_retry))
     }
 }
@@ -103,11 +103,11 @@ impl Count {
 pub(super) struct Tally<K>(BTreeMap<K, Count>);
 
 impl<K: Ord> Tally<K> {
-    pub(super) fn add(&mut self, key: K, fields: &Fields, circles: bool) -> &mut Count {
+    pub(super) fn add(&mut self, key: K, fields: &Fields, is_looping: bool) -> &mut Count {
         let count = self.0.entry(key).or_default();
         count.total += 1;
         count.replies += u64::from(fields.is_reply());
-        count.circling += u64::from(circles);
+        count.looping += u64::from(is_looping);
         count.error = fields.error().or(count.error.take());
         count
     }

@@ -126,7 +126,7 @@ fn a_loop_raises_one_alarm_and_each_description_leads_with_the_failing_step() {
         rig.most_frequent().to_string(),
         "`cas` from n0 to lin-kv (error 22)"
     );
-    assert!(!rig.watch.has_unreported_circle(rig.now));
+    assert!(!rig.watch.has_unreported_loop(rig.now));
 }
 
 #[test]
@@ -134,8 +134,11 @@ fn a_loop_that_blocks_no_client_is_left_for_the_end_of_the_run() {
     let mut rig = Rig::new();
     rig.retry(2_000, ms(0));
     assert!(rig.alarms.is_empty(), "{:?}", rig.alarms);
-    assert!(rig.watch.has_unreported_circle(rig.now));
-    assert_eq!(rig.watch.most_circling(&rig.network).unwrap().kind, "cas");
+    assert!(rig.watch.has_unreported_loop(rig.now));
+    assert_eq!(
+        rig.watch.most_frequent_in_loops(&rig.network).unwrap().kind,
+        "cas"
+    );
 }
 
 #[test]
@@ -143,7 +146,7 @@ fn retries_after_a_pause_are_no_loop() {
     let mut rig = Rig::with_timeout();
     rig.retry(2_000, ms(1));
     assert!(rig.alarms.is_empty(), "{:?}", rig.alarms);
-    assert!(!rig.most_frequent().circles());
+    assert!(!rig.most_frequent().is_looping());
 }
 
 #[test]
@@ -157,7 +160,7 @@ fn new_requests_that_succeed_are_progress_even_with_a_null_in_reply_to() {
             request["key"] = key.into();
             rig.call(request.clone(), json!({"type": "write_ok"}));
         }
-        assert!(!rig.watch.has_unreported_circle(rig.now), "{request}");
+        assert!(!rig.watch.has_unreported_loop(rig.now), "{request}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Keeps the last messages of a run, to name the most frequent one, or one that circles.
+//! Keeps the last messages of a run, to name the most frequent one, or that of a loop.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -17,8 +17,8 @@ const MAX_BYTES: usize = 4 << 20;
 /// Maximum number of senders or receivers that a description names.
 const MAX_NAMES: usize = 5;
 
-/// The way out for a message that circles.
-pub(crate) const CIRCLE_ADVICE: &str =
+/// The way out of a message loop.
+pub(crate) const LOOP_ADVICE: &str =
     "Forward only what the node has not seen, answer no reply, and wait before a retry";
 
 #[derive(Default)]
@@ -33,7 +33,7 @@ pub(super) struct Sent {
     pub(super) dest: Address,
     pub(super) body: Arc<str>,
     /// Whether the message is deep within a [chain](super::loops).
-    pub(super) circles: bool,
+    pub(super) is_looping: bool,
 }
 
 impl Sent {
@@ -84,7 +84,7 @@ impl Traffic {
             if let Some(id) = fields.request_id() {
                 requests.insert((sent.src, id), key.clone());
             }
-            tally.add(key.clone(), &fields, sent.circles);
+            tally.add(key.clone(), &fields, sent.is_looping);
             counted.push((key, sent));
         }
 
@@ -122,8 +122,8 @@ pub(crate) struct Frequent {
 }
 
 impl Frequent {
-    pub(crate) fn circles(&self) -> bool {
-        self.count.circles()
+    pub(crate) fn is_looping(&self) -> bool {
+        self.count.is_looping()
     }
 }
 

@@ -1,4 +1,4 @@
-//! In real time, only the timing tells a message that circles from one that a timer sends.
+//! In real time, only the timing tells a looping message from one that a timer sends.
 
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_workbench::faults::plan::Plan;
@@ -39,7 +39,7 @@ fn warnings(trigger: &str, after: u64, last: u64) -> Vec<String> {
 }
 
 #[test]
-fn a_run_that_ends_while_a_message_circles_has_a_warning() {
+fn a_run_that_ends_during_a_message_loop_has_a_warning() {
     let warnings = warnings("ping", 1, u64::MAX);
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(
@@ -49,16 +49,16 @@ fn a_run_that_ends_while_a_message_circles_has_a_warning() {
 }
 
 #[test]
-fn a_circle_that_has_ended_has_no_warning() {
+fn a_loop_that_has_ended_has_no_warning() {
     assert_eq!(warnings("ping", 1, 3_000), [""; 0]);
 }
 
 #[test]
-fn a_message_that_waits_for_a_timer_does_not_circle() {
+fn a_message_that_waits_for_a_timer_is_no_loop() {
     assert_eq!(warnings("ping", 30, u64::MAX), [""; 0]);
 }
 
 #[test]
-fn a_heartbeat_right_after_an_acknowledgement_does_not_circle() {
+fn a_heartbeat_right_after_an_acknowledgement_is_no_loop() {
     assert_eq!(warnings("ping_ok", 1, u64::MAX), [""; 0]);
 }
