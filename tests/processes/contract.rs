@@ -64,6 +64,7 @@ const CONTRACT: &[Row] = &[
     ("an unused key hides no other", LOG, "poll-stops-at-unused-key", Invalid("beside an unused key"), "one-message"),
     ("in either order, and in a listing", LOG, "backwards list-stops-at-unused-key", Invalid("beside an unused key"), "lists-0"),
     ("an unused key should be no error", LOG, "refuses-unused-keys", Caveat("failed a request for"), "lists-all"),
+    ("a refused poll excuses no listing", LOG, "refuses-unused-keys list-stops-at-unused-key", Invalid("lacks the committed offset 1 "), "lists-0"),
     ("the offset 0 should count as committed", LOG, "omits-0", Caveat("the committed offset 0 "), "sparse omits-0"),
     ("all nodes have the same logs", LOGS, "keeps-to-itself", Invalid("inconsistent-offsets"), "sparse one-message one-key"),
     ("each key has a committed offset", LOG, "commit-replaces", Invalid("after the commit of another key"), "lists-0"),

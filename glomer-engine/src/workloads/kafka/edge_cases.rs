@@ -1,6 +1,8 @@
 //! The last reads of a thread's probes, on a third key with a single message. Its poll commits the first offset of a
 //! log, which is usually 0. The thread then polls and lists it between two keys that nobody has sent to.
 
+use std::collections::VecDeque;
+
 use super::{Offsets, Op, assign, name, poll};
 use crate::workloads::Unseen;
 
@@ -10,10 +12,10 @@ pub(super) struct EdgeCases {
     offset: i64,
     /// Another key, with a committed offset that the node has already listed.
     listed: (u64, i64),
-    awaited: Awaited,
+    awaited: VecDeque<Awaited>,
 }
 
-/// What the node must return next.
+/// What the node must return.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Awaited {
     /// A node may refuse unused keys, and the checker must not take the message for lost then.
@@ -21,7 +23,6 @@ enum Awaited {
     MessageBesideUnused,
     OffsetBesideUnused,
     FirstOffset,
-    Nothing,
 }
 
 impl EdgeCases {
@@ -36,35 +37,49 @@ impl EdgeCases {
             key,
             offset,
             listed,
-            awaited: Awaited::Message,
+            awaited: VecDeque::from([
+                Awaited::Message,
+                Awaited::MessageBesideUnused,
+                Awaited::OffsetBesideUnused,
+                Awaited::FirstOffset,
+            ]),
         }
     }
 
     pub(super) fn remaining(&self) -> usize {
-        Awaited::Nothing as usize - self.awaited as usize
+        self.awaited.len()
     }
 
     pub(super) fn note_poll(&mut self, polled: &Offsets) {
-        let has_message = polled.get(&self.key) >= Some(&self.offset);
-        self.awaited = match self.awaited {
-            Awaited::Message if has_message => Awaited::MessageBesideUnused,
-            Awaited::MessageBesideUnused if has_message => Awaited::OffsetBesideUnused,
-            other => other,
-        };
+        if let Some(Awaited::Message | Awaited::MessageBesideUnused) = self.awaited.front()
+            && polled.get(&self.key) >= Some(&self.offset)
+        {
+            self.awaited.pop_front();
+        }
+    }
+
+    /// Lets the listing go first. A node may refuse the poll for ever, and that must not excuse a wrong listing.
+    pub(super) fn note_failed_poll(&mut self) {
+        if self.awaited.get(1) == Some(&Awaited::OffsetBesideUnused) {
+            self.awaited.swap(0, 1);
+        }
     }
 
     pub(super) fn note_listing(&mut self, committed: &Offsets) {
-        let has = |(key, offset): (u64, i64)| committed.get(&key) >= Some(&offset);
-        self.awaited = match self.awaited {
-            Awaited::OffsetBesideUnused if has(self.listed) => Awaited::FirstOffset,
-            Awaited::FirstOffset if has((self.key, self.offset)) => Awaited::Nothing,
-            other => other,
+        let (key, offset) = match self.awaited.front() {
+            Some(Awaited::OffsetBesideUnused) => self.listed,
+            Some(Awaited::FirstOffset) => (self.key, self.offset),
+            _ => return,
         };
+        if committed.get(&key) >= Some(&offset) {
+            self.awaited.pop_front();
+        }
     }
 
     /// Returns the next read of a client with the `assigned` keys.
     pub(super) fn unseen(&self, assigned: &[u64], count: u64) -> Option<(Op, Unseen)> {
         let EdgeCases { key, offset, .. } = *self;
+        let awaited = *self.awaited.front()?;
         let poll_of = |keys: &[u64]| {
             if assigned.contains(&key) {
                 return poll();
@@ -72,7 +87,7 @@ impl EdgeCases {
             Op::assign_at(keys.iter().map(|key| (name(*key), 0_i64.into())).collect())
         };
         let message = format!("offset {offset} of key {}", name(key));
-        let (op, example) = match self.awaited {
+        let (op, example) = match awaited {
             Awaited::Message => (poll_of(&[key]), message),
             Awaited::MessageBesideUnused => (
                 poll_of(&[key - 1, key, key + 1]),
@@ -87,12 +102,11 @@ impl EdgeCases {
                 ),
             ),
             Awaited::FirstOffset => (assign([key]), format!("the committed {message}")),
-            Awaited::Nothing => return None,
         };
         let unseen = Unseen {
             // Without a committed offset, a client begins at the first one anyway.
-            is_guaranteed: self.awaited != Awaited::FirstOffset,
-            is_edge_case: self.awaited != Awaited::Message,
+            is_guaranteed: awaited != Awaited::FirstOffset,
+            is_edge_case: awaited != Awaited::Message,
             ..Unseen::new(count, example, [])
         };
         Some((op, unseen))

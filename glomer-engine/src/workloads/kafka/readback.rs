@@ -173,6 +173,12 @@ impl Readback<Op, Output> for LogReads {
             self.last_message = self.last_message.max(message.as_int().unwrap_or(0));
         }
         let reader: &mut Reader = &mut self.threads[thread];
+        if let (Op::Poll(_), None) = (&operation.op, operation.output())
+            && let Some(edge_cases) = &mut reader.edge_cases
+        {
+            edge_cases.note_failed_poll();
+        }
+
         match (&operation.op, &operation.outcome) {
             (Op::Send(_), Outcome::Ok(output)) => {
                 let sent = sent_offset(&output.value);
