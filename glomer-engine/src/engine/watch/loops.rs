@@ -25,7 +25,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::tally::{Fields, Tally, write_error};
+use super::tally::{Fields, RARE, Tally, write_error};
 use crate::engine::record::shortcuts::Shortcuts;
 
 /// Number of earlier messages in a chain from which a message is looping.
@@ -52,10 +52,6 @@ const INSTANT: Duration = Duration::from_micros(1);
 const DELAY: Duration = Duration::from_millis(200);
 /// Maximum number of entries in each table of a node. Messages that never repeat must not fill the memory.
 const MAX_ENTRIES: usize = 4_096;
-/// Maximum number of types that describe a loop.
-const MAX_TYPES: usize = 3;
-/// A message or a type does not describe a loop if it is rarer than one in this many.
-const RARE: u64 = 20;
 
 /// A node that repeats messages without end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -339,11 +335,7 @@ impl Loops {
             return None;
         }
 
-        // A loop may have several messages, such as a `read` and a `cas`.
-        let max = sender.types.counts().map(|count| count.total).max()?;
-        let mut types = sender.types.ranked();
-        types.retain(|(_, count)| count.total >= max / RARE);
-        types.truncate(MAX_TYPES);
+        let types = sender.types.leading()?;
         let messages = types.into_iter().map(|((dest, kind), count)| Repeated {
             kind: kind.clone(),
             dest: dest.clone(),

@@ -10,6 +10,11 @@ use serde_json::Value;
 use crate::engine::net::foreign::foreign_kind;
 use crate::workloads::text::excerpt;
 
+/// Maximum number of types that describe a loop.
+const MAX_TYPES: usize = 3;
+/// A message or a type does not describe a loop if it is rarer than one in this many.
+pub(super) const RARE: u64 = 20;
+
 /// The fields that link a reply to its request, and say whether it is an error. A node may give them any value, and
 /// `null` counts as absent.
 #[derive(Default, Deserialize)]
@@ -90,6 +95,10 @@ impl Count {
         self.looping * 2 > self.total
     }
 
+    pub(super) fn is_reply(&self) -> bool {
+        self.replies == self.total
+    }
+
     /// A reply counts half, because its request says more. In a loop, the step that fails counts double, such as
     /// the `cas` after a `read`.
     fn weight(&self) -> u64 {
@@ -120,10 +129,14 @@ impl<K: Ord> Tally<K> {
         self.0.values()
     }
 
-    /// Returns the counts, with the one that says most first.
-    pub(super) fn ranked(&self) -> Vec<(&K, &Count)> {
+    /// Returns the frequent types, with the one that says most first, or `None` if the tally is empty. A loop may
+    /// have several types, such as a `read` and a `cas`.
+    pub(super) fn leading(&self) -> Option<Vec<(&K, &Count)>> {
+        let max = self.counts().map(|count| count.total).max()?;
         let mut counts = Vec::from_iter(&self.0);
+        counts.retain(|(_, count)| count.total >= max / RARE);
         counts.sort_by_key(|(_, count)| Reverse(count.weight()));
-        counts
+        counts.truncate(MAX_TYPES);
+        Some(counts)
     }
 }

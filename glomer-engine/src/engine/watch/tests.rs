@@ -124,7 +124,7 @@ fn a_loop_raises_one_alarm_and_each_description_leads_with_the_failing_step() {
     assert_eq!(messages[0]["error"][0], 22);
     assert_eq!(
         rig.most_frequent().to_string(),
-        "`cas` from n0 to lin-kv (error 22)"
+        "`cas` from n0 to lin-kv (error 22), along with `read`"
     );
     assert!(!rig.watch.has_unreported_loop(rig.now));
 }
@@ -138,6 +138,20 @@ fn a_loop_that_blocks_no_client_is_left_for_the_end_of_the_run() {
     assert_eq!(
         rig.watch.most_frequent_in_loops(&rig.network).unwrap().kind,
         "cas"
+    );
+}
+
+#[test]
+fn a_more_frequent_side_effect_does_not_hide_the_message_of_a_loop() {
+    let mut rig = Rig::new();
+    for (from, to) in [("n0", "n1"), ("n1", "n0")].repeat(500) {
+        for kind in ["gossip", "stat", "stat"] {
+            rig.send(from, to, json!({"type": kind}));
+        }
+    }
+    assert_eq!(
+        rig.most_frequent().to_string(),
+        "`stat` between n0 and n1, along with `gossip`"
     );
 }
 

@@ -88,7 +88,13 @@ impl Traffic {
             counted.push((key, sent));
         }
 
-        let (key, count) = *tally.ranked().first()?;
+        let leading = tally.leading()?;
+        let (&(key, count), others) = leading.split_first()?;
+        let companions = others
+            .iter()
+            .filter(|(_, other)| count.is_looping() && other.is_looping() && !other.is_reply())
+            .map(|(Reverse((_, kind)), _)| kind.clone());
+
         counted.retain(|(other, _)| other == key);
         let name = |end: Address| {
             if network.role(end) == Role::Client {
@@ -104,6 +110,7 @@ impl Traffic {
             senders: counted.iter().map(|(_, sent)| name(sent.src)).collect(),
             receivers: counted.iter().map(|(_, sent)| name(sent.dest)).collect(),
             count: count.clone(),
+            companions: companions.collect(),
             is_from_clients,
         })
     }
@@ -118,6 +125,8 @@ pub(crate) struct Frequent {
     senders: BTreeSet<String>,
     receivers: BTreeSet<String>,
     count: Count,
+    /// The other types of its loop. The most frequent type may be only a side effect of one of these.
+    companions: Vec<String>,
     pub(crate) is_from_clients: bool,
 }
 
@@ -136,7 +145,11 @@ impl fmt::Display for Frequent {
         } else {
             write!(f, "from {senders} to {}", some_names(&self.receivers))?;
         }
-        write_error(f, self.count.error.as_ref())
+        write_error(f, self.count.error.as_ref())?;
+        if !self.companions.is_empty() {
+            write!(f, ", along with `{}`", self.companions.join("` and `"))?;
+        }
+        Ok(())
     }
 }
 
