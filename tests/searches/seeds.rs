@@ -225,7 +225,8 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     for part in [
         " → 1 operation, 1 fault",
         "Why: value ",
-        "dropped by a partition",
+        " (dropped)",
+        ", but the partition from ",
         "smallest/index.html\nTo repeat this run:",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
