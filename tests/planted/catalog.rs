@@ -62,7 +62,7 @@ pub(crate) const PLANTED: &[Planted] = &[
     planted("tally-counts-twice", tally, nodes::tally::invariants::add),
     planted("tally-takes-old-parts", tally, nodes::tally::invariants::add),
     planted("tally-forgets-parts", tally, nodes::tally::invariants::add),
-    planted("broadcast-does-not-retry", broadcast, nodes::broadcast::invariants::add),
+    planted("broadcast-does-not-retry", broadcast_without_kills, nodes::broadcast::invariants::add),
     planted("broadcast-forgets", broadcast, nodes::broadcast::invariants::add),
     planted("kafka-gives-an-offset-twice", kafka, nodes::kafka::invariants::add),
 ];
@@ -97,6 +97,11 @@ fn tally() -> Test {
 
 fn broadcast() -> Test {
     Test::new(Broadcast::default()).nemesis((Partition, Kill))
+}
+
+/// The node that does not retry also has no disk, so a kill would find that other bug.
+fn broadcast_without_kills() -> Test {
+    Test::new(Broadcast::default()).nemesis(Partition)
 }
 
 fn kafka() -> Test {

@@ -23,7 +23,8 @@ pub(crate) fn fixed() -> Option<String> {
 macro_rules! by_name {
     ($name:expr, $make:ident => $done:expr) => {
         nodes::by_name! { $name, $make => $done;
-            "broadcast-does-not-retry": |fixed| nodes::broadcast::Gossip::new(fixed, true),
+            // This node has no disk either, and the kills in the schedules of `tests/stored` rely on that.
+            "broadcast-does-not-retry": |fixed| nodes::broadcast::Gossip::new(fixed, fixed),
             "broadcast-forgets": |fixed| nodes::broadcast::Gossip::new(true, fixed),
             "counter-loses-adds": nodes::counter::Counter::new,
             "lock-has-two-holders": |fixed: bool| {
