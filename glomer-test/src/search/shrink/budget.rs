@@ -158,6 +158,13 @@ impl<'a> Budget<'a> {
         self.limits.patience
     }
 
+    /// Returns whether real time ends the search before its turns do. That holds for programs that are slow to start:
+    /// they get only the time that the user gave, and other nodes ten times as much.
+    pub(super) fn is_bound_by_time(&self) -> bool {
+        let given = USUAL_LIMIT.as_secs_f64() * self.limits.patience as f64 / PATIENCE as f64;
+        self.limits.time.as_secs_f64() < 2.0 * given
+    }
+
     /// Lets the current step take this number of further turns, as far as the limit allows.
     pub(super) fn allow(&mut self, turns: u64) {
         self.allowed = self.spent.saturating_add(turns).min(self.limits.turns);

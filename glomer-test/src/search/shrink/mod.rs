@@ -66,7 +66,8 @@ fn shrink<'a, T: Send>(
 ) -> Shrinker<'a, T> {
     let mut best = original;
     best.cut(budget);
-    if best.script().operations.len() > SOME_OPERATIONS {
+    // These runs have few turns, but starting a slow program for each would leave no time for the removals.
+    if best.script().operations.len() > SOME_OPERATIONS && !budget.is_bound_by_time() {
         best.redraw_cited(budget);
     }
     let is_short = best.script().operations.len() <= SOME_OPERATIONS

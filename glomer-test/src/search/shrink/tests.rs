@@ -452,3 +452,25 @@ fn a_rare_race_shrinks_to_its_cited_operations_with_another_seed() {
     assert_eq!(operations, [(second(0), Some(398)), (second(1), Some(399))]);
     assert_eq!(smallest.faults, []);
 }
+
+#[test]
+fn a_program_that_is_slow_to_start_spends_no_time_on_a_race() {
+    let tries_race = |limits| {
+        let suspects = Suspects {
+            operations: script().operations[398..].to_vec(),
+            ..Suspects::default()
+        };
+        let seeds = Mutex::new(BTreeSet::new());
+        let attempt = |script: &Script| {
+            seeds.lock().unwrap().insert(script.seed);
+            None
+        };
+        let workload = AnyWorkload::new(Broadcast::default());
+        shrink_script(script(), suspects, &workload, limits, attempt).unwrap_err();
+        seeds.into_inner().unwrap().len() > 1
+    };
+    let time = second(600);
+    let usual = Limits::within(time, TURNS, 1);
+    assert!(tries_race(usual));
+    assert!(!tries_race(Limits { time, ..usual }));
+}
