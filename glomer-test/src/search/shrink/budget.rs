@@ -34,6 +34,8 @@ pub struct Limits {
     pub time: Duration,
     /// Number of parallel runs.
     pub threads: usize,
+    /// Whether the start of a run takes longer than its turns, so that `time` ends the search before `turns` does.
+    pub is_slow_to_start: bool,
 }
 
 impl Limits {
@@ -46,6 +48,7 @@ impl Limits {
             patience: scaled(PATIENCE),
             time: limit.saturating_mul(10).max(MIN_TIME),
             threads,
+            is_slow_to_start: false,
         }
     }
 }
@@ -158,11 +161,8 @@ impl<'a> Budget<'a> {
         self.limits.patience
     }
 
-    /// Returns whether real time ends the search before its turns do. That holds for programs that are slow to start:
-    /// they get only the time that the user gave, and other nodes ten times as much.
-    pub(super) fn is_bound_by_time(&self) -> bool {
-        let given = USUAL_LIMIT.as_secs_f64() * self.limits.patience as f64 / PATIENCE as f64;
-        self.limits.time.as_secs_f64() < 2.0 * given
+    pub(super) fn is_slow_to_start(&self) -> bool {
+        self.limits.is_slow_to_start
     }
 
     /// Lets the current step take this number of further turns, as far as the limit allows.

@@ -67,7 +67,7 @@ fn shrink<'a, T: Send>(
     let mut best = original;
     best.cut(budget);
     // These runs have few turns, but starting a slow program for each would leave no time for the removals.
-    if best.script().operations.len() > SOME_OPERATIONS && !budget.is_bound_by_time() {
+    if best.script().operations.len() > SOME_OPERATIONS && !budget.is_slow_to_start() {
         best.redraw_cited(budget);
     }
     let is_short = best.script().operations.len() <= SOME_OPERATIONS

@@ -50,6 +50,7 @@ const LIMITS: Limits = Limits {
     patience: TURNS,
     time: Duration::MAX,
     threads: 2,
+    is_slow_to_start: false,
 };
 
 fn shrunk(fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
@@ -469,8 +470,9 @@ fn a_program_that_is_slow_to_start_spends_no_time_on_a_race() {
         shrink_script(script(), suspects, &workload, limits, attempt).unwrap_err();
         seeds.into_inner().unwrap().len() > 1
     };
-    let time = second(600);
-    let usual = Limits::within(time, TURNS, 1);
-    assert!(tries_race(usual));
-    assert!(!tries_race(Limits { time, ..usual }));
+    assert!(tries_race(LIMITS));
+    assert!(!tries_race(Limits {
+        is_slow_to_start: true,
+        ..LIMITS
+    }));
 }

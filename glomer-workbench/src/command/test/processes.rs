@@ -70,8 +70,8 @@ impl Nodes for Job<'_> {
         }
         let limit = Duration::from_secs(self.output.shrink_limit);
         let mut limits = Limits::within(limit, TURNS, self.output.threads());
-        // The start of such programs takes longer than their turns.
-        if self.clock.takes_long() || self.case.traced == Some(true) {
+        limits.is_slow_to_start = self.clock.takes_long() || self.case.traced == Some(true);
+        if limits.is_slow_to_start {
             limits.time = limit;
         }
         Some(limits)
