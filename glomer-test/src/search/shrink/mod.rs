@@ -76,7 +76,7 @@ fn shrink<'a, T: Send>(
         best.remove(budget);
     }
 
-    let mut turns = budget.patience() * SHORT_RUN_PATIENCE;
+    let mut turns = budget.patience().saturating_mul(SHORT_RUN_PATIENCE);
     for _ in 0..MAX_SHORT_RUNS {
         if best.parts() <= FEW_PARTS {
             break;

@@ -476,3 +476,10 @@ fn a_program_that_is_slow_to_start_spends_no_time_on_a_race() {
         ..LIMITS
     }));
 }
+
+#[test]
+fn the_highest_limit_shrinks_to_the_end() {
+    let limits = Limits::within(Duration::MAX, TURNS, 1);
+    let shrunk = shrunk_within(limits, |script| has(script, 100));
+    assert_eq!(shrunk.unwrap().schedule.size(), "1 operation, 0 faults");
+}
