@@ -251,3 +251,65 @@ fn an_endless_search_ends_when_its_output_is_closed() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
 }
+
+/// Writes a register whose nodes forward to n0. A `cas` succeeds unless this expression is true.
+fn register(sandbox: &Sandbox, refuses: &str) {
+    let source = format!(
+        r#"#!/usr/bin/env python3
+import json, sys
+values, waiting = {{}}, []
+for line in sys.stdin:
+    message = json.loads(line)
+    body, me = message["body"], message["dest"]
+    answer, key = {{"type": body["type"] + "_ok"}}, body.get("key")
+    if "in_reply_to" in body:
+        answer, message = body, waiting[body["in_reply_to"]]
+    elif body["type"] == "init":
+        pass
+    elif me != "n0":
+        print(json.dumps({{"src": me, "dest": "n0", "body": dict(body, msg_id=len(waiting))}}), flush=True)
+        waiting.append(message)
+        continue
+    elif body["type"] == "write":
+        values[key] = body["value"]
+    elif key not in values:
+        answer = {{"type": "error", "code": 20}}
+    elif body["type"] == "read":
+        answer["value"] = values[key]
+    elif {refuses}:
+        answer = {{"type": "error", "code": 22}}
+    else:
+        values[key] = body["to"]
+    answer["in_reply_to"] = message["body"]["msg_id"]
+    print(json.dumps({{"src": me, "dest": message["src"], "body": answer}}), flush=True)
+"#
+    );
+    fs::write(sandbox.node(&[]), source).unwrap();
+}
+
+#[test]
+fn a_smallest_run_has_nothing_to_shrink_once_its_bug_is_fixed() {
+    let sandbox = Sandbox::new();
+    register(&sandbox, "False");
+    let test = "test -w lin-kv --clock virtual --node-count 1 --concurrency 2 --time-limit 3 --rate 20 --seed 1 --bin node.py";
+    let (code, text) = glomer(&sandbox, test);
+    assert_eq!(code, Some(1), "{text}");
+
+    // Now the only `cas` of the smallest run fails, as it must.
+    register(&sandbox, "values[key] != body['from']");
+    let (_, text) = glomer(&sandbox, "shrink store/latest/smallest");
+    assert!(text.contains("does not fail with this program"), "{text}");
+}
+
+#[test]
+fn shrink_says_that_its_argument_is_no_folder() {
+    let sandbox = Sandbox::new();
+    let (code, text) = glomer(&sandbox, "shrink nowhere");
+    assert_eq!(code, Some(255), "{text}");
+    assert!(text.contains("nowhere: No such file"), "{text}");
+
+    sandbox.node(&[]);
+    glomer(&sandbox, TEST);
+    let (_, text) = glomer(&sandbox, "shrink store/latest/schedule.json");
+    assert!(text.contains("For its run, use `glomer shrink "), "{text}");
+}

@@ -16,7 +16,7 @@ use glomer_test::internal::search::summary::Summary;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 
 use crate::command::stored::page::PageOf;
-use crate::command::stored::{self, StoredRun, has_related, is_run};
+use crate::command::stored::{self, StoredRun, has_related};
 use crate::command::terminal::brief::{Paint, brief};
 use crate::command::terminal::layout::{self, print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
@@ -139,16 +139,7 @@ fn read(
     workload: Option<&str>,
     workloads: &Workloads,
 ) -> io::Result<(StoredRun, Option<PathBuf>)> {
-    if !fs::metadata(dir).map_err(folder::with_path(dir))?.is_dir() {
-        let file = dir.display();
-        let advice = match dir.parent().filter(|parent| is_run(parent)) {
-            Some(run) if run != Path::new("") => {
-                format!("For its run, use `glomer explain {}`", run.display())
-            }
-            _ => format!("For a single file, use `glomer check {file}`"),
-        };
-        return Err(io::Error::other(format!("{file}: not a folder. {advice}")));
-    }
+    stored::require_folder(dir, "explain")?;
     let pages = Pages {
         dir,
         workload,

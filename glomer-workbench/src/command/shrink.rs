@@ -10,6 +10,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Script;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
+use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::results::Ending;
@@ -65,6 +66,7 @@ pub struct Args {
 /// If the schedule is missing or does not fail in virtual time, or the results cannot be written.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let dir = &without_links(&args.dir);
+    stored::require_folder(dir, "shrink")?;
     folder::require_finished(dir)?;
     let summary = RunSummary::read(dir);
     if stored::is_run(dir) && summary.case.is_none() && !dir.join(SCHEDULE).exists() {
@@ -170,8 +172,18 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if was_virtual && let Some(challenge) = &summary.challenge {
         job.challenge.get_or_init(|| challenge.clone());
     }
-    let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
-    let tested = job.run(case, plan, Purpose::Search(0))?;
+    let replay = |role: Role| {
+        let (mut case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
+        case.rules.role = role;
+        job.run(case, plan, Purpose::Search(0))
+    };
+    let mut tested = replay(job.case.rules.role)?;
+    // Another failure must also fail `glomer test --schedule`, which excuses a short run for having little to examine.
+    if tested.ending() != Ending::Valid
+        && (stored.as_ref()).is_some_and(|stored| !fails_alike(stored, &tested))
+    {
+        tested = replay(Role::Replay)?;
+    }
     job.progress.clear();
     if job.is_interrupted() {
         return Err(io::Error::other("interrupted; the folder stays as it is"));

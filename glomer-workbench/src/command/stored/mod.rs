@@ -14,6 +14,7 @@ pub(crate) mod settings;
 pub mod upgrade;
 
 use std::path::Path;
+use std::{fs, io};
 
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::summary::RunSummary;
@@ -30,6 +31,21 @@ pub(super) fn is_run(dir: &Path) -> bool {
         "history.jsonl",
     ];
     files.iter().any(|file| dir.join(file).is_file()) || folder::is_unfinished(dir)
+}
+
+/// Checks that the argument of this subcommand is a folder.
+pub(super) fn require_folder(dir: &Path, command: &str) -> io::Result<()> {
+    if fs::metadata(dir).map_err(folder::with_path(dir))?.is_dir() {
+        return Ok(());
+    }
+    let file = dir.display();
+    let advice = match dir.parent().filter(|parent| is_run(parent)) {
+        Some(run) if run != Path::new("") => {
+            format!("For its run, use `glomer {command} {}`", run.display())
+        }
+        _ => format!("For a single file, use `glomer check {file}`"),
+    };
+    Err(io::Error::other(format!("{file}: not a folder. {advice}")))
 }
 
 /// Returns whether `glomer test` or a `Test` stored the run in `dir`.
