@@ -302,6 +302,24 @@ fn a_smallest_run_has_nothing_to_shrink_once_its_bug_is_fixed() {
 }
 
 #[test]
+fn a_trail_doubts_the_copy_of_an_earlier_request_that_is_still_open() {
+    let sandbox = Sandbox::new();
+    register(&sandbox, "False");
+    let schedule = json!({
+        "workload": "lin-kv", "seed": 1, "nodes": ["n0", "n1", "n2"], "concurrency": 6, "time-limit": 2, "faults": [],
+        "operations": [
+            {"thread": 0, "at": 0.1, "f": "write", "value": "[0 2]"},
+            {"thread": 1, "at": 1.0, "f": "cas", "value": "[0 [2 1]]"},
+            {"thread": 2, "at": 1.05, "f": "cas", "value": "[0 [2 1]]"},
+        ],
+    });
+    fs::write(sandbox.0.path().join("race.json"), schedule.to_string()).unwrap();
+    let test = "test --schedule race.json --clock virtual --latency 100 --no-shrink --bin node.py";
+    let (_, text) = glomer(&sandbox, test);
+    assert!(text.contains("maybe for operation 2"), "{text}");
+}
+
+#[test]
 fn shrink_says_that_its_argument_is_no_folder() {
     let sandbox = Sandbox::new();
     let (code, text) = glomer(&sandbox, "shrink nowhere");

@@ -434,7 +434,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the other request that a turn may have handled in place of the write: the request itself, or else
-    /// the last one that began between the write and this time.
+    /// the last one that began between the write and this time, or is still open then.
     fn lookalike(&self, message: Option<u64>, time: i64, event: &Event) -> Option<usize> {
         if !event.is_gain() && !matches!(event, Event::Received { .. } | Event::Missed) {
             return None;
@@ -443,11 +443,11 @@ impl<'a> Reader<'a> {
         if let Some(index) = message.and_then(|id| self.replay.journal.operation_of(id)) {
             return (index != write.index).then_some(index);
         }
-        let mut others = self.write.lookalikes.iter().map(|op| op.begun);
-        let last = others.rfind(|op| {
-            (write.time..=time).contains(&op.time) && !self.unmarked.contains(&op.index)
+        let last = self.write.lookalikes.iter().rfind(|op| {
+            let is_recent = write.time <= op.begun.time || time <= op.end();
+            op.begun.time <= time && is_recent && !self.unmarked.contains(&op.begun.index)
         });
-        last.map(|op| op.index)
+        last.map(|op| op.begun.index)
     }
 
     /// Returns a row at the position of its step, or without one after all sightings of its moment.
