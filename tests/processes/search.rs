@@ -320,6 +320,20 @@ fn a_trail_doubts_the_copy_of_an_earlier_request_that_is_still_open() {
 }
 
 #[test]
+fn a_listing_counts_the_operations_that_a_smallest_run_counts() {
+    let sandbox = Sandbox::new();
+    losing_node(&sandbox, 0);
+    let test = TEST.replace("--probes false", "--no-shrink");
+    glomer(&sandbox, &test.replace("--node-count 1", "--node-count 3"));
+    let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
+    let all = schedule["operations"].as_array().unwrap().len();
+    // The listing has the lost write, and one of three final reads.
+    let (_, text) = glomer(&sandbox, "explain");
+    let others = format!("and {} other operations", all - 1);
+    assert!(text.contains(&others), "{others}: {text}");
+}
+
+#[test]
 fn shrink_says_that_its_argument_is_no_folder() {
     let sandbox = Sandbox::new();
     let (code, text) = glomer(&sandbox, "shrink nowhere");

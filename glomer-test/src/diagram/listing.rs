@@ -1,5 +1,6 @@
 //! Lists the operations and faults of a run.
 
+use std::collections::HashSet;
 use std::fmt::Write;
 
 use glomer_checkers_core::edn::Edn;
@@ -46,12 +47,7 @@ impl Diagram<'_> {
         for (time, line) in lines {
             let _ = write!(text, "\n{:>10}  {line}", seconds(time));
         }
-        // The operations of the final phase are the same in each run.
-        let others = if self.is_small() {
-            0
-        } else {
-            self.tested.run.pairs().len() - operations.len()
-        };
+        let others = self.unlisted(&operations);
         let more = [
             (others, "other operation"),
             (self.faults.len() - faults.len(), "other fault"),
@@ -69,6 +65,19 @@ impl Diagram<'_> {
             let _ = write!(text, "\n{:>10}  and {}", "", more.join(", "));
         }
         format!("Operations and faults:{text}")
+    }
+
+    /// Counts the operations that are not among these. Like the size of a smallest run, it leaves out the final reads and
+    /// the probes, which follow the operations of a schedule.
+    fn unlisted(&self, listed: &[(&Op, Option<&Op>)]) -> usize {
+        let run = &self.tested.run;
+        let mut pairs = run.pairs();
+        if !run.schedule.nodes.is_empty() {
+            pairs.truncate(run.schedule.operations.len());
+        }
+        let listed: HashSet<usize> = listed.iter().map(|(begun, _)| begun.index).collect();
+        pairs.retain(|(begun, _)| !listed.contains(&begun.index));
+        pairs.len()
     }
 
     /// Returns a line for each of these faults and for each changed message.
