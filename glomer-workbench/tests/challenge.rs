@@ -327,7 +327,7 @@ fn programs_are_found_by_name() {
     let ran = glomer(dir.path(), &["1"]);
     let text = stdout(&ran) + &stderr(&ran);
     assert!(
-        text.contains("Testing maelstrom-unique-ids, the only"),
+        text.contains("Testing the binary maelstrom-unique-ids "),
         "{text}"
     );
     assert!(

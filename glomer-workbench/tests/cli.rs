@@ -964,7 +964,7 @@ fn main() {
     // An example is not a second program.
     let output = test("--seed 1");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    assert!(stderr(&output).contains("Testing tiny, the only binary"));
+    assert!(stderr(&output).contains("Testing the binary tiny "));
     let stored = read(&sandbox.path("store/latest/run.json"));
     let stored: serde_json::Value = serde_json::from_str(&stored).unwrap();
     assert_eq!(stored["case"]["program"]["package"], "tiny");

@@ -1,6 +1,7 @@
 //! Tests of the workbench, through its public API and the `glomer` command. They are one program,
 //! because linking takes longer than compiling most of them.
 
+mod cargo;
 mod check_command;
 mod check_databases;
 mod check_logs;

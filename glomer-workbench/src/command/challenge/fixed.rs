@@ -7,8 +7,9 @@ use glomer_checkers_core::internal::listed;
 use glomer_test::internal::case::{NodeProgram, option};
 
 use super::table::CHALLENGES;
-use super::{Args, workspace_program};
-use crate::command::options::program;
+use super::{Args, candidates};
+use crate::command::options::program::ProgramOptions;
+use crate::command::options::workspace;
 use crate::command::terminal::shell::{shell_command, this_program};
 
 /// Returns the error with the equivalent `glomer test`, if such options are all that is wrong with the command line.
@@ -56,10 +57,11 @@ pub(in crate::command) fn fixed_options(
         return Some(error);
     };
 
-    let program = args
-        .program
-        .clone()
-        .or_else(|| workspace_program(challenge, &program::workspace_programs().ok()?).cloned());
+    let program = args.program.clone().or_else(|| {
+        let metadata = workspace::metadata().ok()?;
+        let first = *candidates(challenge, &metadata, true).first()?;
+        Some(ProgramOptions::selecting(first))
+    });
     let program = program.as_ref().map(NodeProgram::from).unwrap_or_default();
     let given = args.given(challenge, program);
     let official = [

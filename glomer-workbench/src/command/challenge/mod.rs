@@ -32,6 +32,7 @@ use self::outcome::{ChallengeResult, ChallengeRun};
 use self::series::{Part, Series};
 use self::table::{CHALLENGES, Challenge, Sequel};
 use crate::command::options::program::{self, Located, ProgramOptions};
+use crate::command::options::workspace::{self, Metadata, Runnable};
 use crate::command::options::{SharedOptions, TimeOptions};
 use crate::command::terminal::layout::{print, print_error};
 use crate::command::terminal::shell::{shell_command, this_program};
@@ -101,9 +102,10 @@ impl Args {
 }
 
 const AFTER_HELP: &str = "\
-    Without --bin, --package and --example, the command uses the binary or example of the \
-    workspace with the name of the challenge, such as echo, unique-ids or maelstrom-broadcast. \
-    If none has that name, it uses the only binary of the current crate.\n\n\
+    Without --bin, --package and --example, the command uses the program of the workspace member \
+    that you are in, unless that program has the name of another challenge. Elsewhere, and for `all`, \
+    it uses the binary or example with the name of the challenge, such as echo, unique-ids or \
+    maelstrom-broadcast. If none has that name, it uses the binary that `cargo run` starts.\n\n\
     Exit codes: 0 done, 1 not done (invalid, or a target was missed), 2 unknown, 255 wrong usage \
     or a run that was cut short";
 
@@ -334,11 +336,39 @@ impl Challenge {
     }
 }
 
-fn workspace_program<'a>(
+/// Returns the programs with the best name for a challenge.
+fn named_after<'a>(
     challenge: &Challenge,
-    found: &'a BTreeMap<String, ProgramOptions>,
-) -> Option<&'a ProgramOptions> {
-    challenge.programs.iter().find_map(|name| found.get(*name))
+    programs: impl Iterator<Item = Runnable<'a>>,
+) -> Vec<Runnable<'a>> {
+    let mut programs: Vec<_> = programs.collect();
+    let mut names = challenge.programs.iter();
+    let best = names.find(|name| programs.iter().any(|program| program.is_named(name)));
+    programs.retain(|program| best.is_some_and(|name| program.is_named(name)));
+    programs
+}
+
+/// Returns the programs that suit a challenge equally well. The first one is tested.
+///
+/// If the challenge runs alone, the member that the user is in comes before the rest of the workspace.
+fn candidates<'a>(
+    challenge: &Challenge,
+    metadata: &'a Metadata,
+    is_alone: bool,
+) -> Vec<Runnable<'a>> {
+    if is_alone && let Some(member) = metadata.current_member() {
+        let named = named_after(challenge, member.programs());
+        if !named.is_empty() {
+            return named;
+        }
+        let mut names = CHALLENGES.iter().flat_map(|challenge| challenge.programs);
+        if let [binary] = metadata.default_binaries()[..]
+            && !names.any(|name| binary.is_named(name))
+        {
+            return vec![binary];
+        }
+    }
+    named_after(challenge, metadata.programs())
 }
 
 /// Returns the program of each challenge: the selected one, or one of the workspace.
@@ -346,13 +376,20 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<Located>> {
     if let Some(program) = &args.program {
         return Ok(vec![program.locate()?; wanted.len()]);
     }
-    let found = program::workspace_programs()?;
+
+    let metadata = workspace::metadata()?;
     let mut chosen = Vec::new();
+    let mut namesakes = Vec::new();
     let mut missing = Vec::new();
     for challenge in wanted {
-        match workspace_program(challenge, &found) {
-            Some(program) => chosen.push(program),
-            None => missing.push(format!(
+        match candidates(challenge, &metadata, wanted.len() == 1)[..] {
+            [first, ref others @ ..] => {
+                if !chosen.contains(&first) {
+                    namesakes.extend(others);
+                }
+                chosen.push(first);
+            }
+            [] => missing.push(format!(
                 "{} ({})",
                 challenge.name,
                 challenge.programs.join(" or ")
@@ -376,13 +413,22 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<Located>> {
             missing.join(", ")
         )));
     }
-    let mut built: BTreeMap<&ProgramOptions, Located> = BTreeMap::new();
+
+    // Challenges that share a program are neighbours, so it is named and built once.
+    let groups = chosen.chunk_by(PartialEq::eq);
+    program::announce(
+        &metadata,
+        &Vec::from_iter(groups.clone().map(|group| group[0])),
+    );
+    if !namesakes.is_empty() {
+        program::warn_of_untested(&namesakes, "which has the same name");
+    }
     let mut located = Vec::new();
-    for program in chosen {
-        if !built.contains_key(program) {
-            built.insert(program, program.locate()?);
-        }
-        located.push(built[program].clone());
+    for group in groups {
+        located.extend(vec![
+            ProgramOptions::selecting(group[0]).locate()?;
+            group.len()
+        ]);
     }
     Ok(located)
 }

@@ -1,6 +1,6 @@
 //! Finds or builds the program that the nodes run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io::{self, BufRead, ErrorKind, IsTerminal};
 use std::os::unix::fs::PermissionsExt;
@@ -11,7 +11,7 @@ use glomer_checkers_core::internal::listed;
 use glomer_test::internal::case::NodeProgram;
 use serde::Deserialize;
 
-use super::workspace::{Package, cargo, metadata, no_cargo};
+use super::workspace::{Metadata, Package, Runnable, cargo, metadata, no_cargo};
 use crate::drivers::terminal::print_error;
 
 const DEFAULT_PROFILE: &str = "release";
@@ -56,7 +56,7 @@ pub struct ProgramOptions {
     #[arg(help_heading = "What to run")]
     example: Option<String>,
 
-    /// Name of the binary, if it differs from that of the package.
+    /// The binary of the package that Glomer has chosen. Unlike `bin`, it is never a path.
     #[arg(skip)]
     binary: Option<String>,
 }
@@ -87,8 +87,13 @@ impl From<NodeProgram> for ProgramOptions {
 
 impl From<&ProgramOptions> for NodeProgram {
     fn from(options: &ProgramOptions) -> NodeProgram {
+        let mut bin = options.bin.as_ref().map(|path| path.display().to_string());
+        // `--package` alone selects the binary with the name of the package.
+        if options.binary.is_some() && options.binary != options.package {
+            bin.clone_from(&options.binary);
+        }
         NodeProgram {
-            bin: options.bin.as_ref().map(|path| path.display().to_string()),
+            bin,
             package: options.package.clone(),
             example: options.example.clone(),
         }
@@ -110,6 +115,16 @@ impl ProgramOptions {
         ProgramOptions {
             example: bin.is_none().then(|| example.to_owned()),
             ..ProgramOptions::or_package(bin, package)
+        }
+    }
+
+    /// Returns the options that select a program of the workspace.
+    pub(crate) fn selecting(Runnable { package, target }: Runnable<'_>) -> ProgramOptions {
+        ProgramOptions {
+            bin: None,
+            package: Some(package.name.clone()),
+            example: target.is("example").then(|| target.name.clone()),
+            binary: target.is("bin").then(|| target.name.clone()),
         }
     }
 
@@ -159,8 +174,6 @@ impl ProgramOptions {
         let mut program = NodeProgram::from(self);
         if !is_built {
             program.bin = Some(path.display().to_string());
-        } else if self.binary.is_some() && self.binary != self.package {
-            program.bin.clone_from(&self.binary);
         }
         Ok(Located { path, program })
     }
@@ -239,7 +252,7 @@ impl ProgramOptions {
         }
 
         let has_program = |package: &&Package| match &self.package {
-            Some(name) => package.name == *name,
+            Some(spec) => package.matches(spec),
             None => package.has_example(self.example.as_deref()),
         };
         let packages = metadata.packages.iter().filter(has_program);
@@ -249,49 +262,114 @@ impl ProgramOptions {
         Ok(profile.as_deref().unwrap_or(DEFAULT_PROFILE).into())
     }
 
+    /// Returns the program to run, among those that Cargo has built.
     fn choose(&self, mut programs: Vec<PathBuf>) -> io::Result<PathBuf> {
-        let bin = self.bin.as_ref().map(|name| name.display().to_string());
-        let wanted = self.example.as_ref().or(self.binary.as_ref());
-        let wanted = wanted.or(bin.as_ref()).or(self.package.as_ref());
+        if let Some(spec) = &self.package
+            && self.bin.is_none()
+            && self.example.is_none()
+            && self.binary.is_none()
+            && let Some(program) = binary_of_package(spec, &programs)
+        {
+            return Ok(program);
+        }
+        if programs.len() == 1 {
+            return Ok(programs.remove(0));
+        }
+
         let names = programs
             .iter()
             .filter_map(|path| path.file_name()?.to_str());
-        let remedy = select_one(names);
-        if programs.len() > 1 {
-            programs.retain(|path| {
-                path.file_name().and_then(|name| name.to_str()) == wanted.map(String::as_str)
-            });
-        }
-        match programs.pop() {
-            Some(program) if programs.is_empty() => Ok(program),
-            _ => Err(io::Error::other(format!(
-                "{} has no binary of that name{remedy}",
-                self.to_args().join(" ")
-            ))),
-        }
+        Err(io::Error::other(format!(
+            "{} has no binary of that name{}",
+            self.to_args().join(" "),
+            select_one(names)
+        )))
     }
 }
 
-/// Returns the only binary of the crate in the current directory, and prints its name.
+/// Chooses among the `built` binaries of a package that has several, and prints the choice.
+fn binary_of_package(spec: &str, built: &[PathBuf]) -> Option<PathBuf> {
+    let named = |name: &str| built.iter().find(|path| path.ends_with(name));
+    let metadata = metadata().ok()?;
+    let Some(package) = metadata
+        .packages
+        .iter()
+        .find(|package| package.matches(spec))
+    else {
+        // Cargo also builds a dependency.
+        return named(spec).cloned();
+    };
+    // Unlike Cargo, Glomer prefers the name of the package, because released scripts rely on that.
+    let path = match built {
+        // Cargo skips the binaries whose `required-features` are off.
+        [only] if package.binary_count() > 1 => only,
+        [_] => return None,
+        _ => named(&package.name).or_else(|| named(package.default_run.as_ref()?))?,
+    };
+
+    let name = path.file_name()?.to_str()?;
+    print_error(&format_args!(
+        "Testing the binary {name} of the package {}.",
+        package.name
+    ));
+    if let Some(default) = &package.default_run
+        && default != name
+    {
+        print_error(&format_args!(
+            "Warning: the default-run of that package is {default}; to test it, add --bin {default}"
+        ));
+    }
+    Some(path.clone())
+}
+
+/// Returns the binary that `cargo run` starts in the current directory, and prints its name.
 ///
 /// # Errors
-/// If the current directory is not in a crate, or the crate has no binary or several.
+/// If the current directory is not in a crate, or `cargo run` finds no binary or several.
 pub(crate) fn current_binary() -> io::Result<ProgramOptions> {
     let metadata = metadata()?;
-    let mut binaries: Vec<_> = metadata.binaries().collect();
-    binaries.retain(|(package, _)| metadata.is_default(package));
-    let [(package, binary)] = binaries[..] else {
+    let binaries = metadata.default_binaries();
+    let [binary] = binaries[..] else {
         return Err(io::Error::other(format!(
             "Cargo finds {} binaries in this folder; select the program with --bin PATH, \
              --bin NAME, --package NAME or --example NAME",
             binaries.len()
         )));
     };
-    print_error(&format!(
-        "Testing {}, the only binary of this crate.",
-        binary.name
+    announce(&metadata, &[binary]);
+    if binary.package.binary_count() == 1 {
+        return Ok(ProgramOptions::or_package(None, &binary.package.name));
+    }
+    Ok(ProgramOptions::selecting(binary))
+}
+
+/// Prints the programs that Glomer has chosen, and warns if `cargo run` would start another one.
+pub(crate) fn announce(metadata: &Metadata, chosen: &[Runnable<'_>]) {
+    print_error(&format_args!("Testing {}.", list(chosen)));
+
+    // At the top of a workspace, several binaries say nothing about which one the user means.
+    let defaults = metadata.default_binaries();
+    let is_meant = match defaults.len() {
+        0 => false,
+        1 => true,
+        _ => metadata.current_member().is_some(),
+    };
+    if is_meant && !defaults.iter().any(|binary| chosen.contains(binary)) {
+        warn_of_untested(&defaults, "which `cargo run` finds in this folder");
+    }
+}
+
+/// Warns about programs that the user may have meant.
+pub(crate) fn warn_of_untested(programs: &[Runnable<'_>], reason: &str) {
+    print_error(&format_args!(
+        "Warning: this does not test {}, {reason}; select the program with --package and --bin or --example",
+        list(programs)
     ));
-    Ok(ProgramOptions::or_package(None, &package.name))
+}
+
+fn list(programs: &[Runnable<'_>]) -> String {
+    let names: Vec<String> = programs.iter().map(Runnable::to_string).collect();
+    listed(&Vec::from_iter(names.iter().map(String::as_str)))
 }
 
 /// Returns whether `--bin` may be the name of a binary. A folder may have the same name, as a member of a workspace does.
@@ -306,8 +384,8 @@ fn package_of_binary(bin: &Path) -> io::Result<Option<String>> {
     };
     let named = metadata
         .binaries()
-        .filter(|(_, target)| bin == Path::new(&target.name));
-    let mut packages: Vec<&Package> = named.map(|(package, _)| package).collect();
+        .filter(|binary| bin == Path::new(&binary.target.name));
+    let mut packages: Vec<&Package> = named.map(|binary| binary.package).collect();
     if packages.iter().any(|package| metadata.is_default(package)) {
         packages.retain(|package| metadata.is_default(package));
     }
@@ -347,39 +425,6 @@ fn select_one<'a>(binaries: impl Iterator<Item = &'a str>) -> String {
         return String::new();
     }
     format!("; --bin NAME builds and runs one of {}", names.join(", "))
-}
-
-/// Returns the binaries and examples of the workspace by name. Names have `_` instead of `-`, and
-/// no `maelstrom-` at the start, which the Go tutorial adds.
-///
-/// # Errors
-/// If the current directory is not in a workspace.
-pub(crate) fn workspace_programs() -> io::Result<BTreeMap<String, ProgramOptions>> {
-    let metadata = metadata()?;
-    let mut found = BTreeMap::new();
-    for package in metadata.packages {
-        for target in package.targets {
-            let program = if target.kind.iter().any(|kind| kind == "bin") {
-                ProgramOptions {
-                    package: Some(package.name.clone()),
-                    binary: Some(target.name.clone()),
-                    ..ProgramOptions::default()
-                }
-            } else if target.kind.iter().any(|kind| kind == "example") {
-                ProgramOptions {
-                    package: Some(package.name.clone()),
-                    example: Some(target.name.clone()),
-                    ..ProgramOptions::default()
-                }
-            } else {
-                continue;
-            };
-            let plain = target.name.replace('-', "_");
-            let plain = plain.strip_prefix("maelstrom_").unwrap_or(&plain);
-            found.entry(plain.to_owned()).or_insert(program);
-        }
-    }
-    Ok(found)
 }
 
 /// Returns the absolute path of a program. It keeps symbolic links, because a program may look at the path that
@@ -430,7 +475,7 @@ fn missing(path: &Path) -> String {
     let full = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let mut text = format!("{} does not exist", full.display());
     if let Ok(metadata) = metadata() {
-        text += &select_one(metadata.binaries().map(|(_, target)| &*target.name));
+        text += &select_one(metadata.binaries().map(|binary| &*binary.target.name));
     }
     let here = std::env::current_dir().unwrap_or_default();
     if here.ancestors().any(|dir| dir.join("Cargo.toml").is_file()) {

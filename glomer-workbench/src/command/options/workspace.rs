@@ -1,8 +1,8 @@
 //! Asks Cargo about the workspace of the current directory.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::{fmt, io};
 
 use serde::Deserialize;
 
@@ -21,22 +21,50 @@ pub(crate) fn no_cargo(error: io::Error) -> io::Error {
 
 /// The output of `cargo metadata`.
 #[derive(Deserialize)]
-pub(super) struct Metadata {
+pub(crate) struct Metadata {
     pub(super) packages: Vec<Package>,
     /// The packages that `cargo run` chooses from in the current directory.
     workspace_default_members: Vec<String>,
+    workspace_root: PathBuf,
     /// The tables of all tools.
     pub(super) metadata: serde_json::Value,
 }
 
 impl Metadata {
-    /// Returns all binaries, each with its package.
-    pub(super) fn binaries(&self) -> impl Iterator<Item = (&Package, &Target)> {
-        self.packages.iter().flat_map(|package| {
-            let targets = package.targets.iter();
-            let binaries = targets.filter(|target| target.kind.iter().any(|kind| kind == "bin"));
-            binaries.map(move |target| (package, target))
-        })
+    /// Returns all binaries and examples.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = Runnable<'_>> {
+        self.packages.iter().flat_map(Package::programs)
+    }
+
+    pub(super) fn binaries(&self) -> impl Iterator<Item = Runnable<'_>> {
+        self.programs().filter(|program| program.target.is("bin"))
+    }
+
+    /// Returns the binaries that `cargo run` finds in the current directory. It starts one only if there is no other.
+    pub(crate) fn default_binaries(&self) -> Vec<Runnable<'_>> {
+        let mut binaries: Vec<_> = self.binaries().collect();
+        binaries.retain(|binary| self.is_default(binary.package));
+
+        // Cargo ignores `default-run` if several packages have it.
+        let mut preferred = binaries.clone();
+        preferred.retain(|binary| binary.package.default_run.as_ref() == Some(&binary.target.name));
+        if let [only] = preferred[..] {
+            binaries.retain(|binary| binary.target.name == only.target.name);
+        }
+        binaries
+    }
+
+    /// Returns the member that the current directory is in. The top of a workspace is in no member.
+    pub(crate) fn current_member(&self) -> Option<&Package> {
+        let here = std::env::current_dir().ok()?;
+        let folders = here
+            .ancestors()
+            .take_while(|folder| *folder != self.workspace_root);
+        let mut manifests = folders.map(|folder| folder.join("Cargo.toml"));
+        let nearest = manifests.find(|manifest| manifest.is_file())?;
+        self.packages
+            .iter()
+            .find(|package| package.manifest_path == nearest)
     }
 
     pub(super) fn is_default(&self, package: &Package) -> bool {
@@ -45,10 +73,11 @@ impl Metadata {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Package {
+pub(crate) struct Package {
     id: String,
     pub(super) name: String,
-    pub(super) targets: Vec<Target>,
+    targets: Vec<Target>,
+    pub(super) default_run: Option<String>,
     dependencies: Vec<Dependency>,
     manifest_path: PathBuf,
     /// The tables of all tools.
@@ -56,10 +85,31 @@ pub(super) struct Package {
 }
 
 impl Package {
-    pub(super) fn has_example(&self, name: Option<&str>) -> bool {
-        self.targets.iter().any(|target| {
-            Some(&*target.name) == name && target.kind.iter().any(|kind| kind == "example")
+    /// Returns the binaries and examples.
+    pub(crate) fn programs(&self) -> impl Iterator<Item = Runnable<'_>> {
+        let targets = self.targets.iter();
+        let targets = targets.filter(|target| target.is("bin") || target.is("example"));
+        targets.map(|target| Runnable {
+            package: self,
+            target,
         })
+    }
+
+    pub(super) fn binary_count(&self) -> usize {
+        self.targets
+            .iter()
+            .filter(|target| target.is("bin"))
+            .count()
+    }
+
+    /// Returns whether this value of `--package` selects the package. Cargo also takes `NAME@VERSION` and an id.
+    pub(super) fn matches(&self, spec: &str) -> bool {
+        spec == self.id || spec.split('@').next() == Some(&self.name)
+    }
+
+    pub(super) fn has_example(&self, name: Option<&str>) -> bool {
+        let mut targets = self.targets.iter();
+        targets.any(|target| Some(&*target.name) == name && target.is("example"))
     }
 
     pub(super) fn settings(&self) -> io::Result<Settings> {
@@ -85,8 +135,51 @@ pub(super) struct Settings {
 #[derive(Deserialize)]
 pub(super) struct Target {
     pub(super) name: String,
-    pub(super) kind: Vec<String>,
+    kind: Vec<String>,
     src_path: PathBuf,
+}
+
+impl Target {
+    pub(super) fn is(&self, kind: &str) -> bool {
+        self.kind.iter().any(|own| own == kind)
+    }
+}
+
+/// A binary or an example of the workspace.
+#[derive(Clone, Copy)]
+pub(crate) struct Runnable<'a> {
+    pub(super) package: &'a Package,
+    pub(super) target: &'a Target,
+}
+
+impl Runnable<'_> {
+    /// Returns whether the program has this name, apart from `-` for `_`, and from the `maelstrom-` that the Go
+    /// tutorial puts first.
+    pub(crate) fn is_named(self, name: &str) -> bool {
+        let own = self.target.name.replace('-', "_");
+        own.strip_prefix("maelstrom_").unwrap_or(&own) == name
+    }
+}
+
+impl PartialEq for Runnable<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self.target, other.target)
+    }
+}
+
+impl fmt::Display for Runnable<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = if self.target.is("bin") {
+            "binary"
+        } else {
+            "example"
+        };
+        write!(
+            f,
+            "the {kind} {} of the package {}",
+            self.target.name, self.package.name
+        )
+    }
 }
 
 #[derive(Deserialize)]
@@ -107,8 +200,8 @@ pub(crate) struct Source {
 pub(crate) fn source_of(program: &Path) -> Option<Source> {
     let metadata = metadata().ok()?;
     let mut binaries: Vec<_> = metadata.binaries().collect();
-    binaries.retain(|(_, target)| program.ends_with(&target.name));
-    let [(package, target)] = binaries[..] else {
+    binaries.retain(|binary| program.ends_with(&binary.target.name));
+    let [Runnable { package, target }] = binaries[..] else {
         return None;
     };
 
@@ -123,7 +216,7 @@ pub(crate) fn source_of(program: &Path) -> Option<Source> {
 }
 
 /// Describes the workspace of the current directory.
-pub(super) fn metadata() -> io::Result<Metadata> {
+pub(crate) fn metadata() -> io::Result<Metadata> {
     let no_workspace = |reason: &str| {
         io::Error::other(format!(
             "no workspace found; select the program with --bin PATH ({})",
