@@ -11,6 +11,7 @@ mod checkers_recorded;
 mod cli;
 mod cli_terminal;
 mod diagrams;
+mod new_crate;
 mod released_types;
 mod report;
 mod run_engine;

@@ -164,6 +164,13 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     if !output.trim().is_empty() {
         print_error(&output.trim_end());
     }
+    if let Source::Path(clone) = &source {
+        print_error(&format_args!(
+            "The crate depends on the clone in {}. To share a crate, create it with --git URL.",
+            clone.display()
+        ));
+    }
+    let source = source.seen_from(&folder.canonicalize()?);
     let manifest = folder.join("Cargo.toml");
     let begun = fs::read_to_string(&manifest)?;
     let has_alias = node.workload == CUSTOM || !is_installed();
@@ -199,7 +206,7 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     } else {
         "glomer"
     };
-    // Another member of a workspace may have the name of the challenge, and would run instead.
+    // If the crate has the name of another challenge, a sibling in its workspace may run instead.
     let package = workspace.map_or(String::new(), |_| format!(" --package {name}"));
     let run = node
         .run

@@ -47,18 +47,49 @@ impl Source {
         })
     }
 
+    /// Returns this source as the manifest in `folder` names it. `folder` must be canonical.
+    pub(super) fn seen_from(self, folder: &Path) -> Source {
+        match self {
+            Source::Path(clone) => Source::Path(nearby(&clone, folder).unwrap_or(clone)),
+            other => other,
+        }
+    }
+
     /// Returns the dependency on a crate. `more` has further keys.
     pub(super) fn dependency(&self, name: &str, more: &str) -> String {
         let source = match self {
-            Source::Path(path) => format!("path = {:?}", path.join(name).display().to_string()),
-            Source::Git { url, rev } => {
-                let rev = rev.as_ref().map(|rev| format!(", rev = {rev:?}"));
-                format!("git = {url:?}{}", rev.unwrap_or_default())
-            }
-            Source::Registry => format!("version = {:?}", env!("CARGO_PKG_VERSION")),
+            Source::Path(path) => entry("path", &path.join(name).to_string_lossy()),
+            Source::Git { url, rev: None } => entry("git", url),
+            Source::Git {
+                url,
+                rev: Some(rev),
+            } => format!("{}, {}", entry("git", url), entry("rev", rev)),
+            Source::Registry => entry("version", env!("CARGO_PKG_VERSION")),
         };
         format!("{name} = {{ {source}{more} }}")
     }
+}
+
+/// Returns `key = "value"` in TOML, whose strings are those of JSON, except that DEL needs an escape.
+fn entry(key: &str, value: &str) -> String {
+    format!("{key} = {}", Value::from(value)).replace('\x7f', r"\u007f")
+}
+
+/// Returns the relative path from `folder` to `clone`, if both are so near that they will probably move together.
+fn nearby(clone: &Path, folder: &Path) -> Option<PathBuf> {
+    const MAX_LEVELS: usize = 2;
+    let up = folder
+        .ancestors()
+        .position(|above| clone.starts_with(above))?;
+    let shared = folder.ancestors().nth(up)?;
+    let down = clone.strip_prefix(shared).ok()?;
+    // All folders share the root, so only neighbours are near each other there.
+    let limit = if shared.parent().is_some() {
+        MAX_LEVELS
+    } else {
+        1
+    };
+    (up <= limit && down.iter().count() <= limit).then(|| Path::new(&"../".repeat(up)).join(down))
 }
 
 fn is_clone(folder: &Path) -> bool {
