@@ -114,8 +114,7 @@ fn nodes(is_measuring: bool) -> io::Result<Option<[PathBuf; 2]>> {
             ProgramOptions::or_package(None, "broadcast").find()?,
         ]));
     }
-    let me = std::env::current_exe()?;
-    let built = me.ancestors().nth(2).expect("cargo's folder of a profile");
+    let built = glomer_test_machine::built();
     let nodes = ["examples/echo", "broadcast-node"].map(|name| built.join(name));
     Ok(nodes.iter().all(|node| node.exists()).then_some(nodes))
 }

@@ -19,7 +19,7 @@ pub(crate) const GLOMER: &str = env!("CARGO_BIN_EXE_workbench");
 /// Time after which a command counts as hung. No command needs more than some seconds.
 const HUNG: &str = "300s";
 
-/// The link to this program. A `Test` stores its run beside the folder `deps` of its program.
+/// The link to this program. In a folder `deps`, a `Test` stores its run in the sandbox, whatever Cargo's layout is.
 const CHILD: &str = "deps/laws-child";
 
 /// What a command did.

@@ -1,11 +1,15 @@
 //! Finds what tests need on this machine, and shows which tests are skipped.
 
+mod built;
+
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::{env, thread};
 
 use glomer_clock::{Error, Program};
+
+pub use self::built::built;
 
 /// Says that the running test is skipped, entirely or in part.
 pub fn skip(reason: &str) {
@@ -23,12 +27,6 @@ pub fn skip_unless_ci(reason: &str) {
     let is_ci = env::var_os("CI").is_some_and(|value| value == "true");
     assert!(!is_ci, "CI=true forbids skipping this test, but {reason}");
     skip(reason);
-}
-
-/// Returns the folder of the programs that Cargo has built for the running test.
-pub fn built() -> PathBuf {
-    let test = env::current_exe().unwrap();
-    test.parent().and_then(Path::parent).unwrap().to_owned()
 }
 
 /// Returns the path of an example of another package, and builds it with the profile of the test if it is missing.

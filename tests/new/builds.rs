@@ -11,13 +11,15 @@ use super::{
 
 /// Returns how often Cargo has built a library into this target folder.
 fn builds_of(library: &str, target: &Path) -> usize {
-    let profiles = ["debug", "release"].map(|profile| target.join(profile).join("deps"));
-    let files = profiles.iter().flat_map(fs::read_dir).flatten();
-    let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());
-    let prefix = format!("lib{library}-");
-    names
-        .filter(|name| name.starts_with(&prefix) && name.ends_with(".rlib"))
-        .count()
+    // The folder of a library depends on Cargo's layout.
+    let name = format!("lib{library}-*.rlib");
+    let found = Command::new("find")
+        .arg(target)
+        .args(["-name", &name])
+        .output()
+        .unwrap();
+    assert!(found.status.success(), "{found:?}");
+    String::from_utf8_lossy(&found.stdout).lines().count()
 }
 
 fn glomer_in(folder: &Path, args: &str) -> Command {

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use glomer_runtime::prelude::*;
@@ -15,11 +15,7 @@ use glomer_tests::flood::{Broadcast, Flood};
 
 /// Returns the folder with the report of a test in this file.
 fn report(test: &str) -> PathBuf {
-    let tests = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
-    let program = std::env::current_exe().unwrap();
-    let programs = program.parent().and_then(Path::parent).unwrap();
-    assert!(programs.starts_with(tests), "{programs:?}");
-    programs.join(format!("glomer-reports/processes.failing.{test}"))
+    glomer_tests::built().join(format!("glomer-reports/processes.failing.{test}"))
 }
 
 #[test]

@@ -28,7 +28,7 @@ pub fn is_installed() -> bool {
 /// failure explains. Returns the text that leads to its report, or says why it has none.
 pub(super) fn store(fill: impl FnOnce(&Path) -> io::Result<PathBuf>) -> String {
     let Some(dir) = path_for_test(FOLDER) else {
-        return "The run has no report, because it is not on the thread of a #[test] in Cargo's target folder.".to_owned();
+        return "The run has no report, because it is not on the thread of a #[test].".to_owned();
     };
     let stored = folder::make_dir(&dir)
         .and_then(|()| folder::make_empty_dir(&dir))

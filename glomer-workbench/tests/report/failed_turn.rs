@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::process::Command;
-use std::{env, fs, thread};
+use std::{fs, thread};
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
@@ -53,8 +53,7 @@ fn echo_test() -> Test {
 /// Runs code that fails, and returns the folder that it writes for the current test.
 fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
     catch_unwind(fail).unwrap_err();
-    let program = env::current_exe().unwrap();
-    let reports = program.ancestors().nth(2).unwrap().join("glomer-reports");
+    let reports = glomer_test_machine::built().join("glomer-reports");
     let test = thread::current().name().unwrap().replace("::", ".");
     let name = env!("CARGO_CRATE_NAME");
     let run = TempDir::new_in(&reports).unwrap();
