@@ -97,6 +97,11 @@ const AT_09618692: Release = Release {
     packages: AT_330496A6.packages,
 };
 
+const AT_2D33067F: Release = Release {
+    commit: "2d33067f",
+    packages: AT_330496A6.packages,
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -196,6 +201,7 @@ test_releases! {
     at_330496a6: AT_330496A6,
     at_13db897c: AT_13DB897C,
     at_09618692: AT_09618692,
+    at_2d33067f: AT_2D33067F,
 }
 
 fn check(release: &Release) {

@@ -118,7 +118,7 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 9] = [
+pub(super) const WHOLE: [&str; 10] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
@@ -128,6 +128,7 @@ pub(super) const WHOLE: [&str; 9] = [
     "330496a6/whole",
     "13db897c/whole",
     "09618692/whole",
+    "2d33067f/whole",
 ];
 
 /// Returns the text between two others.
