@@ -28,6 +28,17 @@ jobs:
           if-no-files-found: ignore
           path: |
             target/*/glomer-reports
+  # New users have the newest Rust, whose Cargo may differ from that of `check`.
+  stable-rust:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      RUSTUP_TOOLCHAIN: stable
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/full first_steps
   oldest-rust:
     runs-on: ubuntu-latest
     timeout-minutes: 20

@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [released, nats, libraries, disks, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, oldest_rust, benches, how_to, readme]
+        job: [released, nats, libraries, disks, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, oldest_rust, first_steps, build_layout, benches, how_to, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     env:
@@ -30,6 +30,8 @@ jobs:
             .
             benches
             examples/libraries
+      - run: cargo install --locked cargo-nextest
+        if: matrix.job == 'build_layout'
       - run: .ci/full ${{ matrix.job }}
       - uses: actions/upload-artifact@v7
         if: failure()
