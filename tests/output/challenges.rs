@@ -5,7 +5,7 @@ use std::fs;
 use std::process::Command;
 
 use glomer_tests::sandbox::Sandbox;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::glomer;
 
@@ -27,6 +27,10 @@ fn challenge_with(node: &str, args: &str, expected_code: i32) -> (Sandbox, Strin
 fn setting(sandbox: &Sandbox, name: &str) -> Value {
     let run: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
     run["case"]["settings"][name].clone()
+}
+
+fn schedule(sandbox: &Sandbox) -> Value {
+    serde_json::from_str(&sandbox.kept("schedule.json")).unwrap()
 }
 
 /// Returns for each start of a node whether it was asked for its states.
@@ -54,7 +58,69 @@ fn a_short_run_that_fails_ends_the_challenge() {
 
     let replica = include_str!("../nodes/contract.py");
     let (sandbox, _) = challenge_with(replica, "6b --seed 1 -- keeps-to-itself", 1);
-    assert_eq!(setting(&sandbox, "rate"), "100");
+    assert_eq!(schedule(&sandbox)["time-limit"], 1.0);
+    assert_eq!(setting(&sandbox, "rate"), "1000");
+}
+
+#[test]
+fn the_command_of_a_later_run_repeats_that_run() {
+    // Only the second official run has this value. With the file `fails`, each run loses all values.
+    let bug = "else [] if os.path.exists(os.path.dirname(__file__) + '/fails') else list(set(values) - {116})}";
+    let node = NODE.replace("else values}", bug);
+    let (sandbox, text) = challenge_with(&node, "3a --seed 5 --runs 9", 1);
+    let reported = ["seed", "time-limit"].map(|key| schedule(&sandbox)[key].clone());
+    assert_eq!(reported, [json!(6), json!(20.0)], "{text}");
+
+    fs::write(sandbox.0.path().join("fails"), "").unwrap();
+    let (_, explained) = glomer(&sandbox, "explain store/latest");
+    let page = sandbox.kept("explained/index.html");
+    assert!(page.contains("--no-short-run"), "{explained}");
+    assert_eq!(exit_code(&sandbox, printed(&text, "challenge")[0]), Some(1));
+    let repeated = ["seed", "time-limit"].map(|key| schedule(&sandbox)[key].clone());
+    assert_eq!(repeated, reported);
+}
+
+#[test]
+fn json_has_the_official_figures_after_a_short_run() {
+    let (sandbox, text) = challenge("3d --seed 1 --json", 1);
+    assert_eq!(schedule(&sandbox)["time-limit"], 1.0);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(outcome["verdict"], "invalid");
+    // The nodes send each other nothing.
+    assert_eq!(outcome["targets"][0]["figure"], 0.0, "{outcome}");
+    assert_eq!(outcome["targets"][0]["met"], true);
+}
+
+/// Returns the node, which presses Ctrl-C once at its first request for which this expression is true.
+fn interrupting(condition: &str) -> String {
+    let interrupt = format!(
+        "    requests += 1
+    marker = os.path.dirname(__file__) + '/interrupted'
+    if {condition} and not os.path.exists(marker):
+        os.mkdir(marker)
+        os.kill(os.getppid(), 2)
+"
+    );
+    NODE.replace("    requests += 1\n", &interrupt)
+}
+
+#[test]
+fn a_challenge_whose_last_run_is_interrupted_is_not_done() {
+    // Only the run with many clients has so many requests so soon.
+    let node = interrupting("me == 'n0' and requests > 100 and now < SECOND");
+    let (sandbox, text) = challenge_with(&node, "4 --seed 1 --json -- counter", 255);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(outcome["done"], false);
+    assert_eq!(schedule(&sandbox)["time-limit"], 20.0);
+    assert!(!sandbox.0.path().join("store/challenges.json").exists());
+}
+
+#[test]
+fn an_interrupted_sparse_run_does_not_confirm_the_short_one() {
+    // The node is correct. It rejects requests at first, and only the sparse run has so few of them.
+    let node = interrupting("kind == 'read' and now > 2 * SECOND and requests < 30");
+    let (_, text) = challenge_with(&node, "3a --seed 1 -- rejects-at-first", 255);
+    assert!(!text.contains("is invalid"), "{text}");
 }
 
 #[test]

@@ -204,3 +204,24 @@ fn an_error_in_the_repetition_keeps_the_first_verdict() {
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("not be repeated at full speed"), "{text}");
 }
+
+#[test]
+fn a_challenge_repeats_one_run_at_full_speed_and_says_so_first() {
+    if !has_tracer() {
+        return;
+    }
+    let sandbox = Sandbox::new();
+    sandbox.script(include_str!("../laws/nodes/poller.py"));
+    let challenge = "challenge 1 --bin node.py --clock virtual --seed 1 --no-shrink";
+    let (code, text) = glomer(&sandbox, &format!("{challenge} -- select echo 200 mute"));
+    assert_eq!(code, Some(1), "{text}");
+    assert_eq!(text.matches("Repeating it").count(), 1, "{text}");
+
+    // The run of the official length is the one that was repeated.
+    let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
+    assert_eq!(schedule["time-limit"], 10.0);
+    assert!(
+        in_one_line(&text).contains("failed in the same way"),
+        "{text}"
+    );
+}

@@ -4,6 +4,7 @@ use std::fs;
 
 use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
+use serde_json::Value;
 
 /// Forgets each transaction when it ends, and adds a byte to a file.
 const STORES_NOTHING: &str = r#"
@@ -115,4 +116,71 @@ fn shrinking_removes_no_receiver_and_says_when_it_removes_nodes() {
 
     let text = failure(&EXPECTS_25_NODES.replace("n{number}", "nobody"));
     assert!(text.contains(" faults, on 1 of 3 nodes"), "{text}");
+}
+
+/// Keeps its values to itself. The node n0 notes the number of nodes in each run. With the argument `interrupts`, it
+/// presses Ctrl-C in the fifth run.
+const KEEPS_VALUES: &str = r#"
+import os
+values = []
+for line in sys.stdin:
+    request = json.loads(line)
+    body = request["body"]
+    reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
+    if body["type"] == "init" and body["node_id"] == "n0":
+        print(len(body["node_ids"]), file=open(__file__ + ".runs", "a"), flush=True)
+        if "interrupts" in sys.argv and len(open(__file__ + ".runs").readlines()) == 5:
+            os.kill(os.getppid(), 2)
+    if body["type"] == "broadcast":
+        values.append(body["message"])
+    if body["type"] == "read":
+        reply["messages"] = values
+    print(json.dumps({"src": request["dest"], "dest": request["src"], "body": reply}), flush=True)
+"#;
+
+/// Tests that node. Returns the output, and the number of nodes in each run.
+fn lose_values(sandbox: &Sandbox, options: &str) -> (String, Vec<usize>) {
+    let node = sandbox.script(&with_clock_protocol(KEEPS_VALUES));
+    let test = format!("test -w broadcast --bin node.py --clock virtual --seed 1 {options}");
+    let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ')));
+    assert_eq!(code, Some(1), "{text}");
+    let runs = fs::read_to_string(node.with_extension("py.runs")).unwrap();
+    (
+        text,
+        runs.lines().map(|line| line.parse().unwrap()).collect(),
+    )
+}
+
+fn trails(sandbox: &Sandbox, file: &str) -> usize {
+    let run: Value = serde_json::from_str(&sandbox.kept(file)).unwrap();
+    run["trails"].as_array().map_or(0, Vec::len)
+}
+
+#[test]
+fn a_large_cluster_runs_only_twice() {
+    let sandbox = Sandbox::new();
+    let (text, runs) = lose_values(&sandbox, "--node-count 25 --rate 100 --time-limit 20");
+    assert!(text.contains("1 operation, 0 faults, on 2 of 25"), "{text}");
+    assert_eq!(runs[..2], [25, 25]);
+    assert!(runs[2..].iter().all(|nodes| *nodes <= 5), "{runs:?}");
+}
+
+#[test]
+fn a_search_repeats_only_the_first_failure_of_a_kind() {
+    let sandbox = Sandbox::new();
+    let options = "--node-count 2 --rate 5 --time-limit 2 --runs 5 --no-shrink";
+    let (text, runs) = lose_values(&sandbox, options);
+    assert!(text.contains("5 invalid"), "{text}");
+    // Each run has a replay for its trail, and one for its turns.
+    assert!(runs.len() <= 5 * 3 + 1, "{runs:?}");
+    assert_eq!(trails(&sandbox, "run.json"), 1);
+}
+
+#[test]
+fn an_interrupted_shrink_keeps_its_trail() {
+    let sandbox = Sandbox::new();
+    let options = "--node-count 10 --rate 200 --time-limit 20 -- interrupts";
+    let (text, _) = lose_values(&sandbox, options);
+    assert!(text.contains("the search was interrupted"), "{text}");
+    assert_eq!(trails(&sandbox, "smallest/run.json"), 1, "{text}");
 }

@@ -245,9 +245,9 @@ fn recording_states_does_not_change_a_run() {
     assert_eq!(states.matches("Flood").count(), 1, "{states}");
     assert!(states.contains(r#",", 7"],["#), "{states}");
 
-    // A search records states only for the smallest run.
+    // A search records states only when it repeats its first failure.
     let searched = test("--runs 2 --until-failure --jobs 1");
-    assert_eq!(searched, (kept, [false, true]));
+    assert_eq!(searched, (kept, [true, true]));
 }
 
 #[test]

@@ -21,6 +21,7 @@ use hdrhistogram::Histogram;
 use self::failures::Failures;
 use self::judged::Judged;
 use self::remarks::Remarks;
+pub use self::slowness::Diagnosis;
 use crate::case::rules::Rules;
 pub use crate::checks::expectations::Expectations;
 use crate::checks::verdicts::{Verdicts, WARNINGS, WHY, check_history, with_verdict};

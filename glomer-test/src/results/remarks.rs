@@ -39,6 +39,8 @@ pub struct Remarks {
     pub remedy: Option<SavingChange>,
     /// What repetitions of the run showed.
     pub experiments: Experiments,
+    /// Whether the run takes too much real time for shrinking.
+    pub is_too_slow: bool,
 }
 
 impl Remarks {

@@ -1,4 +1,4 @@
-//! Decides whether the shortcuts of a run may explain its result.
+//! Decides whether a finding is unsafe or only slow, and so whether the shortcuts of a run may explain its result.
 
 use std::time::Duration;
 
@@ -14,6 +14,23 @@ use crate::case::rules::Role;
 use crate::checks::answers::{Missing, Probes};
 use crate::checks::finding::{Finding, Kind};
 
+/// What a finding says about the nodes. Correct nodes may have any but the first two, if they are slow enough.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Diagnosis {
+    /// They violated a safety property or the protocol.
+    Unsafe,
+    /// They crashed, reported an error or rejected a request.
+    Error,
+    /// They served all probes, but still lacked a write when the run stopped waiting.
+    LostWrite,
+    /// They had not recovered when the run stopped waiting.
+    Stuck,
+    /// They did not serve some requests in time.
+    Unserved,
+    /// They had all writes in the end, but not at the final reads.
+    Late,
+}
+
 impl Judged {
     /// Returns the shortcuts of a run, if they may be the only cause of its failure or the cause of a caveat.
     pub(crate) fn suspected_shortcuts(&self, run: &Run, plan: &Plan) -> Option<Shortcuts> {
@@ -25,7 +42,12 @@ impl Judged {
         }
 
         let judgement = &self.judgement;
-        let is_slow = |finding| self.may_be_slowness(finding, run, plan);
+        let is_slow = |finding| {
+            !matches!(
+                self.diagnosis(finding, run, plan),
+                Diagnosis::Unsafe | Diagnosis::Error
+            )
+        };
         // A search does not hold it against the nodes that faults or a lack of data left little to check.
         let is_excused = judgement.inconclusive.is_some()
             && self.rules.role == Role::Search
@@ -55,7 +77,13 @@ impl Judged {
             }
             Finding::Unsettled(_) | Finding::Endless(_) => recovery,
             _ if finding.kind() != Kind::BrokenPromise => None,
-            _ if has_caught_up(run) || self.answers.checked_no_success() => None,
+            _ if matches!(
+                self.diagnosis(finding, run, plan),
+                Diagnosis::Late | Diagnosis::Unserved
+            ) =>
+            {
+                None
+            }
             // The final reads of a custom workload are not retried.
             _ if plan.workload.is_custom() => recovery,
             _ => probes,
@@ -63,44 +91,49 @@ impl Judged {
         Some(run.startup + times.min()?)
     }
 
-    /// Returns whether correct nodes may have this finding if they are slow enough.
-    fn may_be_slowness(&self, finding: &Finding, run: &Run, plan: &Plan) -> bool {
+    pub(crate) fn diagnosis(&self, finding: &Finding, run: &Run, plan: &Plan) -> Diagnosis {
         match finding {
-            Finding::EarlyEnd { problem, .. } => matches!(
-                problem.kind,
-                ProblemKind::NoInit { .. } | ProblemKind::SetupFailed { .. }
-            ),
             Finding::Rejected {
                 kind: Kind::BrokenPromise,
                 reason,
                 ..
             } => {
+                let epilogue = &run.epilogue;
                 // A custom checker does not say which of its reasons demand convergence.
                 let is_unclear =
                     plan.workload.is_custom() && plan.workload.has_final_phase(&plan.setting);
-                reason.is_of_convergence()
-                    || is_unclear
-                    || has_caught_up(run)
-                    || self.answers.checked_no_success()
+                if epilogue.accepted.is_some() && epilogue.refuted.is_none() {
+                    Diagnosis::Late
+                } else if self.answers.checked_no_success() {
+                    Diagnosis::Unserved
+                } else if !reason.is_of_convergence() && !is_unclear {
+                    Diagnosis::Unsafe
+                } else if epilogue.stuck.is_empty() {
+                    Diagnosis::LostWrite
+                } else {
+                    // A node that no longer answers may still have what its last reads lack.
+                    Diagnosis::Stuck
+                }
             }
-            Finding::Rejected { kind, .. } => *kind != Kind::Unreadable,
+            Finding::Rejected { kind, .. } if *kind != Kind::Unreadable => Diagnosis::Unserved,
+            Finding::EarlyEnd { kind, problem, .. } => match (kind, &problem.kind) {
+                (_, ProblemKind::NoInit { .. } | ProblemKind::SetupFailed { .. }) => {
+                    Diagnosis::Unserved
+                }
+                (Kind::BrokenInvariant | Kind::BrokenProtocol, _) => Diagnosis::Unsafe,
+                _ => Diagnosis::Error,
+            },
             Finding::Stuck { .. }
             | Finding::NoFailover { .. }
             | Finding::Unsettled(_)
-            | Finding::MissedTarget(_)
             | Finding::MissedReplication(_)
-            | Finding::IdleInvariant(_)
-            | Finding::Late(_)
+            | Finding::Endless(_) => Diagnosis::Stuck,
+            Finding::IdleInvariant(_)
             | Finding::Unanswered { .. }
             | Finding::TimedOut { .. }
-            | Finding::Unfinished(_)
-            | Finding::Endless(_) => true,
-            _ => false,
+            | Finding::Unfinished(_) => Diagnosis::Unserved,
+            Finding::Late(_) | Finding::MissedTarget(_) => Diagnosis::Late,
+            _ => Diagnosis::Error,
         }
     }
-}
-
-/// Returns whether the checker accepts the retried final reads, and all that followed.
-fn has_caught_up(run: &Run) -> bool {
-    run.epilogue.accepted.is_some() && run.epilogue.refuted.is_none()
 }

@@ -16,7 +16,7 @@ use glomer_runtime::internal::quoted;
 
 use super::judged::Judged;
 use super::remarks::Remarks;
-use super::{Ending, Expectations, Results};
+use super::{Diagnosis, Ending, Expectations, Results};
 use crate::case::Case;
 use crate::case::rules::{ErrorRule, Rules};
 use crate::checks::answers::{Lack, Missing};
@@ -135,6 +135,11 @@ impl Tested {
         self.amended(|_, remarks| remarks.notes.push(text))
     }
 
+    /// Returns the run with a warning about the way in which it was made.
+    pub(crate) fn warning(self, text: String) -> Tested {
+        self.amended(|_, remarks| remarks.warnings.push(text))
+    }
+
     /// Returns the run with the reason why its seed does not reproduce it.
     #[doc(hidden)]
     #[must_use]
@@ -220,6 +225,15 @@ impl Tested {
                 Kind::BrokenPromise => !answers.checked_no_success(),
                 kind => kind < Kind::NeverSucceeded,
             })
+    }
+
+    /// Returns whether the [failure](Tested::failure) is unsafe, or may be only slow.
+    #[doc(hidden)]
+    pub fn diagnosis(&self) -> Option<Diagnosis> {
+        Some(
+            self.judged
+                .diagnosis(self.failure()?, &self.run, &self.plan),
+        )
     }
 
     /// Returns whether a reason of the run has this kind.

@@ -13,11 +13,10 @@ use crate::checks::finding::Identity;
 
 /// The version of the shrinker: its source, since nobody would remember to raise a number.
 const SHRINKER: &[&str] = &[
-    include_str!("shrink/budget.rs"),
+    include_str!("budget.rs"),
     include_str!("shrink/frequency.rs"),
     include_str!("shrink/mod.rs"),
     include_str!("shrink/passes.rs"),
-    include_str!("shrink/race.rs"),
     include_str!("shrink/replays.rs"),
     include_str!("shrink/result.rs"),
     include_str!("shrink/runner.rs"),
@@ -44,14 +43,14 @@ pub(crate) struct CachedSearch {
 }
 
 impl SearchCache {
-    /// Returns the cache in a file, for a run of the schedule `whole` with this failure, and a search of so many `turns`.
+    /// Returns the cache in a file, for a run of the schedule `whole` with this failure, and a search with this much `work`.
     pub(crate) fn new(
         file: PathBuf,
         whole: &Schedule,
         failure: &Identity,
-        turns: u64,
+        work: u64,
     ) -> Option<SearchCache> {
-        let search = (whole.to_json().ok()?, failure, turns);
+        let search = (whole.to_json().ok()?, failure, work);
         Some(SearchCache::with_key(file, search, SHRINKER))
     }
 

@@ -7,8 +7,8 @@ use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
 
-use super::what_if::keeps_results;
-use super::{Nodes, Purpose, run_unless_check_crashes};
+use super::budget::Budget;
+use super::sameness::keeps_results;
 use crate::explanation::collect::suspects::suspects;
 use crate::explanation::draft::Focus;
 use crate::explanation::experiments::Cause;
@@ -18,22 +18,32 @@ use crate::results::Ending;
 use crate::results::tested::Tested;
 
 /// Returns the causes of a failure, at most one of each kind.
-pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause>> {
+pub(super) fn causes(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Vec<Cause>> {
     let Some(focus) = tested.decisive_reason().map(Focus::new) else {
         return Ok(Vec::new());
     };
     let index = Index::new(&tested.run, &tested.plan, None);
     let suspects = suspects(&focus, tested.results.why.names_kill_of_all, &index);
+    let mut known: Vec<(Vec<Cause>, bool)> = Vec::new();
+    let mut passes_without = |causes: &[Cause], budget: &mut Budget<'_>| -> io::Result<bool> {
+        let mut causes = causes.to_vec();
+        causes.dedup();
+        if let Some((_, result)) = known.iter().find(|(earlier, _)| *earlier == causes) {
+            return Ok(*result);
+        }
+        let result = passes(tested, without(&causes, &tested.run), budget)? == Some(true);
+        known.push((causes, result));
+        Ok(result)
+    };
+
     let mut causes = Vec::new();
     for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
-        let mut experiment = Experiment::default();
-        for suspect in of_kind {
-            let without_earlier = experiment.clone();
-            take_out(suspect.cause(), &mut experiment, &tested.run);
-            if !nodes.is_interrupted()
-                && passes(tested, experiment.clone(), nodes)?
-                && order_matters(suspect, tested, without_earlier, nodes)?
+        let taken_out = Vec::from_iter(of_kind.iter().map(Suspect::cause));
+        for (index, suspect) in of_kind.iter().enumerate() {
+            let without_earlier = without(&taken_out[..index], &tested.run);
+            if passes_without(&taken_out[..=index], budget)?
+                && order_matters(suspect, tested, without_earlier, budget)?
             {
                 causes.push(suspect.cause());
                 break;
@@ -41,22 +51,23 @@ pub(super) fn causes(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Cause
         }
     }
     for cause in &tested.results.why.unconfirmed {
-        let mut experiment = Experiment::default();
-        take_out(*cause, &mut experiment, &tested.run);
-        if !causes.contains(cause) && !nodes.is_interrupted() && passes(tested, experiment, nodes)?
-        {
+        if !causes.contains(cause) && passes_without(&[*cause], budget)? {
             causes.push(*cause);
         }
     }
     Ok(causes)
 }
 
-fn take_out(cause: Cause, experiment: &mut Experiment, run: &Run) {
-    match cause {
-        Cause::Message(id) => experiment.prompt.extend(on_link(run, id)),
-        Cause::LostMemory => experiment.keeps_memory = true,
-        Cause::StaleReads => experiment.has_fresh_reads = true,
+fn without(causes: &[Cause], run: &Run) -> Experiment {
+    let mut experiment = Experiment::default();
+    for cause in causes {
+        match cause {
+            Cause::Message(id) => experiment.prompt.extend(on_link(run, *id)),
+            Cause::LostMemory => experiment.keeps_memory = true,
+            Cause::StaleReads => experiment.has_fresh_reads = true,
+        }
     }
+    experiment
 }
 
 /// A run that passes with a prompt message shows only that its delay matters, or that any change hides the failure.
@@ -65,13 +76,13 @@ fn order_matters(
     suspect: &Suspect<'_>,
     tested: &Tested,
     experiment: Experiment,
-    nodes: &dyn Nodes,
+    budget: &mut Budget<'_>,
 ) -> io::Result<bool> {
     let Suspect::Overtaken { old, new, time } = suspect else {
         return Ok(true);
     };
     let fate = ChangedFate::Delay(Duration::from_nanos(time.abs_diff(new.sent.time) + 1));
-    let passes_with_late = |id: u64| {
+    let mut passes_with_late = |id: u64| {
         let change = on_link(&tested.run, id)
             .map(|late| MessageChange::new(&late.from, &late.to, late.number, fate));
         passes(
@@ -80,10 +91,11 @@ fn order_matters(
                 change,
                 ..experiment.clone()
             },
-            nodes,
+            budget,
         )
     };
-    Ok(passes_with_late(new.sent.id)? && !passes_with_late(old.sent.id)?)
+    Ok(passes_with_late(new.sent.id)? == Some(true)
+        && passes_with_late(old.sent.id)? == Some(false))
 }
 
 fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {
@@ -95,7 +107,12 @@ fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {
     })
 }
 
-fn passes(tested: &Tested, experiment: Experiment, nodes: &dyn Nodes) -> io::Result<bool> {
+/// Returns `None` if the experiment did not take place.
+fn passes(
+    tested: &Tested,
+    experiment: Experiment,
+    budget: &mut Budget<'_>,
+) -> io::Result<Option<bool>> {
     // A small run may be inconclusive. That confirms a message, but the sentence on lost memory says "valid".
     let worst = if experiment.keeps_memory {
         Ending::Valid
@@ -107,6 +124,6 @@ fn passes(tested: &Tested, experiment: Experiment, nodes: &dyn Nodes) -> io::Res
         full_speed: plan.setting.experiment.full_speed,
         ..experiment
     };
-    let tried = run_unless_check_crashes(nodes, tested.case.clone(), plan, Purpose::Experiment)?;
-    Ok(tried.is_some_and(|tried| tried.ending() <= worst && keeps_results(tested, &tried)))
+    let tried = budget.experiment(tested.case.clone(), plan)?;
+    Ok(tried.map(|tried| tried.ending() <= worst && keeps_results(tested, &tried)))
 }

@@ -5,14 +5,16 @@
 //!
 //! Only the runs that the user asked for are repeated. Shrinking would take many times as long with that.
 
+use std::io;
 use std::time::Duration;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::FullSpeed;
-use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Asks;
 
+use super::sameness::has_same_failure;
+use super::{Detail, Nodes};
 use crate::checks::finding::Kind;
 use crate::explanation::words::sentences;
 use crate::results::tested::Tested;
@@ -23,8 +25,7 @@ const EXTRA_WORK: u64 = 1_000_000;
 const WORK_PER_MILLISECOND: u64 = 4;
 
 /// What a run's repetitions have shown.
-#[derive(Debug)]
-pub enum Outcome {
+enum Outcome {
     /// One of them reached its bound, or was interrupted.
     Open,
     /// The failure remains. The first run counts, because it shrinks faster.
@@ -55,20 +56,43 @@ pub fn announcement(first: &Tested) -> String {
     )
 }
 
-/// Returns whether a repetition has a result.
-pub fn has_ended(run: &Run) -> bool {
-    let problem = run.problem.as_ref();
-    problem.is_none_or(|problem| !problem.is_past_limit() && !problem.is_interruption())
+/// Returns the run that counts: the last run of a thread, or its repetition without shortcuts.
+pub fn confirmed(nodes: &dyn Nodes, first: Tested, thread: usize, with_states: bool) -> Tested {
+    if !nodes.needs_confirmation(&first) {
+        return first;
+    }
+    nodes.announce_confirmation(&first);
+
+    let detail = if with_states {
+        Detail::States
+    } else {
+        Detail::Checks
+    };
+    let outcome = repeat(nodes, &first, thread, detail);
+    let counts = match &outcome {
+        Ok(Outcome::Replaced(second)) => Some(&**second),
+        _ => None,
+    };
+    if let Some(second) = counts {
+        nodes.announce_replacement(&first, second);
+    }
+    let kept = nodes.keep_logs(thread, counts);
+    match outcome.and_then(|outcome| kept.map(|()| outcome)) {
+        Ok(outcome) => outcome.conclude(first),
+        Err(error) => first.warning(format!(
+            "the run could not be repeated at full speed: {error}"
+        )),
+    }
 }
 
-/// Repeats a run. `run` runs a plan, and judges the run if it [has ended](has_ended).
-///
-/// # Errors
-/// Those of `run`.
-pub fn repeat<E>(
-    first: &Tested,
-    mut run: impl FnMut(Plan) -> Result<Option<Tested>, E>,
-) -> Result<Outcome, E> {
+fn repeat(nodes: &dyn Nodes, first: &Tested, thread: usize, detail: Detail) -> io::Result<Outcome> {
+    let run = |plan: Plan| -> io::Result<Option<Tested>> {
+        let recording = nodes.repeat(&first.case, plan.clone(), thread, detail)?;
+        let problem = recording.run.problem.as_ref();
+        let has_ended =
+            problem.is_none_or(|problem| !problem.is_past_limit() && !problem.is_interruption());
+        Ok(has_ended.then(|| nodes.judge(first.case.clone(), plan, recording)))
+    };
     let max_work = max_work(first);
     let at_full_speed = |since| {
         let mut plan = first.plan.clone();
@@ -98,13 +122,7 @@ pub fn repeat<E>(
 
     Ok(match run(at_full_speed(Duration::ZERO))? {
         None => Outcome::Open,
-        Some(second)
-            if first.has_failed()
-                && second.has_failed()
-                && first.identity() == second.identity() =>
-        {
-            Outcome::Confirmed
-        }
+        Some(second) if has_same_failure(first, &second) => Outcome::Confirmed,
         Some(second) => Outcome::Replaced(Box::new(second)),
     })
 }
@@ -129,7 +147,7 @@ fn max_work(first: &Tested) -> u64 {
 
 impl Outcome {
     /// Returns the run that counts, with a warning that says why.
-    pub fn conclude(self, first: Tested) -> Tested {
+    fn conclude(self, first: Tested) -> Tested {
         let shortcuts = sentences::shortcuts(first.run.epilogue.shortcuts);
         let (tested, warning) = match self {
             Outcome::Open => (
@@ -149,6 +167,6 @@ impl Outcome {
                 (*second, warning)
             }
         };
-        tested.amended(|_, remarks| remarks.warnings.push(warning))
+        tested.warning(warning)
     }
 }

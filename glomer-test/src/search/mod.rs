@@ -2,6 +2,7 @@
 //!
 //! The search decides which runs to repeat and to shrink, and when to stop. Its callers print and store.
 
+pub(crate) mod budget;
 pub(super) mod cache;
 mod causes;
 pub mod confirmation;
@@ -10,7 +11,9 @@ pub mod difference;
 mod experiments;
 mod nodes;
 mod open_runs;
+pub mod repetition;
 mod routine_errors;
+pub mod sameness;
 pub mod shrink;
 pub mod strength;
 pub mod summary;
@@ -26,6 +29,7 @@ use glomer_engine::internal::drivers::run::CrashedCheck;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_runtime::internal::find_first_on;
 
+use self::budget::{Budget, Limits, USUAL_LIMIT};
 use self::open_runs::OpenRuns;
 use self::shrink::Smallest;
 use self::shrink::replays::Replays;
@@ -33,7 +37,8 @@ use self::summary::Summary;
 use crate::case::Case;
 use crate::results::tested::Tested;
 
-pub use self::nodes::{Nodes, Purpose};
+pub use self::budget::Host;
+pub use self::nodes::{Detail, Nodes, Purpose, Recording};
 
 /// The threads on which a search runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,8 +58,8 @@ pub struct Search<'a> {
     pub threads: Threads,
     /// Whether the first failure ends the search.
     pub ends_at_failure: bool,
-    /// Whether the first run is repeated to check for determinism, even if it passes. A failed run
-    /// is, if the observer [shows](Observer::shows) it.
+    /// Whether the first run is repeated to check for determinism, even if it passes. The first run
+    /// of each kind of failure always is.
     pub repeats_first: bool,
     /// The runs so far.
     pub summary: Mutex<Summary>,
@@ -69,14 +74,34 @@ pub struct Step {
     pub place: u64,
     /// Number of its thread. The nodes still have the logs of the run.
     pub thread: usize,
+    /// Whether the run has recorded the states of its nodes.
+    pub has_states: bool,
     /// Whether the run ends the search.
     pub is_last: bool,
     /// Number of runs up to this one that fail in the same way; 0 if it did not fail.
     pub of_its_kind: u64,
     /// Whether the search shrinks the run.
     pub is_shrunk: bool,
+    /// Whether the run got its experiments only after shrinking had failed, so that its folder lacks them.
+    pub is_amended: bool,
     /// The result of shrinking, once that is over.
     pub smallest: Option<Smallest>,
+}
+
+impl Step {
+    fn new(tested: Tested, place: u64, thread: usize, has_states: bool, is_last: bool) -> Step {
+        Step {
+            tested,
+            place,
+            thread,
+            has_states,
+            is_last,
+            of_its_kind: 0,
+            is_shrunk: false,
+            is_amended: false,
+            smallest: None,
+        }
+    }
 }
 
 /// Prints and stores the runs of a search. It gets failed runs in index order, one at a time. An
@@ -88,12 +113,17 @@ pub trait Observer: Send {
         false
     }
 
+    /// Returns whether the run with this index probably gets a page, so that it should record the states of its nodes.
+    fn expects_page(&self, _index: u64) -> bool {
+        false
+    }
+
     /// Returns whether the search ends with this run, although it could continue.
     fn ends_with(&mut self, _: &Tested) -> bool {
         false
     }
 
-    /// Returns whether the user gets the explanation of a failed run, so that it is worth a repetition and experiments.
+    /// Returns whether a failed run gets a page.
     fn shows(&self, _: &Step) -> bool {
         true
     }
@@ -147,7 +177,8 @@ impl Search<'_> {
         let run = |thread: usize, index: u64| -> io::Result<Option<Step>> {
             let turn = open.guard(index);
             let (case, plan) = inputs(index).map_err(io::Error::other)?;
-            let tested = self.nodes.run(case, plan, Purpose::Search(thread))?;
+            let with_states = locked(&observer).expects_page(index);
+            let tested = run_seed(self.nodes, case, plan, thread, with_states)?;
             let is_interrupted = tested
                 .run
                 .problem
@@ -170,15 +201,7 @@ impl Search<'_> {
             let is_last = tested.has_failed()
                 && (self.ends_at_failure || tested.fails_with_any_seed())
                 || locked(&observer).ends_with(&tested);
-            let step = Step {
-                tested,
-                place: index,
-                thread,
-                is_last,
-                of_its_kind: 0,
-                is_shrunk: false,
-                smallest: None,
-            };
+            let step = Step::new(tested, index, thread, with_states, is_last);
             if is_last {
                 has_ended.store(true, Ordering::Relaxed);
                 return Ok(Some(step));
@@ -202,17 +225,16 @@ impl Search<'_> {
     ///
     /// # Errors
     /// If a further run cannot take place, or the observer fails.
-    pub fn adopt(&self, tested: Tested, observer: &mut dyn Observer) -> io::Result<Step> {
-        let step = Step {
-            tested,
-            place: 0,
-            thread: 0,
-            is_last: true,
-            of_its_kind: 0,
-            is_shrunk: false,
-            smallest: None,
-        };
-        self.add(step, &Mutex::new(observer))
+    pub fn adopt(
+        &self,
+        tested: Tested,
+        has_states: bool,
+        observer: &mut dyn Observer,
+    ) -> io::Result<Step> {
+        self.add(
+            Step::new(tested, 0, 0, has_states, true),
+            &Mutex::new(observer),
+        )
     }
 
     /// Returns whether the user wants to stop, and notes that the search then lacks runs.
@@ -224,37 +246,83 @@ impl Search<'_> {
         is_interrupted
     }
 
-    /// Counts a run, and shrinks it if it is the first of its kind of failure.
+    /// Counts a run. If it has failed, runs it again: to check determinism, to shrink it, and to explain it.
     fn add(&self, mut step: Step, observer: &Mutex<&mut dyn Observer>) -> io::Result<Step> {
+        let nodes = self.nodes;
         step.of_its_kind = self.summary().number_in_kind(&step.tested);
         let is_shown = step.tested.has_failed() && locked(observer).shows(&step);
-        // A repetition shows whether the nodes are deterministic.
-        if is_shown || self.repeats_first && step.place == 0 {
-            step.tested = self.nodes.repeat(step.tested, step.thread);
+        let is_new = step.of_its_kind == 1;
+        if is_new || self.repeats_first && step.place == 0 {
+            let needs_states = is_new && !step.has_states;
+            step.tested = repetition::check(nodes, step.tested, step.thread, needs_states);
         }
 
         step.of_its_kind = self.summary().add(&step.tested);
         if step.of_its_kind == 1 {
             locked(observer).meets_new_kind();
         }
-        step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, self.nodes).is_some();
+        step.is_shrunk = step.of_its_kind == 1 && Replays::new(&step.tested, nodes).is_some();
         if step.is_shrunk {
-            self.nodes.announce(&step.tested);
+            nodes.announce(&step.tested);
         }
-        if is_shown {
-            step.tested = experiments::with_experiments(step.tested, self.nodes);
+
+        // The user waits for the smallest run, so the whole one gets experiments only if they are cheap.
+        let host = nodes.host(&step.tested);
+        let usual = Limits::within(USUAL_LIMIT, host, 1);
+        let defers = step.is_shrunk
+            && host.work(&step.tested) > usual.first_slice
+            && step.tested.case.what_if.is_empty();
+        if is_shown && !defers {
+            // Nothing has shown that a later run of a kind is deterministic. Its replays check that themselves.
+            let work = if is_new { usual.work } else { 0 };
+            step.tested = self.explained(step.tested, usual, work);
         }
         locked(observer).ran(&mut step)?;
-        let replays = if step.is_shrunk {
-            Replays::new(&step.tested, self.nodes)
-        } else {
-            None
-        };
-        let smallest = replays.map(Replays::smallest).transpose();
-        step.smallest = smallest.inspect_err(|_| locked(observer).stopped(&step))?;
+
+        if step.is_shrunk {
+            let smallest = Replays::new(&step.tested, nodes).map(Replays::smallest);
+            step.smallest =
+                (smallest.transpose()).inspect_err(|_| locked(observer).stopped(&step))?;
+        }
+        step.is_amended = defers && !matches!(step.smallest, Some(Ok(_)));
+        if step.is_amended {
+            let limits = nodes.limits(host).unwrap_or(usual);
+            step.tested = self.explained(step.tested, limits, limits.after_shrinking());
+        }
         locked(observer).examined(&mut step)?;
         Ok(step)
     }
+
+    fn explained(&self, tested: Tested, limits: Limits, work: u64) -> Tested {
+        if self.nodes.is_interrupted() {
+            return tested;
+        }
+        let mut budget = Budget::new(self.nodes, limits);
+        budget.begin_experiments(work);
+        experiments::with_experiments(tested, &mut budget)
+    }
+}
+
+/// Makes a run that the user asked for, with its [confirmation] if it needs one.
+///
+/// # Errors
+/// If the run cannot take place.
+pub fn run_seed(
+    nodes: &dyn Nodes,
+    case: Case,
+    plan: Plan,
+    thread: usize,
+    with_states: bool,
+) -> io::Result<Tested> {
+    let first = nodes.run(
+        case,
+        plan,
+        Purpose::Search {
+            thread,
+            with_states,
+        },
+    )?;
+    Ok(confirmation::confirmed(nodes, first, thread, with_states))
 }
 
 /// Repeats a run with a change. Returns `None` if the program that checks states crashes, which may only

@@ -5,9 +5,9 @@ use std::io;
 
 use glomer_engine::internal::Script;
 
+use super::budget::Budget;
+use super::sameness::cited_operations;
 use super::shrink::Base;
-use super::what_if::cited_operations;
-use super::{Nodes, Purpose, run_unless_check_crashes};
 use crate::explanation::experiments::ErrorKind;
 use crate::results::Ending;
 use crate::results::tested::Tested;
@@ -15,7 +15,7 @@ use crate::results::tested::Tested;
 /// Tries a few similar runs, and returns the kinds of errors that the run shares with the valid ones.
 pub(super) fn routine_errors(
     tested: &Tested,
-    nodes: &dyn Nodes,
+    budget: &mut Budget<'_>,
 ) -> io::Result<BTreeSet<ErrorKind>> {
     let mut suspects: BTreeSet<ErrorKind> =
         tested.run.unhandled.iter().map(ErrorKind::new).collect();
@@ -24,13 +24,13 @@ pub(super) fn routine_errors(
         return Ok(routine);
     }
     for script in similar_scripts(tested) {
-        if suspects.is_empty() || nodes.is_interrupted() {
+        if suspects.is_empty() {
             break;
         }
         let Some((case, plan)) = Base::new(tested).input(script) else {
             continue;
         };
-        if let Some(similar) = run_unless_check_crashes(nodes, case, plan, Purpose::Experiment)?
+        if let Some(similar) = budget.experiment(case, plan)?
             && similar.ending() == Ending::Valid
         {
             let kinds = similar.run.unhandled.iter().map(ErrorKind::new);

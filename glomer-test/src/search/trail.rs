@@ -2,20 +2,20 @@
 
 use std::io;
 
-use glomer_checkers_core::history::{Op, OpType};
+use glomer_checkers_core::history::OpType;
 use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::journal::NetEvent;
 use glomer_engine::workloads::Markers;
 
-use super::{Nodes, Purpose, run_unless_check_crashes};
+use super::budget::Budget;
+use super::sameness::has_same_events;
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::trail::writes::{CitedWrite, cited_writes};
 use crate::explanation::trail::{Trail, rows};
 use crate::results::tested::Tested;
 
 /// Returns the trails of the writes that the failure cites. That takes one replay, or two for large states.
-pub(super) fn trails(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Trail>> {
+pub(super) fn trails(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Vec<Trail>> {
     let is_violation = tested.failure().map(Finding::kind) == Some(Kind::BrokenPromise);
     let Some(reason) = tested.decisive_reason().filter(|_| is_violation) else {
         return Ok(Vec::new());
@@ -25,10 +25,10 @@ pub(super) fn trails(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Trail
         return Ok(Vec::new());
     };
 
-    let mut replayed = replay(tested, &follow, nodes)?;
+    let mut replayed = replay(tested, &follow, budget)?;
     // A failed request may have taken effect.
     if replayed.is_none() && !std::mem::take(&mut follow.unmarked).is_empty() {
-        replayed = replay(tested, &follow, nodes)?;
+        replayed = replay(tested, &follow, budget)?;
     }
     if let Some(first) = replayed.take_if(|run| !run.journal.sightings.gaps.is_empty()) {
         let sightings = &first.journal.sightings;
@@ -40,7 +40,7 @@ pub(super) fn trails(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Vec<Trail
             .closely
             .extend(changes.map(|change| change.time..=change.time));
         follow.closely.extend(sightings.gaps.iter().cloned());
-        replayed = replay(tested, &follow, nodes)?.or(Some(first));
+        replayed = replay(tested, &follow, budget)?.or(Some(first));
     }
     Ok(replayed.map_or(Vec::new(), |run| rows::trails(&writes, &follow, &run)))
 }
@@ -79,32 +79,13 @@ fn to_follow(writes: &[CitedWrite<'_>]) -> Option<Follow> {
 pub(super) fn replay(
     tested: &Tested,
     follow: &Follow,
-    nodes: &dyn Nodes,
+    budget: &mut Budget<'_>,
 ) -> io::Result<Option<Run>> {
     let mut plan = tested.plan.clone();
     plan.setting.experiment.follow = Some(follow.clone());
-    let marked = run_unless_check_crashes(nodes, tested.case.clone(), plan, Purpose::Experiment)?;
+    let marked = budget.replay(tested.case.clone(), plan)?;
     let usable = marked.filter(|marked| {
-        !marked.run.journal.sightings.is_incomplete() && is_same_failure(tested, marked)
+        !marked.run.journal.sightings.is_incomplete() && has_same_events(tested, marked)
     });
     Ok(usable.map(|marked| marked.run))
-}
-
-fn is_same_failure(original: &Tested, marked: &Tested) -> bool {
-    let reason = |tested: &Tested| {
-        let reason = tested.decisive_reason()?;
-        Some((reason.headline().to_owned(), reason.operations().to_vec()))
-    };
-    // Results are left out, because the order of a hash set may depend on its values.
-    let entry = |op: &Op| (op.time, op.kind);
-    let event = |event: &NetEvent| (event.time, event.kind, event.id, event.dest.clone());
-    // Markers are longer, so a journal that is full ends earlier with them.
-    let mut events = original.run.journal.all().zip(marked.run.journal.all());
-    reason(original) == reason(marked)
-        && original
-            .run
-            .entries()
-            .map(entry)
-            .eq(marked.run.entries().map(entry))
-        && events.all(|(one, other)| event(&one) == event(&other))
 }

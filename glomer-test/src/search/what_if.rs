@@ -1,11 +1,15 @@
 //! Finds a message whose loss or delivery would make a failing run valid.
 
 use std::cmp::Reverse;
+use std::io;
 
 use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
+use super::budget::Budget;
+use super::sameness::{cited_operations, keeps_results};
+use super::shrink::Base;
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::results::Ending;
 pub use crate::results::saving_change::SavingChange;
@@ -15,12 +19,38 @@ use crate::results::tested::Tested;
 /// Maximum number of messages whose other fate is tried.
 const MAX_TRIED: usize = 50;
 
+/// Looks for a change to a single message that makes a smallest run valid.
+pub(super) fn saving_change(
+    smallest: &Tested,
+    base: Base,
+    budget: &mut Budget<'_>,
+) -> io::Result<Option<SavingChange>> {
+    // The user replays the recorded schedule. It has the times at which operations really began.
+    let Some(recorded) = smallest
+        .script()
+        .filter(|_| !smallest.run.explains_itself())
+    else {
+        return Ok(None);
+    };
+    for saving in candidates(smallest) {
+        let mut changed = recorded.clone();
+        changed.message_changes.push(saving.change.clone());
+        if let Some((case, plan)) = base.input(changed)
+            && let Some(tried) = budget.experiment(case, plan)?
+            && is_cured(smallest, &tried)
+        {
+            return Ok(Some(saving));
+        }
+    }
+    Ok(None)
+}
+
 /// Returns the changes that may make a failing run valid, the most likely first.
 ///
 /// The loss of almost any message shifts what follows, and so hides a rare failure. So a message
 /// must concern the failure: it carried the missing value, it led to a subject of the reason, or a
 /// fault affected it after the first cited operation began, at a node that the reason names.
-pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
+fn candidates(tested: &Tested) -> Vec<SavingChange> {
     let run = &tested.run;
     let why = tested.reasons().nth(tested.results.why.decisive);
     // Each message takes about 1 kB here.
@@ -81,41 +111,11 @@ pub(crate) fn candidates(tested: &Tested) -> Vec<SavingChange> {
 }
 
 /// Returns whether a change has made a run valid, and has not merely hidden its failure.
-pub(super) fn is_cured(before: &Tested, after: &Tested) -> bool {
+fn is_cured(before: &Tested, after: &Tested) -> bool {
     after.ending() == Ending::Valid
         && keeps_results(before, after)
         && !repeats_cited_results(before, after)
         && !silences_operations(&before.run, &after.run)
-}
-
-/// Returns whether as many scheduled operations have a result after a change, including the cited ones. Otherwise,
-/// the change may only hide the wrong reply.
-pub(super) fn keeps_results(before: &Tested, after: &Tested) -> bool {
-    let runs = [before, after].map(with_results);
-    let mut cited = runs[0]
-        .iter()
-        .filter(|(_, op)| cited_operations(before).contains(&op.index));
-    runs[1].len() >= runs[0].len()
-        && cited.all(|(thread, op)| {
-            let is_alike = |other: &&(usize, &Op)| {
-                (other.0, &other.1.f, &other.1.value) == (*thread, &op.f, &op.value)
-            };
-            runs[1].iter().filter(is_alike).count() >= runs[0].iter().filter(is_alike).count()
-        })
-}
-
-/// Returns the threads and invocations of the scheduled operations that have a result. An error that the checker
-/// examines, such as a missing key, is one.
-fn with_results(Tested { run, plan, .. }: &Tested) -> Vec<(usize, &Op)> {
-    let scheduled = run.schedule.operations.iter().zip(run.history.pairs());
-    scheduled
-        .filter(|(_, (begun, ended))| plan.workload.answer(begun, *ended).is_result())
-        .map(|(planned, (begun, _))| (planned.thread, begun))
-        .collect()
-}
-
-pub(super) fn cited_operations(tested: &Tested) -> &[usize] {
-    tested.decisive_reason().map_or(&[], Reason::operations)
 }
 
 /// Returns whether clients get all the cited results again after a change. Such a change only makes the wrong reply

@@ -134,6 +134,9 @@ pub struct ChallengeSeed {
     pub name: String,
     /// The seed.
     pub seed: u64,
+    /// Whether no short run with this seed came first. One might fail, and so hide this run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_short_run: bool,
 }
 
 impl RunSummary {

@@ -28,7 +28,7 @@ use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
 };
 use crate::results::tested::Tested;
-use crate::search::shrink::USUAL_LIMIT;
+use crate::search::budget::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
 
 pub(crate) use nodes::Programs;
@@ -441,8 +441,7 @@ impl Test {
     /// zero disables the search.
     ///
     /// The test measures work instead of time, so that a seed has the same smallest run on every
-    /// machine: 30 s allow ten million turns. Small nodes take about that long for them, and nodes
-    /// with large messages take longer.
+    /// machine. Small, optimised nodes take about as long as the limit says, and others take longer.
     pub fn shrink(mut self, limit: Duration) -> Test {
         self.shrink_limit = limit;
         self

@@ -1,9 +1,7 @@
 //! Runs the nodes of a test in this process.
 
-use std::convert::Infallible;
 use std::num::NonZero;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use std::{env, io, thread};
 
@@ -12,7 +10,6 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::{Run, in_process};
-use glomer_engine::workloads::Asks;
 use glomer_runtime::internal::{StateBudget, state_budget};
 use glomer_runtime::sim::{Program, catch_failure};
 
@@ -21,17 +18,13 @@ use super::status::Status;
 use super::{NewInvariant, Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
-use crate::checks::finding::Finding;
 use crate::environment;
-use crate::search::difference::{self, causes};
-use crate::search::shrink::{Headway, Limits, TURNS_IN_PROCESS};
-use crate::search::{Nodes, Purpose, confirmation};
+use crate::search::repetition::SLOW;
+use crate::search::shrink::{Headway, Limits};
+use crate::search::{Detail, Host, Nodes, Purpose, Recording, confirmation};
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
-
-/// A failed run is not shrunk if it takes longer than this, in real time.
-const SLOW: Duration = Duration::from_secs(10);
 
 /// Folder of the smallest runs of earlier tests, beside the programs that Cargo built.
 const CACHE: &str = "glomer-smallest";
@@ -59,51 +52,49 @@ pub(super) struct InProcess<'a> {
     pub(super) programs: NewPrograms<'a>,
     /// Changes to single messages of runs that replay no schedule.
     pub(super) changes: Vec<MessageChange>,
-    /// Whether the failed run took too long for shrinking.
-    pub(super) is_slow: AtomicBool,
     pub(super) status: Status,
 }
 
 impl Nodes for InProcess<'_> {
+    fn host(&self, _: &Tested) -> Host {
+        Host::InProcess
+    }
+
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
-        Ok(match purpose {
-            Purpose::Search(_) => self.confirmed(case, plan, None),
-            Purpose::Page => self.judged(case, plan, Some(StateBudget::FULL)),
-            Purpose::Verdict(_) | Purpose::Experiment => self.judged(case, plan, None),
+        let states = match purpose {
+            Purpose::Search { with_states, .. } => with_states.then(state_budget),
+            Purpose::Page => Some(StateBudget::FULL),
+            Purpose::Verdict(_) | Purpose::Experiment => None,
+        };
+        Ok(self.judged(case, plan, states))
+    }
+
+    fn repeat(&self, case: &Case, plan: Plan, _: usize, detail: Detail) -> io::Result<Recording> {
+        let invariants = &self.test.invariants;
+        Ok(match detail {
+            Detail::Messages => self.record(case, &plan, &[], None),
+            Detail::Checks => self.record(case, &plan, invariants, None),
+            Detail::States => self.record(case, &plan, invariants, Some(state_budget())),
         })
     }
 
-    fn repeat(&self, tested: Tested, _: usize) -> Tested {
-        if tested.has_failed() {
-            return self.repeat_for_page(tested);
-        }
-        // Invariants may count the runs that they see.
-        let again = || self.record(&tested.case, &tested.plan, &[], None).0;
-        let second = again();
-        let mut difference = difference::between(&tested.run, &second);
-        // Each hash table of an invariant changes the keys of the tables that nodes create later.
-        if difference.is_some()
-            && cfg!(feature = "seeded-hashes")
-            && !self.test.invariants.is_empty()
-        {
-            difference = difference::between(&second, &again());
-        }
-        match difference {
-            Some(difference) => {
-                let why = difference::in_order_of_items(&tested.run, &second);
-                tested.unrepeatable(why.unwrap_or_else(|| format!("{}. {difference}", causes())))
-            }
-            None => tested,
-        }
+    fn judge(&self, case: Case, plan: Plan, recording: Recording) -> Tested {
+        let mut tested = Tested::of(case, plan, recording.run);
+        tested.records = recording.records;
+        self.apply_checks(tested)
     }
 
-    fn limits(&self) -> Option<Limits> {
+    fn needs_confirmation(&self, tested: &Tested) -> bool {
+        self.changes.is_empty() && confirmation::is_needed(tested, || false)
+    }
+
+    fn limits(&self, host: Host) -> Option<Limits> {
         let is_off = matches!(
             env::var(SHRINK_VARIABLE).as_deref(),
             Ok("0" | "false" | "no" | "off")
         );
-        let limits = Limits::within(self.test.shrink_limit, TURNS_IN_PROCESS, cores());
-        (limits.turns > 0 && !is_off && !self.is_slow.load(Ordering::Relaxed)).then_some(limits)
+        let limits = Limits::within(self.test.shrink_limit, host, cores());
+        (limits.work > 0 && !is_off).then_some(limits)
     }
 
     fn given(&self) -> Option<Case> {
@@ -131,38 +122,17 @@ impl Nodes for InProcess<'_> {
 impl InProcess<'_> {
     /// Runs a plan and judges the run. With a budget for `states`, records the nodes for a page.
     pub(super) fn judged(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
-        let (run, records, _) = self.record(&case, &plan, &self.test.invariants, states);
-        self.judge(case, plan, run, records)
+        let recording = self.record(&case, &plan, &self.test.invariants, states);
+        self.judge(case, plan, recording)
     }
 
-    /// Like `judged`, with a [confirmation] if the run needs one.
-    pub(super) fn confirmed(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
-        let first = self.judged(case, plan, states);
-        if !self.changes.is_empty() || !confirmation::is_needed(&first, || false) {
-            return first;
-        }
-        let Ok(outcome) = confirmation::repeat::<Infallible>(&first, |plan| {
-            let (run, records, _) = self.record(&first.case, &plan, &self.test.invariants, states);
-            Ok(confirmation::has_ended(&run)
-                .then(|| self.judge(first.case.clone(), plan, run, records)))
-        });
-        outcome.conclude(first)
-    }
-
-    fn judge(&self, case: Case, plan: Plan, run: Run, records: Option<NodeRecords>) -> Tested {
-        let mut tested = Tested::of(case, plan, run);
-        tested.records = records;
-        self.apply_checks(tested)
-    }
-
-    /// Returns a run, the records of its nodes, and its duration in real time.
     fn record(
         &self,
         case: &Case,
         plan: &Plan,
         invariants: &[NewInvariant],
         states: Option<StateBudget>,
-    ) -> (Run, Option<NodeRecords>, Duration) {
+    ) -> Recording {
         let changes = plan.schedule.is_none().then(|| self.changes.clone());
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
@@ -182,7 +152,7 @@ impl InProcess<'_> {
             took = began.elapsed();
             programs.explain(
                 &mut run,
-                states.is_some() && took < SLOW && self.limits().is_some(),
+                states.is_some() && took < SLOW && self.limits(Host::InProcess).is_some(),
             );
             run
         });
@@ -195,70 +165,11 @@ impl InProcess<'_> {
         {
             run.impact.add_disk_latency();
         }
-        (run, records, took)
-    }
-
-    /// Repeats a failed run, to record the logs, states and timers of its nodes.
-    fn repeat_for_page(&self, mut tested: Tested) -> Tested {
-        let (again, records, took) = self.record(
-            &tested.case,
-            &tested.plan,
-            &self.test.invariants,
-            Some(state_budget()),
-        );
-        if took >= SLOW && self.limits().is_some() {
-            let note = self.explain_slowness(&tested, took);
-            tested = tested.noting(note);
-        }
-        if tested.run.entries().ne(again.entries()) {
-            let why = difference::in_order_of_items(&tested.run, &again).unwrap_or_else(|| {
-                let difference = difference::between(&tested.run, &again).unwrap_or_default();
-                format!("{}. {difference}", causes())
-            });
-            let note = format!(
-                "a second run with this seed had a different history, so the nodes are not deterministic; {why}"
-            );
-            return tested.unrepeatable(why).noting(note);
-        }
-        tested.records = records;
-        tested.amended(|run, _| {
-            if run.explains_itself() && again.explains_itself() {
-                run.problem = again.problem;
-                run.unsettled = again.unsettled;
-            }
-            run.journal = again.journal;
-        })
-    }
-
-    /// Finds out whether the checker or the nodes make a failed run slow. Turns shrinking off, unless it can do
-    /// without the slow part.
-    fn explain_slowness(&self, tested: &Tested, took: Duration) -> String {
-        let mut plan = tested.plan.clone();
-        plan.setting.skips_checker = true;
-        if !tested.run.epilogue.has_probed && plan.setting.asks == Asks::Probes {
-            plan.setting.asks = Asks::Reads;
-        }
-        let invariants = &self.test.invariants;
-        let states = Some(state_budget());
-        let (_, _, unchecked) = self.record(&tested.case, &plan, invariants, states);
-        let checking = took.saturating_sub(unchecked);
-        let checker = format!(
-            "the checker of {} takes {checking:.0?} of real time for this run",
-            plan.workload
-        );
-        let can_skip = tested.failure().is_some_and(Finding::outranks_checker);
-        if can_skip && unchecked < SLOW && checking > unchecked {
-            return format!("{checker}, so shrinking does without it");
-        }
-        self.is_slow.store(true, Ordering::Relaxed);
-        if checking > unchecked {
-            format!(
-                "{checker}, too long for shrinking; it is faster with fewer concurrent and indeterminate operations"
-            )
-        } else {
-            format!(
-                "this run takes {took:.0?} of real time, too long for shrinking; check whether its handlers block"
-            )
+        Recording {
+            run,
+            records,
+            logs: None,
+            took,
         }
     }
 

@@ -1,13 +1,12 @@
 //! Runs a test once for each seed.
 
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
-use glomer_runtime::internal::{ProgramExt, chosen_seed, state_budget};
+use glomer_runtime::internal::{ProgramExt, chosen_seed};
 use glomer_runtime::sim::{Latency, Program};
 
 use super::keep::{Recipe, StateType};
@@ -17,7 +16,7 @@ use super::{Test, Tests};
 use crate::case::rules::Role;
 use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, millis, numbered_nodes};
 use crate::search::summary::Summary;
-use crate::search::{Search, Step, Threads};
+use crate::search::{Search, Step, Threads, run_seed};
 
 /// Default number of runs of a search.
 const SEEDS: u64 = 100;
@@ -97,7 +96,6 @@ impl Test {
             test: self,
             programs,
             changes,
-            is_slow: AtomicBool::new(false),
             status: Status::new(),
         };
         let mut tests = match self.deviations {
@@ -240,7 +238,7 @@ impl Test {
             && let Some(seed) = shortfall.seed()
         {
             let (case, plan) = input(seed)?;
-            let tested = nodes.confirmed(case, plan, Some(state_budget()));
+            let tested = run_seed(nodes, case, plan, 0, true).map_err(|error| error.to_string())?;
             refused = Some(tested.noting(format!("The test fails because {shortfall}.")));
         }
         // The explanation of the whole run says this itself.

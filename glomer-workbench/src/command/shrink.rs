@@ -12,12 +12,12 @@ use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, ClockKind};
-use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::search::sameness::has_stored_failure;
 use glomer_test::internal::search::shrink::parts;
 use glomer_test::internal::search::shrink::replays::Replays;
-use glomer_test::internal::search::{Nodes, Purpose};
+use glomer_test::internal::search::{Nodes, repetition, run_seed};
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::summary::RunSummary;
 
@@ -172,17 +172,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if was_virtual && let Some(challenge) = &summary.challenge {
         job.challenge.get_or_init(|| challenge.clone());
     }
-    let replay = |role: Role| {
-        let (mut case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
-        case.rules.role = role;
-        job.run(case, plan, Purpose::Search(0))
-    };
-    let mut tested = replay(job.case.rules.role)?;
+    let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
+    let mut tested = run_seed(&job, case, plan, 0, false)?;
     // Another failure must also fail `glomer test --schedule`, which excuses a short run for having little to examine.
     if tested.ending() != Ending::Valid
-        && (stored.as_ref()).is_some_and(|stored| !fails_alike(stored, &tested))
+        && (stored.as_ref()).is_some_and(|stored| !has_stored_failure(stored, &tested))
     {
-        tested = replay(Role::Replay)?;
+        tested.case.rules.role = Role::Replay;
+        tested = tested.amended(|_, _| {});
     }
     job.progress.clear();
     if job.is_interrupted() {
@@ -215,7 +212,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    if let Some(stored) = stored.filter(|stored| !fails_alike(stored, &tested)) {
+    if let Some(stored) = stored.filter(|stored| !has_stored_failure(stored, &tested)) {
         let then = summary.reason.unwrap_or_else(|| stored.main_failure());
         let now = RunSummary::from_run(&tested, Vec::new())
             .reason
@@ -227,7 +224,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             job.command(&tested, dir)
         )));
     }
-    let tested = job.repeat(tested, 0);
+    let tested = repetition::check(&job, tested, 0, false);
     let smallest = shrink(&job, &tested, dir);
     job.progress.clear();
     let smallest = smallest?;
@@ -270,7 +267,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         }
         _ => None,
     };
-    let mut found = replays.smallest()?;
+    let mut found = replays.to_the_end().smallest()?;
     let reached = found
         .as_ref()
         .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);
@@ -329,19 +326,6 @@ fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
             dir.join(SCHEDULE).display()
         ))),
     }
-}
-
-/// Returns whether a replay has the main failure of the stored run.
-fn fails_alike(stored: &Tested, replay: &Tested) -> bool {
-    // For a safety violation after the main phase, a stored run has only the verdict and its text.
-    if let Some(Finding::Stored(_)) = stored.failures().next() {
-        return replay.run.epilogue.refuted.is_some();
-    }
-    // A panic's source location moves whenever the program changes.
-    let main = stored.failures().next().map(Finding::identity_anywhere);
-    replay
-        .failures()
-        .any(|finding| Some(finding.identity_anywhere()) == main)
 }
 
 /// Returns the path of a directory without links, since `latest` soon points to another run. The path

@@ -150,6 +150,13 @@ impl Progress {
         }
     }
 
+    /// Prints why the user must wait, unless the progress is quiet. The user waits even for a run that does not count.
+    pub(crate) fn print_before_wait(&self, text: &str) {
+        if !self.quiet {
+            self.print_now(text);
+        }
+    }
+
     /// Prints a message even if the progress is quiet: one that the user asked for or must see.
     pub fn print_always(&self, text: &str) {
         match &mut *locked(&self.held) {
@@ -182,12 +189,8 @@ impl Progress {
             } else if self.prefix.is_none() {
                 self.print_always(&observation.to_string());
             }
-        } else if observation.is_slow()
-            && !self.quiet
-            && !self.has_shown_slow_run.swap(true, Ordering::Relaxed)
-        {
-            // The user waits for this run, even if it does not count.
-            self.print_now(&text());
+        } else if observation.is_slow() && !self.has_shown_slow_run.swap(true, Ordering::Relaxed) {
+            self.print_before_wait(&text());
         }
     }
 

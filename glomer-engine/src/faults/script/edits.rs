@@ -124,6 +124,17 @@ impl Script {
         smaller.without_idle_triggers()
     }
 
+    /// Returns the script without the nodes with these ascending indices. The last node with clients stays.
+    pub fn without_nodes(&self, removed: impl DoubleEndedIterator<Item = usize>) -> Script {
+        let mut smaller = self.clone();
+        for node in removed.rev() {
+            if smaller.cast.client_nodes() != [node] {
+                smaller = smaller.without_node(node);
+            }
+        }
+        smaller
+    }
+
     /// Returns the time at which the last operation, fault or trigger starts or ends.
     pub fn last(&self) -> Duration {
         let operations = self.operations.iter().map(|op| op.at);

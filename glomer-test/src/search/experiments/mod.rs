@@ -9,7 +9,7 @@ use glomer_checkers_core::verdict::Validity;
 
 use self::stall::stall;
 use self::turns::turns;
-use super::Nodes;
+use super::budget::Budget;
 use super::causes::causes;
 use super::routine_errors::routine_errors;
 use super::trail::trails;
@@ -17,26 +17,30 @@ use crate::explanation::experiments::Experiments;
 use crate::results::tested::Tested;
 
 /// Returns the run with the causes of its failure, its routine errors, the trails of its writes, the
-/// functions behind a stuck node, and its turns.
-pub(super) fn with_experiments(tested: Tested, nodes: &dyn Nodes) -> Tested {
+/// functions behind a stuck node, and its turns. Only the first two depend on the budget.
+pub(super) fn with_experiments(tested: Tested, budget: &mut Budget<'_>) -> Tested {
     // If runs differ, a second one says nothing about the first.
     let is_repeatable = tested.can_run_again() && tested.run.timing.unrepeatable().is_none();
-    if tested.results.validity != Validity::False || !is_repeatable || nodes.is_interrupted() {
+    if tested.results.validity != Validity::False || !is_repeatable {
         return tested;
     }
 
     // A full disk must not hide the failure.
     let mut error = None;
+    let causes = or_default(causes(&tested, budget), &mut error);
+    let routine_errors = or_default(routine_errors(&tested, budget), &mut error);
+    let (stall, replayed) = or_default(stall(&tested, budget), &mut error).unzip();
     let experiments = Experiments {
-        causes: or_default(causes(&tested, nodes), &mut error),
-        routine_errors: or_default(routine_errors(&tested, nodes), &mut error),
-        trails: or_default(trails(&tested, nodes), &mut error),
-        stall: or_default(stall(&tested, nodes), &mut error).unwrap_or_default(),
+        causes,
+        routine_errors,
+        trails: or_default(trails(&tested, budget), &mut error),
+        stall: stall.unwrap_or_default(),
         ..Experiments::default()
     };
+
     // The turns need the trails, and the messages of the confirmed causes.
     let tested = tested.amended(|_, remarks| remarks.experiments = experiments);
-    let turns = or_default(turns(&tested, nodes), &mut error);
+    let turns = or_default(turns(&tested, replayed, budget), &mut error);
     if turns.is_none() && error.is_none() {
         return tested;
     }

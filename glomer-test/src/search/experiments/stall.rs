@@ -3,17 +3,19 @@
 use std::io;
 
 use glomer_engine::internal::Follow;
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
 use crate::checks::finding::Finding;
 use crate::explanation::experiments::Stall;
 use crate::results::tested::Tested;
-use crate::search::Nodes;
+use crate::search::budget::Budget;
 use crate::search::trail::replay;
 
-/// Returns `None` if the failure is not that of a stuck node, or the replay differs.
-pub(super) fn stall(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Stall>> {
+/// Also returns the replay, which has the turns, too. Returns `None` if no node is stuck, or the replay differs.
+pub(super) fn stall(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Option<(Stall, Run)>> {
     let symptom = tested.failures().next().and_then(Finding::first_symptom);
     let Some((symptom, reason)) = symptom.zip(tested.decisive_reason()) else {
         return Ok(None);
@@ -25,9 +27,9 @@ pub(super) fn stall(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Sta
         markers: Markers::default(),
         unmarked: Vec::new(),
         wanted: vec![WHOLE_STATE],
-        during: 0..=i64::MAX,
+        during: BEFORE_START..=i64::MAX,
         closely: named.map(|event| event.time..=event.time).collect(),
     };
-    let replayed = replay(tested, &follow, nodes)?;
-    Ok(replayed.map(|run| Stall::new(&run, &symptom.node, &messages)))
+    let replayed = replay(tested, &follow, budget)?;
+    Ok(replayed.map(|run| (Stall::new(&run, &symptom.node, &messages), run)))
 }

@@ -4,6 +4,7 @@ use std::io;
 
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_engine::internal::Follow;
+use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
@@ -15,11 +16,16 @@ use crate::explanation::trail::{Sight, Trail};
 use crate::explanation::turns::choose::{Failure, MAX_ROWS, choose};
 use crate::explanation::turns::{Turns, read};
 use crate::results::tested::Tested;
-use crate::search::Nodes;
+use crate::search::budget::Budget;
 use crate::search::trail::replay;
 
-/// Returns `None` if the run needs no turns, is too large for them, or its replay differs.
-pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Turns>> {
+/// Returns `None` if the run needs no turns, is too large for them, or its replay differs. `replayed` is an earlier
+/// replay with all states, if there is one.
+pub(super) fn turns(
+    tested: &Tested,
+    replayed: Option<Run>,
+    budget: &mut Budget<'_>,
+) -> io::Result<Option<Turns>> {
     let run = &tested.run;
     let mut trails = &tested.results.why.trails[..];
     let is_large = run.schedule.operations.len() > MAX_ROWS || run.journal.count() > MAX_EVENTS;
@@ -57,13 +63,19 @@ pub(super) fn turns(tested: &Tested, nodes: &dyn Nodes) -> io::Result<Option<Tur
         during: BEFORE_START..=end,
         closely: Vec::new(),
     };
-    let sightings = replay(tested, &follow, nodes)?.map(|replay| replay.journal.sightings);
+    let replayed = match replayed {
+        Some(replayed) => Some(replayed),
+        None => replay(tested, &follow, budget)?,
+    };
+    let sightings = replayed.map(|replay| replay.journal.sightings);
     // After a gap, a function would get the changes of others.
-    let Some(sightings) = sightings.filter(|seen| seen.exact_until.is_none_or(|time| time > end))
+    let Some(mut sightings) =
+        sightings.filter(|seen| seen.exact_until.is_none_or(|time| time > end))
     else {
         return Ok(None);
     };
 
+    sightings.all.retain(|sighting| sighting.time <= end);
     let index = Index::new(run, &tested.plan, None);
     let all = read::turns(&sightings.all, &run.schedule.nodes, index.traffic());
     let failure = match failure.first_symptom() {

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::io;
 
-use super::budget::Tried;
+use crate::search::budget::{Budget, Tried};
 
 /// Number of runs of a smaller schedule. The schedule counts as failing if most of them fail.
 const TRIES: u32 = 3;
-/// Number of runs of the smallest schedule, to measure how often it fails.
+/// Number of runs of the smallest schedule, to measure how often it fails. A spent budget allows fewer.
 const COUNTED: u32 = 10;
 
 /// The number of runs that failed.
@@ -33,8 +33,8 @@ impl fmt::Display for Frequency {
     }
 }
 
-/// Repeats a run until it is clear whether most runs fail. Returns the number of turns that the
-/// runs took, and the last run that failed.
+/// Repeats a run until it is clear whether most runs fail. Returns the work of the
+/// runs, and the last run that failed.
 ///
 /// # Errors
 /// If a run cannot take place.
@@ -43,11 +43,11 @@ pub(super) fn mostly_fails<T>(
 ) -> io::Result<Tried<T>> {
     let mut failed = 0;
     let mut passed = 0;
-    let mut turns = 0;
+    let mut work = 0;
     let mut last = None;
     while 2 * failed <= TRIES && 2 * passed <= TRIES {
         let tried = attempt()?;
-        turns += tried.turns;
+        work += tried.work;
         match tried.outcome {
             Some(attempt) => {
                 failed += 1;
@@ -57,7 +57,7 @@ pub(super) fn mostly_fails<T>(
         }
     }
     let outcome = if failed > passed { last } else { None };
-    Ok(Tried { turns, outcome })
+    Ok(Tried { work, outcome })
 }
 
 /// Measures how often a run fails. The last run always fails, since its logs are kept. Returns
@@ -66,15 +66,16 @@ pub(super) fn mostly_fails<T>(
 /// # Errors
 /// If a run cannot take place.
 pub(super) fn count<T>(
+    budget: &mut Budget<'_>,
     mut attempt: impl FnMut() -> io::Result<Tried<T>>,
 ) -> io::Result<Option<(T, Frequency)>> {
     let mut frequency = Frequency { failed: 0, runs: 0 };
     while frequency.runs < 2 * COUNTED {
-        let failed = attempt()?.outcome;
+        let failed = budget.charge(attempt()?);
         frequency.runs += 1;
         if let Some(attempt) = failed {
             frequency.failed += 1;
-            if frequency.runs >= COUNTED {
+            if frequency.runs >= COUNTED || budget.is_over() {
                 return Ok(Some((attempt, frequency)));
             }
         }

@@ -1,28 +1,24 @@
-//! Shrinks a failed run with nodes of any kind, and finds a message without which it would be valid.
+//! Shrinks a failed run with nodes of any kind, and explains the result.
 
 use std::io;
-use std::sync::OnceLock;
 use std::time::Instant;
 
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{ScheduleExt, Script, SettingExt};
 use glomer_engine::workloads::Asks;
 
-use super::budget::{Budget, Tried};
-use super::passes::{Failing, Shrinker};
+use super::passes::{Candidate, Failing, Shrinker};
 use super::runner::{Base, Runner};
 use super::short_runs::{Origin, ShortRuns};
-use super::suspects::{Reduction, Suspects};
+use super::suspects::Suspects;
 use super::{Limits, NotShrunk, Shrunk, Smallest, frequency, parts, shrink};
 use crate::results::Ending;
 use crate::results::tested::Tested;
+use crate::search::budget::Budget;
 use crate::search::cache::{CachedSearch, SearchCache};
 use crate::search::experiments::with_experiments;
-use crate::search::what_if::{self, SavingChange};
+use crate::search::what_if::saving_change;
 use crate::search::{Nodes, Purpose};
-
-/// The search for a saving message gets one of this many parts of the limits.
-const PARTS: u32 = 10;
 
 /// A failed run, and the nodes that can run it again. All errors are those of the nodes.
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
@@ -30,8 +26,6 @@ pub struct Replays<'a> {
     runner: Runner<'a>,
     script: Script,
     limits: Limits,
-    /// The error that ended shrinking.
-    error: OnceLock<io::Error>,
 }
 
 impl<'a> Replays<'a> {
@@ -41,7 +35,8 @@ impl<'a> Replays<'a> {
         let failure = whole.failure()?;
         let script = whole.script()?;
         let never_began = parts(&script) == 0 && run.problem.is_some() && run.violation.is_none();
-        if whole.ending() < Ending::Invalid || !whole.can_run_again() || never_began {
+        let can_repeat = whole.can_run_again() && !whole.remarks.is_too_slow;
+        if whole.ending() < Ending::Invalid || !can_repeat || never_began {
             return None;
         }
         Some(Replays {
@@ -51,25 +46,43 @@ impl<'a> Replays<'a> {
                 nodes,
             },
             script,
-            limits: nodes.limits()?,
-            error: OnceLock::new(),
+            limits: nodes.limits(nodes.host(whole))?,
         })
     }
 
-    /// Returns the smallest run that fails in the same way, with a message without which it would be valid.
-    pub fn smallest(mut self) -> io::Result<Smallest> {
-        let began = Instant::now();
-        let mut found = match self.remember_or_search()? {
+    /// Lets shrinking continue until its limit, even if the run is easy to read or has long stayed as it is.
+    #[must_use]
+    pub fn to_the_end(mut self) -> Replays<'a> {
+        self.limits.ends_when_readable = false;
+        self.limits.patience = u64::MAX;
+        self
+    }
+
+    /// Returns the smallest run that fails in the same way, with the results of its experiments.
+    pub fn smallest(self) -> io::Result<Smallest> {
+        let mut budget = Budget::new(self.runner.nodes, self.limits);
+        let mut found = match self.remember_or_search(&mut budget)? {
             Ok(found) => found,
             not_shrunk => return Ok(not_shrunk),
         };
-        found.outcome = with_experiments(found.outcome, self.runner.nodes);
-        if let Some(saving) = self.saving_change(&found.outcome, began)? {
+
+        budget.begin_experiments(self.limits.after_shrinking());
+        found.outcome = with_experiments(found.outcome, &mut budget);
+        // If runs differ, a valid one says nothing about a message.
+        if !self.runner.runs_differ()
+            && let Some(saving) =
+                saving_change(&found.outcome, self.base(&found.outcome), &mut budget)?
+        {
             found.outcome = found
                 .outcome
                 .amended(|_, remarks| remarks.remedy = Some(saving));
         }
         Ok(Ok(found))
+    }
+
+    /// Returns the settings of a smaller run, with all that the user asks of a run.
+    fn base(&self, smaller: &Tested) -> Base {
+        Base::new(smaller).asking(self.runner.whole.plan.setting.asks)
     }
 
     /// Returns whether a stored schedule fails in the same way.
@@ -79,7 +92,7 @@ impl<'a> Replays<'a> {
         Ok(tried.outcome.is_some())
     }
 
-    fn remember_or_search(&mut self) -> io::Result<Smallest> {
+    fn remember_or_search(&self, budget: &mut Budget<'_>) -> io::Result<Smallest> {
         let whole = &self.runner.whole.run.schedule;
         let failure = self.runner.failure.identity();
         let file = if self.runner.runs_differ() {
@@ -87,15 +100,14 @@ impl<'a> Replays<'a> {
         } else {
             self.runner.nodes.cache()
         };
-        let cache =
-            file.and_then(|file| SearchCache::new(file, whole, &failure, self.limits.turns));
+        let cache = file.and_then(|file| SearchCache::new(file, whole, &failure, self.limits.work));
         if let Some(cached) = cache.as_ref().and_then(SearchCache::get)
             && let Some(found) = self.remembered(cached)?
         {
             return Ok(found);
         }
 
-        let found = self.search()?;
+        let found = self.search(budget)?;
         if let Some(cache) = cache {
             cache.store(&found);
         }
@@ -123,76 +135,63 @@ impl<'a> Replays<'a> {
         }))
     }
 
-    /// Searches for the smallest run. It leaves a part of the limits to [`saving_change`](Replays::saving_change).
-    fn search(&mut self) -> io::Result<Smallest> {
+    fn search(&self, budget: &mut Budget<'_>) -> io::Result<Smallest> {
         let began = Instant::now();
         let Runner { whole, nodes, .. } = self.runner;
-        let limits = Limits {
-            turns: self.limits.turns - self.limits.turns / u64::from(PARTS),
-            time: self.limits.time - self.limits.time / PARTS,
-            ..self.limits
-        };
-        let watch = |headway| {
-            nodes.show(headway);
-            self.error.get().is_none() && !nodes.is_interrupted()
-        };
-        let mut budget = Budget::new(limits, &self.script, &watch);
         let own = self.shrinker(whole, self.script.clone());
-        let mut short_runs = 0;
-        let best = shrink(own, &mut budget, |budget| {
-            self.next_short_run(budget, &mut short_runs)
+        let mut drawn = 0;
+        let best = shrink(own, budget, |budget| {
+            self.next_short_run(budget, &mut drawn)
         });
+        budget.check()?;
 
         let is_smallest = best.is_minimal;
         let runs = budget.runs();
-        let origin = best.origin;
-        let smallest = best.into_smallest();
-        if let Some(error) = self.error.take() {
-            return Err(error);
-        }
-        let Some((script, outcome)) = smallest else {
+        let Some(outcome) = best.smallest.outcome else {
             return Ok(Err(NotShrunk::new(&whole.run.schedule, is_smallest)));
         };
-        let found = self.for_page(script, outcome, is_smallest)?;
+        let found = self.for_page(best.smallest.script, outcome, is_smallest, budget)?;
         Ok(found.map(|found| Shrunk {
             runs,
             took: began.elapsed(),
             is_smallest,
             is_interrupted: nodes.is_interrupted(),
-            origin,
+            origin: best.origin,
             ..found
         }))
     }
 
     /// Returns the shrinker for a failed run with this script.
-    fn shrinker(&self, from: &Tested, script: Script) -> Shrinker<'_, Tested> {
+    fn shrinker(&self, from: &Tested, script: Script) -> Shrinker<'a, Tested> {
         let runner = self.runner;
-        let mut suspects = Suspects::new(from);
-        let asks = self.least_to_ask(from, &script, &suspects);
-        suspects.has_probes = asks == Asks::Probes;
-
-        let base = Base::new(from).asking(asks);
-        let attempt = move |thread, script: Script| {
-            let once = || runner.failing(base.input(script.clone()), Purpose::Verdict(thread));
-            let tried = self.or_end(if runner.runs_differ() {
-                frequency::mostly_fails(once)
-            } else {
-                once()
-            });
-            tried.map(|outcome| Failing {
-                script,
-                suspects: Suspects::new(&outcome),
-                turns: outcome.run.timing.turns(),
-                outcome: Some(outcome),
-            })
-        };
-        let first = Failing {
+        let failing = move |script, tested: &Tested| Failing {
             script,
-            suspects,
-            turns: from.run.timing.turns(),
+            suspects: Suspects::new(tested),
+            work: runner.nodes.host(tested).work(tested),
             outcome: None,
         };
-        Shrinker::new(first, &runner.whole.plan.workload, Box::new(attempt))
+        let base = Base::new(from);
+        let asks = from.plan.setting.asks;
+
+        let attempt = move |thread, Candidate { script, has_probes }| {
+            let base = base.clone().asking(match asks {
+                Asks::Probes if !has_probes => Asks::Reads,
+                asks => asks,
+            });
+            let once = || runner.failing(base.input(script.clone()), Purpose::Verdict(thread));
+            let tried = if runner.runs_differ() {
+                frequency::mostly_fails(once)?
+            } else {
+                once()?
+            };
+            Ok(tried.map(|tested| {
+                let mut found = failing(script, &tested);
+                found.outcome = Some(tested);
+                found
+            }))
+        };
+        let workload = &runner.whole.plan.workload;
+        Shrinker::new(failing(script, from), workload, Box::new(attempt))
     }
 
     /// Draws short runs until one fails in the same way. `drawn` counts them.
@@ -200,7 +199,7 @@ impl<'a> Replays<'a> {
         &self,
         budget: &mut Budget<'_>,
         drawn: &mut usize,
-    ) -> Option<Shrinker<'_, Tested>> {
+    ) -> Option<Shrinker<'a, Tested>> {
         let runner = self.runner;
         // A changed message has no counterpart in another run.
         if runner.runs_differ() || !self.script.message_changes.is_empty() {
@@ -212,51 +211,17 @@ impl<'a> Replays<'a> {
             keeps_nodes: runner.keeps_nodes(),
         };
 
-        let indices = *drawn..ShortRuns::MAX;
-        let (index, tested) = budget.race(|thread, index| {
-            let input = short_runs.draw(indices.clone().nth(index)?);
-            Some(self.or_end(runner.failing(input, Purpose::Verdict(thread))))
-        })?;
-        *drawn += index + 1;
+        let runs_before = budget.runs();
+        let found = budget.race(*drawn..ShortRuns::MAX, |thread, index| {
+            runner.failing(short_runs.draw(index), Purpose::Verdict(thread))
+        });
+        *drawn += (budget.runs() - runs_before) as usize;
 
+        let tested = found?;
         let mut shrinker = self.shrinker(&tested, tested.script()?);
         shrinker.origin = Some(Origin::new(&tested.plan));
         shrinker.smallest.outcome = Some(tested);
         Some(shrinker)
-    }
-
-    /// Keeps an error, which ends shrinking.
-    fn or_end(&self, tried: io::Result<Tried<Tested>>) -> Tried<Tested> {
-        tried.unwrap_or_else(|error| {
-            let _ = self.error.set(error);
-            Tried::SKIPPED
-        })
-    }
-
-    /// Returns what smaller runs must ask the nodes. The smallest run that fails decides, because a replay of the
-    /// whole run may take longer than all other runs together.
-    fn least_to_ask(&self, from: &Tested, script: &Script, suspects: &Suspects) -> Asks {
-        let Tested { run, plan, .. } = from;
-        if plan.setting.asks != Asks::Probes {
-            return plan.setting.asks;
-        }
-        if !run.epilogue.has_probed {
-            return Asks::Reads;
-        }
-
-        let reduced = |reduction| suspects.reduce(reduction, script, &plan.workload);
-        for (script, asks) in [
-            (reduced(Reduction::OtherOperations), Asks::Reads),
-            (reduced(Reduction::Everything), Asks::Probes),
-            (Some(script.clone()), Asks::Reads),
-        ] {
-            let input = script.and_then(|script| Base::new(from).asking(asks).input(script));
-            let tried = self.or_end(self.runner.failing(input, Purpose::Verdict(0)));
-            if tried.outcome.is_some() {
-                return asks;
-            }
-        }
-        Asks::Probes
     }
 
     /// Runs the smallest script once more, with all that the user asks of a run, and with logs and states.
@@ -265,6 +230,7 @@ impl<'a> Replays<'a> {
         mut script: Script,
         smallest: Tested,
         is_smallest: bool,
+        budget: &mut Budget<'_>,
     ) -> io::Result<Smallest> {
         let Runner { whole, failure, .. } = self.runner;
         // The run keeps the options that the user set, although the search removed them from its script.
@@ -276,7 +242,7 @@ impl<'a> Replays<'a> {
         let mut schedule = Schedule::from(script.clone());
         schedule.set_command(smallest.run.schedule.command().to_vec());
 
-        let base = Base::new(&smallest).asking(whole.plan.setting.asks);
+        let base = self.base(&smallest);
         let run = || {
             self.runner
                 .failing(base.input(script.clone()), Purpose::Page)
@@ -284,53 +250,18 @@ impl<'a> Replays<'a> {
         let whole = &whole.run.schedule;
         let mut found = Shrunk::new(whole, schedule, smallest);
         if self.runner.runs_differ() {
-            let Some((outcome, frequency)) = frequency::count(run)? else {
+            budget.begin_experiments(self.limits.after_shrinking());
+            let Some((outcome, frequency)) = frequency::count(budget, run)? else {
                 return Ok(Err(NotShrunk::new(whole, is_smallest)));
             };
             found.outcome = outcome;
             found.frequency = Some(frequency);
-        } else if let Some(outcome) = run()?.outcome {
+        } else if let Some(outcome) = budget.charge(run()?) {
             found.outcome = outcome;
         } else if failure.outranks_checker() {
             // The checker ends this run before the probe in which the node failed.
             return Ok(Err(NotShrunk::new(whole, false)));
         }
         Ok(Ok(found))
-    }
-
-    /// Looks for a change to a single message that makes the smallest run valid, with the rest of the limits
-    /// of a search that began at this time.
-    fn saving_change(&self, smallest: &Tested, began: Instant) -> io::Result<Option<SavingChange>> {
-        let runner = self.runner;
-        // If runs differ, a valid one says nothing about the message.
-        if runner.runs_differ() || smallest.run.explains_itself() {
-            return Ok(None);
-        }
-        // The user replays the recorded schedule. It has the times at which operations really began.
-        let Some(recorded) = smallest.script() else {
-            return Ok(None);
-        };
-
-        let base = Base::new(smallest).asking(runner.whole.plan.setting.asks);
-        // A fixed number of turns gives the same message for a remembered run.
-        let mut turns = self.limits.turns / u64::from(PARTS);
-        for saving in what_if::candidates(smallest) {
-            if turns == 0 || began.elapsed() >= self.limits.time || runner.nodes.is_interrupted() {
-                break;
-            }
-            let mut changed = recorded.clone();
-            changed.message_changes.push(saving.change.clone());
-            let Some((case, plan)) = base.input(changed) else {
-                continue;
-            };
-            let Some(tried) = runner.run(case, plan, Purpose::Verdict(0))? else {
-                continue;
-            };
-            if what_if::is_cured(smallest, &tried) {
-                return Ok(Some(saving));
-            }
-            turns = turns.saturating_sub(tried.run.timing.turns());
-        }
-        Ok(None)
     }
 }

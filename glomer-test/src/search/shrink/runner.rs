@@ -6,13 +6,13 @@ use std::sync::Arc;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Script;
-use glomer_engine::internal::engine::problem::ProblemKind;
 use glomer_engine::workloads::Asks;
 
-use super::budget::Tried;
 use crate::case::Case;
 use crate::checks::finding::Finding;
 use crate::results::tested::Tested;
+use crate::search::budget::Tried;
+use crate::search::sameness::shows_same_bug;
 use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
 /// The settings with which scripts run: those of the run that they come from.
@@ -93,51 +93,21 @@ impl Runner<'_> {
         input: Option<(Case, Plan)>,
         purpose: Purpose,
     ) -> io::Result<Tried<Tested>> {
-        let Some((case, mut plan)) = input else {
+        let Some((mut case, mut plan)) = input else {
             return Ok(Tried::SKIPPED);
         };
         if self.keeps_nodes() && plan.setting.nodes != self.whole.plan.setting.nodes {
             return Ok(Tried::SKIPPED);
         }
         plan.setting.skips_checker = purpose != Purpose::Page && self.failure.outranks_checker();
-        let Some(tested) = self.run(case, plan, purpose)? else {
+        case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
+
+        let Some(tested) = run_unless_check_crashes(self.nodes, case, plan, purpose)? else {
             return Ok(Tried::SKIPPED);
         };
-
-        // A smaller run whose main failure is another one would explain the wrong bug.
-        // With all nodes dead, correct ones may lose data, too.
-        let is_as_telling = |failure: &Finding| failure.all_dead() <= self.failure.all_dead();
-        let is_same_kind = tested.identity() == self.whole.identity()
-            || tested
-                .failure()
-                .is_some_and(|failure| failure.is_case_of(self.failure));
-        let fails = tested.ending() == self.whole.ending()
-            && is_same_kind
-            && unknown_name(&tested) == unknown_name(self.whole)
-            && tested.failure().is_some_and(is_as_telling);
         Ok(Tried {
-            turns: tested.run.timing.turns(),
-            outcome: fails.then_some(tested),
+            work: self.nodes.host(&tested).work(&tested),
+            outcome: shows_same_bug(self.whole, &tested).then_some(tested),
         })
-    }
-
-    /// Returns `None` if the check of the states crashes.
-    pub(super) fn run(
-        self,
-        mut case: Case,
-        plan: Plan,
-        purpose: Purpose,
-    ) -> io::Result<Option<Tested>> {
-        case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
-        run_unless_check_crashes(self.nodes, case, plan, purpose)
-    }
-}
-
-/// Returns the name outside the network that ended a run. In a smaller run, it may be a node or a client that
-/// shrinking has removed.
-fn unknown_name(tested: &Tested) -> Option<&str> {
-    match &tested.run.problem.as_ref()?.kind {
-        ProblemKind::Stranger { name, .. } => Some(name),
-        _ => None,
     }
 }

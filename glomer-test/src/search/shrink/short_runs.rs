@@ -11,7 +11,7 @@ use crate::case::{Case, Concurrency, seconds};
 use crate::results::tested::Tested;
 
 /// Long enough for a few elections, even with Maelstrom's timeouts.
-pub(super) const LENGTH: Duration = Duration::from_secs(8);
+const LENGTH: Duration = Duration::from_secs(8);
 /// Number of runs with that length. Later ones are twice as long, which `raft-counts-older-terms` needs.
 const SHORTEST: usize = 40;
 /// The smallest cluster with a majority that can spare a node.

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::schedule::Planned;
 use glomer_engine::internal::{AnyWorkload, Script};
 
 use super::REMAINING_TIME;
 use crate::results::tested::Tested;
+use crate::search::sameness::cited_operations;
 
 /// What the decisive reason of a run says about its script.
 #[derive(Debug, Default)]
@@ -36,13 +36,7 @@ pub(super) enum Reduction {
 }
 
 impl Reduction {
-    /// The reductions that leave a short run, the one with the smallest result first.
-    pub(super) const BEFORE_PREFIX: [Reduction; 3] = [
-        Reduction::Everything,
-        Reduction::OtherOperations,
-        Reduction::LaterTime,
-    ];
-    /// The others. They are cheaper once the run is short, and a prefix may cite other operations.
+    /// The reductions that are cheaper once the run is short. A prefix may also cite other operations.
     pub(super) const AFTER_PREFIX: [Reduction; 4] = [
         Reduction::OtherOperations,
         Reduction::LaterOperations,
@@ -54,8 +48,7 @@ impl Reduction {
 impl Suspects {
     pub(super) fn new(tested: &Tested) -> Suspects {
         let run = &tested.run;
-        let cited = tested.decisive_reason().map(Reason::operations);
-        let cited = cited.unwrap_or_default();
+        let cited = cited_operations(tested);
         // Later operations belong to the final phase.
         let scheduled = run.history.pairs().into_iter();
         let scheduled = scheduled.zip(&run.schedule.operations);
@@ -88,6 +81,19 @@ impl Suspects {
             choices: script.choices.clone(),
             ..script.without_faults(0..script.removable_faults())
         })
+    }
+
+    /// Returns the script with this number of nodes: those of the cited operations, and then the first ones.
+    pub(super) fn with_nodes(&self, count: usize, script: &Script) -> Script {
+        let cast = &script.cast;
+        let is_cited = |node| {
+            self.operations
+                .iter()
+                .any(|op| cast.node_index(op.thread) == node)
+        };
+        let mut nodes = Vec::from_iter(0..cast.nodes().len());
+        nodes.sort_by_key(|node| !is_cited(*node));
+        script.without_nodes(BTreeSet::from_iter(nodes.split_off(count)).into_iter())
     }
 
     /// Returns the reduced script, or `None` if the reason does not say what to keep.

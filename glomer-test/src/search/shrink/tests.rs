@@ -1,19 +1,23 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-use std::thread;
+use std::{io, thread};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Cast;
 use glomer_engine::faults::Effect;
+use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::{Planned, Schedule};
 use glomer_engine::internal::{AnyWorkload, Episode};
 use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
 
-use super::budget::Tried;
-use super::passes::Failing;
+use super::passes::{Candidate, Failing};
 use super::suspects::Suspects;
 use super::*;
+use crate::case::Case;
 use crate::prelude::*;
+use crate::results::tested::Tested;
+use crate::search::budget::Tried;
+use crate::search::{Detail, Host, Nodes, Purpose, Recording};
 
 fn second(number: u64) -> Duration {
     Duration::from_secs(number)
@@ -45,13 +49,52 @@ fn script() -> Script {
     }
 }
 
+const WORK: u64 = 1_000_000;
 const LIMITS: Limits = Limits {
-    turns: TURNS,
-    patience: TURNS,
+    work: WORK,
+    patience: WORK,
+    first_slice: 1_000,
+    ends_when_readable: true,
     time: Duration::MAX,
     threads: 2,
-    is_slow_to_start: false,
 };
+
+/// These tests decide themselves whether a script fails.
+struct NoNodes;
+
+impl Nodes for NoNodes {
+    fn host(&self, _: &Tested) -> Host {
+        unreachable!()
+    }
+
+    fn run(&self, _: Case, _: Plan, _: Purpose) -> io::Result<Tested> {
+        unreachable!()
+    }
+
+    fn repeat(&self, _: &Case, _: Plan, _: usize, _: Detail) -> io::Result<Recording> {
+        unreachable!()
+    }
+
+    fn judge(&self, _: Case, _: Plan, _: Recording) -> Tested {
+        unreachable!()
+    }
+
+    fn needs_confirmation(&self, _: &Tested) -> bool {
+        unreachable!()
+    }
+
+    fn limits(&self, _: Host) -> Option<Limits> {
+        unreachable!()
+    }
+
+    fn given(&self) -> Option<Case> {
+        unreachable!()
+    }
+
+    fn announce(&self, _: &Tested) {}
+
+    fn show(&self, _: Headway) {}
+}
 
 fn shrunk(fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
     shrunk_within(LIMITS, fails)
@@ -63,7 +106,7 @@ fn shrunk_within(limits: Limits, fails: impl Fn(&Script) -> bool + Sync) -> Opti
     shrink_script(script(), Suspects::default(), &workload, limits, attempt).ok()
 }
 
-/// Shrinks a script without short runs. In these tests, each operation takes one turn.
+/// Shrinks a script without short runs. In these tests, each operation is one unit of work.
 fn shrink_script(
     whole: Script,
     suspects: Suspects,
@@ -72,23 +115,28 @@ fn shrink_script(
     fails: impl Fn(&Script) -> Option<Suspects> + Sync,
 ) -> Result<Shrunk<()>, NotShrunk> {
     let failing = |script: Script, suspects, outcome| Failing {
-        turns: script.operations.len() as u64,
+        work: script.operations.len() as u64,
         script,
         suspects,
         outcome,
     };
-    let attempt = |_, script: Script| Tried {
-        turns: script.operations.len() as u64,
-        outcome: fails(&script).map(|suspects| failing(script, suspects, Some(()))),
+    let attempt = |_, Candidate { script, .. }| {
+        Ok(Tried {
+            work: script.operations.len() as u64,
+            outcome: fails(&script).map(|suspects| failing(script, suspects, Some(()))),
+        })
     };
-    let mut budget = Budget::new(limits, &whole, &|_| true);
+    let mut budget = Budget::new(&NoNodes, limits);
     let first = failing(whole.clone(), suspects, None);
     let original = Shrinker::new(first, workload, Box::new(attempt));
     let best = shrink(original, &mut budget, |_| None);
 
     let whole = Schedule::from(whole);
     let is_smallest = best.is_minimal;
-    let (script, ()) = (best.into_smallest()).ok_or(NotShrunk::new(&whole, is_smallest))?;
+    let Failing {
+        script, outcome, ..
+    } = best.smallest;
+    outcome.ok_or(NotShrunk::new(&whole, is_smallest))?;
     Ok(Shrunk {
         runs: budget.runs(),
         is_smallest,
@@ -224,7 +272,7 @@ fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
 fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
     let needed = [17, 120, 230, 300];
     let limits = Limits {
-        turns: 15_000,
+        work: 15_000,
         ..LIMITS
     };
     let shrunk = shrunk_within(limits, |script| {
@@ -243,7 +291,7 @@ fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
         (&script.operations, &script.faults) == (&prefix.operations, &prefix.faults)
     };
     let limits = Limits {
-        turns: 1_000,
+        work: 1_000,
         ..LIMITS
     };
     let shrunk = shrunk_within(limits, |script| is_prefix(script) && has(script, 100));
@@ -274,7 +322,7 @@ fn an_accepted_candidate_is_cut_at_its_violation() {
 }
 
 #[test]
-fn a_pass_without_progress_gives_up_long_before_the_limit() {
+fn shrinking_without_progress_gives_up_long_before_the_limit() {
     let runs = Mutex::new(0);
     let limits = Limits {
         patience: 1_000,
@@ -286,7 +334,7 @@ fn a_pass_without_progress_gives_up_long_before_the_limit() {
     });
     assert!(shrunk.is_none());
     let runs = runs.into_inner().unwrap();
-    assert!((30..60).contains(&runs), "{runs}");
+    assert!((4..30).contains(&runs), "{runs}");
 }
 
 #[test]
@@ -308,10 +356,10 @@ fn shrinking_finds_nothing_without_removable_parts_or_time() {
 }
 
 #[test]
-fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
-    let within = |turns, threads| {
+fn the_result_depends_on_the_work_and_not_on_threads() {
+    let within = |work, threads| {
         let limits = Limits {
-            turns,
+            work,
             threads,
             ..LIMITS
         };
@@ -324,15 +372,15 @@ fn the_result_depends_on_the_number_of_turns_and_not_on_threads() {
         found.map(|found| (found.schedule, found.runs, found.is_smallest))
     };
     let mut sizes = BTreeSet::new();
-    for turns in [500, 1_000, 1_500, 2_000, 4_000, TURNS] {
-        let alone = within(turns, 1);
-        assert_eq!(alone, within(turns, 4), "{turns} turns");
+    for work in [500, 1_000, 1_500, 2_000, 4_000, WORK] {
+        let alone = within(work, 1);
+        assert_eq!(alone, within(work, 4), "{work} work");
         let Some((script, _, is_smallest)) = alone else {
             continue;
         };
         let size = script.operations.len();
-        assert!(size == 2 || !is_smallest, "{size} with {turns} turns");
-        assert!(is_smallest || turns < TURNS);
+        assert!(size == 2 || !is_smallest, "{size} with {work} work");
+        assert!(is_smallest || work < WORK);
         sizes.insert(size);
     }
     assert!(sizes.len() > 1 && sizes.contains(&2), "{sizes:?}");
@@ -369,9 +417,17 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     let shrunk = shrink_script(whole, suspects(), &workload, limits, attempt);
     assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
     let tried = tried.into_inner().unwrap();
-    assert_eq!(tried[..3], [(0, 0), (1, 14), (101, 11)]);
-    // Nine prefixes pass in between.
-    assert_eq!(tried[12..16], [(1, 11), (21, 11), (4, 11), (4, 0)]);
+    // The cited operation runs without probes and with them, and the probes run alone.
+    assert_eq!(tried[..3], [(1, 14), (0, 0), (1, 14)]);
+    // The prefixes grow until the one that ends at the violation.
+    let cut = tried.iter().position(|size| *size == (101, 11)).unwrap();
+    assert!(tried[3..=cut].is_sorted(), "{tried:?}");
+    assert!(
+        tried
+            .windows(4)
+            .any(|sizes| sizes == [(1, 11), (21, 11), (4, 11), (4, 0)]),
+        "{tried:?}"
+    );
 }
 
 #[test]
@@ -455,31 +511,96 @@ fn a_rare_race_shrinks_to_its_cited_operations_with_another_seed() {
 }
 
 #[test]
-fn a_program_that_is_slow_to_start_spends_no_time_on_a_race() {
-    let tries_race = |limits| {
-        let suspects = Suspects {
-            operations: script().operations[398..].to_vec(),
-            ..Suspects::default()
-        };
-        let seeds = Mutex::new(BTreeSet::new());
-        let attempt = |script: &Script| {
-            seeds.lock().unwrap().insert(script.seed);
-            None
-        };
-        let workload = AnyWorkload::new(Broadcast::default());
-        shrink_script(script(), suspects, &workload, limits, attempt).unwrap_err();
-        seeds.into_inner().unwrap().len() > 1
-    };
-    assert!(tries_race(LIMITS));
-    assert!(!tries_race(Limits {
-        is_slow_to_start: true,
-        ..LIMITS
-    }));
+fn the_highest_limit_shrinks_to_the_end() {
+    let limits = Limits::within(Duration::MAX, Host::Processes, 1);
+    let shrunk = shrunk_within(limits, |script| has(script, 100));
+    assert_eq!(shrunk.unwrap().schedule.size(), "1 operation, 0 faults");
+}
+
+/// Most removals hide this failure by chance.
+fn is_brittle_failure(script: &Script) -> bool {
+    let sum: i64 = script
+        .operations
+        .iter()
+        .filter_map(|op| op.value.as_int())
+        .sum();
+    has(script, 300) && (sum as u64 + script.seed) % 5 < 2
 }
 
 #[test]
-fn the_highest_limit_shrinks_to_the_end() {
-    let limits = Limits::within(Duration::MAX, TURNS, 1);
-    let shrunk = shrunk_within(limits, |script| has(script, 100));
-    assert_eq!(shrunk.unwrap().schedule.size(), "1 operation, 0 faults");
+fn a_higher_limit_never_gives_a_larger_result() {
+    let sizes = (1..40).map(|step| {
+        let limits = Limits {
+            work: step * step * 20,
+            ..LIMITS
+        };
+        shrunk_within(limits, is_brittle_failure).map_or(414, |found| {
+            found.schedule.operations.len() + found.schedule.faults.len()
+        })
+    });
+    let sizes = Vec::from_iter(sizes);
+    assert!(sizes.is_sorted_by(|one, next| one >= next), "{sizes:?}");
+    assert!(BTreeSet::from_iter(&sizes).len() > 3, "{sizes:?}");
+}
+
+#[test]
+fn no_script_runs_twice() {
+    let tried = Mutex::new(BTreeSet::new());
+    let limits = Limits {
+        first_slice: 10,
+        threads: 1,
+        ..LIMITS
+    };
+    let shrunk = shrunk_within(limits, |script| {
+        assert!(tried.lock().unwrap().insert(format!("{script:?}")));
+        is_brittle_failure(script)
+    });
+    assert!(shrunk.unwrap().is_smallest);
+}
+
+#[test]
+fn a_short_run_gets_its_turn_while_the_original_is_far_from_its_end() {
+    let workload = AnyWorkload::new(Broadcast::default());
+    let shrinker = |script: Script, fails: fn(&Script) -> bool| {
+        let failing = |script: Script| Failing {
+            work: script.operations.len() as u64,
+            script,
+            suspects: Suspects::default(),
+            outcome: Some(()),
+        };
+        let attempt = move |_, Candidate { script, .. }| {
+            Ok(Tried {
+                work: script.operations.len() as u64,
+                outcome: fails(&script).then(|| failing(script)),
+            })
+        };
+        Shrinker::new(failing(script), &workload, Box::new(attempt))
+    };
+    let original = shrinker(script(), |_| false);
+    let short_run =
+        |_: &mut Budget<'_>| Some(shrinker(script().until(second(9)), |script| has(script, 3)));
+    let mut budget = Budget::new(&NoNodes, LIMITS);
+    assert_eq!(shrink(original, &mut budget, short_run).size(), 1);
+    assert!(budget.runs() < 100, "{}", budget.runs());
+}
+
+#[test]
+fn only_the_command_shrink_continues_once_the_run_is_readable() {
+    let size = |ends_when_readable| {
+        let limits = Limits {
+            first_slice: 2,
+            ends_when_readable,
+            ..LIMITS
+        };
+        // Only the last seed fails without the third operation.
+        let fails = |script: &Script| {
+            has(script, 0) && has(script, 1) && (has(script, 2) || script.seed == 8)
+        };
+        let whole = script().until(second(3)).without_faults(0..1);
+        let workload = AnyWorkload::new(Broadcast::default());
+        let attempt = |script: &Script| fails(script).then(Suspects::default);
+        let shrunk = shrink_script(whole, Suspects::default(), &workload, limits, attempt);
+        shrunk.unwrap().schedule.operations.len()
+    };
+    assert_eq!((size(true), size(false)), (3, 2));
 }

@@ -4,58 +4,87 @@
 use std::io;
 use std::time::Duration;
 
-use glomer_checkers_core::internal::ReasonExt;
 use glomer_engine::internal::Answer;
 use glomer_test::internal::case::{Case, Concurrency, option};
-use glomer_test::internal::checks::finding::{Finding, Kind};
-use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::results::{Diagnosis, Ending};
+use glomer_test::internal::search::{Nodes, Purpose, run_seed};
 
-use super::outcome::ChallengeRun;
+use super::outcome::{BROKEN, ChallengeRun};
 use super::series::{Part, Series};
 use crate::command::terminal::shell::{shell_command, this_program};
+use crate::command::test::job::Job;
 
 const LENGTH: Duration = Duration::from_secs(1);
+const MIN_RATE: f64 = 100.0;
 
 pub(super) fn shortened(official: Case) -> Case {
     Case {
         time_limit: Some(LENGTH),
-        rate: Some(100.0),
+        rate: official.rate.map(|rate| rate.max(MIN_RATE)),
         ..official
     }
 }
 
 impl Series<'_> {
-    /// Returns whether the short run has a failure that an official run would count, too.
-    pub(super) fn ends_challenge(&self, short: &Tested) -> io::Result<bool> {
-        let failure = match (short.ending(), short.failure()) {
-            (Ending::Broken, _) => return Ok(true),
-            (Ending::Invalid, Some(failure)) => failure,
-            _ => return Ok(false),
+    /// Returns the result of the short run if it ends the challenge. Otherwise, the run leaves no trace.
+    pub(super) fn run_short(&self, seed: u64) -> io::Result<Option<ChallengeRun>> {
+        let job = self.silent_job(self.case())?;
+        let (case, plan) = job.input(seed).map_err(io::Error::other)?;
+        let purpose = Purpose::Search {
+            thread: 0,
+            with_states: true,
         };
-        let kind = failure.kind();
-        // The final reads of an official run come much later, so a late value may be in time there.
-        let epilogue = &short.run.epilogue;
-        if kind == Kind::BrokenPromise && epilogue.accepted.is_some() && epilogue.refuted.is_none()
-        {
-            return Ok(false);
+        let short = job.run(case, plan, purpose)?;
+        job.progress.clear();
+        let diagnosis = short.diagnosis();
+        let has_failed = match short.ending() {
+            Ending::Broken => true,
+            // The final reads of an official run come much later, so a late value may be in time there.
+            Ending::Invalid => diagnosis.is_some_and(|diagnosis| diagnosis != Diagnosis::Late),
+            _ => false,
+        };
+        if !has_failed {
+            return Ok(None);
         }
 
         // Only a run of the official length tells a missing handler or a lost write from a slow start.
         let mut operations = short.run.history.pairs().into_iter();
-        let is_rejected = operations
-            .any(|(invoked, completed)| Answer::new(invoked, completed) == Answer::Rejected);
-        let waited_in_vain = matches!(kind, Kind::NoProgress | Kind::FailedCheck)
-            || matches!(failure, Finding::Rejected { reason, .. } if reason.is_of_convergence());
-        if !is_rejected && !waited_in_vain {
-            return Ok(true);
+        let is_rejected = short.ending() == Ending::Invalid
+            && operations
+                .any(|(invoked, completed)| Answer::new(invoked, completed) == Answer::Rejected);
+        let waited_in_vain = matches!(diagnosis, Some(Diagnosis::LostWrite | Diagnosis::Stuck));
+        let is_unconfirmed = job.needs_confirmation(&short);
+        if is_rejected || waited_in_vain || is_unconfirmed {
+            let mut case = self.with_part(Part::Official).case();
+            case.rate = Some(5.0);
+            case.nemesis.take_if(|_| is_rejected);
+            let sparse_job = self.silent_job(case)?;
+            let sparse = run_silently(&sparse_job, seed)?;
+            if sparse.ending() < Ending::Invalid || job.is_interrupted() {
+                return Ok(None);
+            }
+            // A repetition at full speed is slow, so only the sparse run has had one.
+            if is_unconfirmed {
+                return self.measured(self.report(&sparse_job, sparse, false)?);
+            }
         }
-        let mut sparse = self.with_part(Part::Official).case();
-        sparse.rate = Some(5.0);
-        if is_rejected {
-            sparse.nemesis = None;
+        self.measured(self.report(&job, short, true)?)
+    }
+
+    /// Adds the figures of an official run for `--json`, because programs expect a number for each target.
+    fn measured(&self, mut failed: ChallengeRun) -> io::Result<Option<ChallengeRun>> {
+        if self.args.options.output.json && !self.has_targets() {
+            let job = self.silent_job(self.with_part(Part::Official).case())?;
+            let tested = run_silently(&job, failed.seed)?;
+            if job.is_interrupted() {
+                return Ok(Some(failed));
+            }
+            let targets = self.challenge.targets.iter();
+            failed.outcome.targets = targets.map(|target| target.result(&tested)).collect();
+            failed.outcome.messages_per_operation = tested.results.messages_per_operation;
         }
-        Ok(self.run_silently(sparse, short.seed)?.ending() >= Ending::Invalid)
+        Ok(Some(failed))
     }
 
     /// Adds a caveat to a challenge that is done, if many clients expose a safety violation. With the official
@@ -69,16 +98,18 @@ impl Series<'_> {
             latency: Some(Duration::from_millis(5)),
             ..self.given.clone()
         };
-        let tested = self.run_silently(case, done.seed)?;
-        let is_unsafe = match tested.failure() {
-            // A node that no longer answers may still have what its last reads lack.
-            Some(Finding::Rejected {
-                kind: Kind::BrokenPromise,
-                reason,
-                ..
-            }) => !reason.is_of_convergence() || tested.run.epilogue.stuck.is_empty(),
-            failure => failure.is_some_and(|failure| failure.kind() == Kind::BrokenProtocol),
-        };
+        let job = self.silent_job(case)?;
+        let tested = run_silently(&job, done.seed)?;
+        if job.is_interrupted() {
+            done.ending = Ending::Broken;
+            done.outcome.done = false;
+            done.outcome.verdict = BROKEN.to_owned();
+        }
+
+        let is_unsafe = matches!(
+            tested.diagnosis(),
+            Some(Diagnosis::Unsafe | Diagnosis::LostWrite)
+        );
         if !is_unsafe && tested.ending() != Ending::Broken {
             return Ok(());
         }
@@ -102,11 +133,17 @@ impl Series<'_> {
         Ok(())
     }
 
-    fn run_silently(&self, case: Case, seed: u64) -> io::Result<Tested> {
+    /// Returns a job whose messages appear only if its run is reported.
+    fn silent_job(&self, case: Case) -> io::Result<Job<'_>> {
         let job = self.job(case)?;
         job.progress.hold();
-        let tested = job.run_unstored(seed);
-        job.progress.clear();
-        tested
+        Ok(job)
     }
+}
+
+fn run_silently(job: &Job<'_>, seed: u64) -> io::Result<Tested> {
+    let (case, plan) = job.input(seed).map_err(io::Error::other)?;
+    let tested = run_seed(job, case, plan, 0, false);
+    job.progress.clear();
+    tested
 }

@@ -65,6 +65,10 @@ pub struct Args {
     #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
+    /// In virtual time, begin with the official runs, and not with a run of one second
+    #[arg(long)]
+    no_short_run: bool,
+
     /// Topology that the broadcast challenges suggest to the nodes. Default: grid
     #[arg(long, value_name = "SPEC")]
     topology: Option<Topology>,
@@ -166,11 +170,9 @@ pub(super) fn workload_of(name: &str) -> Option<&'static str> {
 pub(super) fn command(run: &ChallengeSeed, case: &Case, kept: &[String]) -> Option<String> {
     // The name may come from the folder of a stranger.
     workload_of(&run.name)?;
-    Some(command_line(
-        &run.name,
-        case,
-        &[kept, &option("seed", run.seed)].concat(),
-    ))
+    let mut further = [kept, &option("seed", run.seed)].concat();
+    further.extend(run.no_short_run.then(|| "--no-short-run".to_owned()));
+    Some(command_line(&run.name, case, &further))
 }
 
 /// Returns the command of a challenge, with those settings of a case that the user may choose.
@@ -211,6 +213,11 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if output.jobs.is_some() && !args.is_virtual() {
         return Err(fit::needs_virtual_time("--jobs"));
     }
+    if args.no_short_run && !args.is_virtual() {
+        print_error(
+            &"--no-short-run has no effect here, because only virtual time has a short run",
+        );
+    }
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
     if args.topology.is_some() && !wanted.iter().any(|challenge| challenge.has_topology()) {
@@ -242,11 +249,15 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             })?;
         }
         outcomes.push(outcome.clone());
+        let is_interrupted = interrupt.load(Ordering::Relaxed);
         // An interrupted run says nothing of the program.
-        if interrupt.load(Ordering::Relaxed) {
+        if !is_interrupted || ending != Ending::Broken {
+            CompletedChallenges::add(&output.store, outcome)?;
+        }
+        if is_interrupted && outcomes.len() < wanted.len() {
+            worst = Ending::Broken;
             break;
         }
-        CompletedChallenges::add(&output.store, outcome)?;
     }
     if output.json {
         terminal::print(&serde_json::to_string_pretty(&outcomes).map_err(io::Error::other)?)?;

@@ -16,7 +16,7 @@ use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Nodes, Observer, Purpose, Step, Threads, locked};
+use glomer_test::internal::search::{Nodes, Observer, Step, Threads, repetition};
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
 use super::Args;
@@ -103,27 +103,24 @@ impl Series<'_> {
             "{}: {about}, with seed {first}",
             challenge.name
         )));
-        if self.part == Part::Official
-            && job.case.is_virtual()
-            && let Some(failed) = self.with_part(Part::Short).run_short(first)?
-        {
+        let has_short_run =
+            self.part == Part::Official && job.case.is_virtual() && !args.no_short_run;
+        if has_short_run && let Some(failed) = self.with_part(Part::Short).run_short(first)? {
             return Ok(failed);
         }
 
         let mut runs = Runs::new(self, &job);
+        // A command with the user's own seed repeats the runs under partitions, too.
+        runs.short_seed = match self.part {
+            Part::Official => has_short_run.then_some(first),
+            _ => args.seed.filter(|_| !args.no_short_run),
+        };
         // `Runs` ends the search at a failure.
         let mut search = job.search(Summary::default(), false);
         let last = loop {
-            let end = runs.expected();
-            let inputs = |index: u64| {
-                let seed = self.seed(&plan, first, index);
-                // Of the runs that pass, only the last official one is stored.
-                if job.case.is_virtual() && (self.part != Part::Official || index + 1 < end) {
-                    locked(&job.stateless_seeds).insert(seed);
-                }
-                job.input(seed)
-            };
-            if let Some(last) = search.run(runs.runs..end, &inputs, &mut runs)? {
+            runs.end = runs.expected();
+            let inputs = |index: u64| job.input(self.seed(&plan, first, index));
+            if let Some(last) = search.run(runs.runs..runs.end, &inputs, &mut runs)? {
                 break last;
             }
             if job.is_interrupted() {
@@ -136,29 +133,23 @@ impl Series<'_> {
         self.conclude(last, &search.summary(), runs)
     }
 
-    /// Returns the result of the short run if it ends the challenge. Otherwise, the run leaves no trace.
-    fn run_short(&self, seed: u64) -> io::Result<Option<ChallengeRun>> {
-        let job = Job {
-            misses_target: &|tested| self.misses_target(tested),
-            ..self.job(self.case())?
-        };
-        job.progress.hold();
-        let (case, plan) = job.input(seed).map_err(io::Error::other)?;
-        let tested = job.run(case, plan, Purpose::Search(0))?;
-        if !self.ends_challenge(&tested)? {
-            job.progress.clear();
-            return Ok(None);
-        }
-
+    /// Shrinks and stores the last run of a job, which has failed before the official ones.
+    pub(super) fn report(
+        &self,
+        job: &Job<'_>,
+        tested: Tested,
+        has_states: bool,
+    ) -> io::Result<ChallengeRun> {
         job.progress.release();
         if !tested.fails_with_any_seed() {
             job.progress
                 .print("A first run of one second failed, so the official runs are skipped.");
         }
-        let mut runs = Runs::new(self, &job);
+        let mut runs = Runs::new(self, job);
+        runs.short_seed = Some(tested.seed);
         let search = job.search(Summary::default(), false);
-        let last = search.adopt(tested, &mut runs)?;
-        self.conclude(last, &search.summary(), runs).map(Some)
+        let last = search.adopt(tested, has_states, &mut runs)?;
+        self.conclude(last, &search.summary(), runs)
     }
 
     fn conclude(
@@ -174,7 +165,9 @@ impl Series<'_> {
         };
         // The official run stays the latest one, unless a later run fails.
         if last.tested.ending() == Ending::Valid && self.part != Part::Partitions {
-            last.tested = runs.saver.job.with_states(last.tested, last.thread);
+            if !last.has_states {
+                last.tested = repetition::check(runs.saver.job, last.tested, last.thread, true);
+            }
             let missed = self.missed_targets(&last.tested);
             if !missed.is_empty() {
                 last.tested = last
@@ -242,7 +235,7 @@ impl Series<'_> {
         }
     }
 
-    fn has_targets(&self) -> bool {
+    pub(super) fn has_targets(&self) -> bool {
         self.part == Part::Official || self.challenge.sequel != Some(Sequel::Partitions)
     }
 
@@ -325,6 +318,10 @@ struct Runs<'a> {
     series: &'a Series<'a>,
     saver: Saver<'a>,
     runs: u64,
+    /// The number of runs after those that have been started.
+    end: u64,
+    /// The seed that had a short run.
+    short_seed: Option<u64>,
     /// The work of the runs so far, in messages.
     work: u64,
     max_runs: u64,
@@ -339,6 +336,8 @@ impl<'a> Runs<'a> {
             series,
             saver: Saver::new(job),
             runs: 0,
+            end: 0,
+            short_seed: None,
             work: 0,
             max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
             max_work: match (args.runs, &job.case.nemesis) {
@@ -363,6 +362,7 @@ impl<'a> Runs<'a> {
         job.challenge.get_or_init(|| ChallengeSeed {
             name: self.series.challenge.name.to_owned(),
             seed: step.tested.seed,
+            no_short_run: job.case.is_virtual() && self.short_seed != Some(step.tested.seed),
         });
         warn_of_unrepeatable(&step.tested.run.timing, &job.progress);
         self.saver.ran(step)
@@ -372,6 +372,12 @@ impl<'a> Runs<'a> {
 impl Observer for Runs<'_> {
     fn needs_order(&self) -> bool {
         true
+    }
+
+    /// Of the runs that pass, only the last official one is stored.
+    fn expects_page(&self, index: u64) -> bool {
+        !self.saver.job.case.is_virtual()
+            || self.series.part == Part::Official && index + 1 == self.end
     }
 
     fn ends_with(&mut self, tested: &Tested) -> bool {

@@ -161,13 +161,12 @@ pub struct Output {
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub no_shrink: bool,
 
-    /// Budget for shrinking a failed run, in seconds
+    /// Budget for shrinking a failed run and for its experiments, in seconds
     ///
     /// Raise it if the output says that the search reached its limit. Glomer measures work instead
-    /// of time, so that a seed shrinks to the same run on every machine. The default allows a
-    /// million node turns (event loop iterations), which take about 30 s. Programs under
-    /// glomer-clock are slower, so for them shrinking also stops after this many seconds of real
-    /// time.
+    /// of time, so that a seed shrinks to the same run on every machine. Under glomer-clock, the
+    /// limit also applies in real time. Two or three replays of the smallest run follow, for its
+    /// report and its trail.
     #[arg(long, value_name = "SECONDS", default_value_t = SHRINK_LIMIT, value_parser = positive::<u64>)]
     #[arg(help_heading = "Seeds and searches", hide_short_help = true)]
     pub shrink_limit: u64,

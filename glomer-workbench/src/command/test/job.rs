@@ -1,6 +1,6 @@
 //! What all runs of a command have in common.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -34,8 +34,6 @@ pub(crate) struct Job<'a> {
     pub(crate) jobs: Option<usize>,
     /// The only seed whose run the user follows, if the other runs may be parallel.
     pub(crate) followed_seed: Option<u64>,
-    /// The seeds whose runs record no node states, because the command probably does not store them.
-    pub(crate) stateless_seeds: Mutex<BTreeSet<u64>>,
     /// Options beside the case that each printed command has.
     pub(crate) kept_options: Vec<String>,
     /// The challenge of the run that the command stores. A challenge stores only one.
@@ -88,6 +86,11 @@ impl Logs {
         self.thread_dir(thread).with_extension("original")
     }
 
+    /// Returns the folder for the last repetition of that run.
+    pub(super) fn repetition_dir(&self, thread: usize) -> PathBuf {
+        self.thread_dir(thread).with_extension("again")
+    }
+
     /// Returns the folder for the runs of shrinking. In the end, it has the logs of the smallest one.
     pub(super) fn shrinking_dir(&self) -> PathBuf {
         self.thread_dir(0).with_extension("shrink")
@@ -116,7 +119,6 @@ impl<'a> Job<'a> {
             logs: Logs::in_store(),
             jobs: None,
             followed_seed: None,
-            stateless_seeds: Mutex::default(),
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
             misses_target: &|_| false,

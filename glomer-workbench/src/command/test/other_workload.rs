@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::Nodes;
+use glomer_test::internal::search::{Nodes, Purpose};
 
 use super::job::Job;
 use crate::command::stored::scratch::Scratch;
@@ -43,7 +43,13 @@ impl Job<'_> {
             .filter(|workload| workload.name() != taken);
         let mut spoken: Vec<&str> = Vec::new();
         for plan in others.filter_map(|workload| short.plan(workload, 0).ok()) {
-            let trial = self.judged(short.clone(), plan, scratch.path(), false, None)?;
+            let trial = self.judged(
+                short.clone(),
+                plan,
+                scratch.path(),
+                Purpose::Verdict(0),
+                None,
+            )?;
             if !trial.can_run_again() || self.is_interrupted() {
                 break;
             }

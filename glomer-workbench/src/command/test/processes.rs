@@ -12,10 +12,10 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_test::internal::case::Case;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::confirmation::{self, Outcome};
-use glomer_test::internal::search::difference::{self, causes_in_process};
-use glomer_test::internal::search::shrink::{Headway, Limits, TURNS};
-use glomer_test::internal::search::{Nodes, Purpose, locked};
+use glomer_test::internal::search::shrink::{Headway, Limits};
+use glomer_test::internal::search::{
+    Detail, Host, Nodes, Purpose, Recording, confirmation, locked,
+};
 
 use super::job::{Job, Logs};
 use super::output::live_warnings;
@@ -29,52 +29,91 @@ use crate::drivers::virtual_processes::{self, RunControl, StateUse};
 use crate::drivers::{NodeKind, node_names, processes};
 
 impl Nodes for Job<'_> {
+    fn host(&self, tested: &Tested) -> Host {
+        if self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan) {
+            Host::Traced
+        } else {
+            Host::Processes
+        }
+    }
+
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
         let logs = match purpose {
-            Purpose::Search(thread) => return self.run_seed(case, plan, thread),
+            Purpose::Search { thread, .. } => return self.run_first(case, plan, thread, purpose),
             Purpose::Verdict(thread) => {
                 stay_on_one_core(thread);
                 self.logs.shrinking_dir().join(thread.to_string())
             }
             Purpose::Experiment => {
                 let logs = self.logs.thread_dir(0).with_extension("experiment");
-                let tested = self.judged(case, plan, &logs, false, None);
+                let tested = self.judged(case, plan, &logs, purpose, None);
                 remove(&logs)?;
                 return tested;
             }
             Purpose::Page => self.logs.shrinking_dir(),
         };
-        self.judged(case, plan, &logs, purpose == Purpose::Page, None)
+        self.judged(case, plan, &logs, purpose, None)
     }
 
-    fn repeat(&self, tested: Tested, thread: usize) -> Tested {
-        if !tested.can_run_again() || tested.run.timing.unrepeatable().is_some() {
-            return tested;
-        }
-        self.progress_of(tested.seed)
+    fn repeat(
+        &self,
+        case: &Case,
+        plan: Plan,
+        thread: usize,
+        detail: Detail,
+    ) -> io::Result<Recording> {
+        self.progress_of(plan.seed)
             .set_activity("repeating the run");
-        match self.difference(&tested, &self.logs.thread_dir(thread)) {
-            Ok(None) => tested,
-            Ok(Some(why)) => tested.unrepeatable(why),
-            // A full disk must not hide the failure.
-            Err(error) => with_warning(
-                tested,
-                format!("the run could not be repeated, so its seed may not reproduce it: {error}"),
-            ),
+
+        // Nodes may use or print the path of their disk, so both runs have the same one.
+        let logs = self.logs.thread_dir(thread);
+        let first = logs.with_extension("first");
+        let again = self.logs.repetition_dir(thread);
+        remove(&again)?;
+        fs::rename(&logs, &first)?;
+        let purpose = Purpose::Search {
+            thread,
+            with_states: detail == Detail::States,
+        };
+        let run = self.record(case, plan, &logs, purpose, None);
+        if logs.exists() {
+            fs::rename(&logs, &again)?;
         }
+        fs::rename(&first, &logs)?;
+
+        Ok(Recording {
+            run: run?,
+            records: None,
+            logs: Some([logs, again]),
+            took: Duration::ZERO,
+        })
     }
 
-    fn limits(&self) -> Option<Limits> {
+    fn judge(&self, case: Case, plan: Plan, recording: Recording) -> Tested {
+        self.judge_run(case, plan, recording.run)
+    }
+
+    fn keep_logs(&self, thread: usize, repetition: Option<&Tested>) -> io::Result<()> {
+        let again = self.logs.repetition_dir(thread);
+        let Some(tested) = repetition else {
+            return remove(&again);
+        };
+        let logs = self.logs.thread_dir(thread);
+        remove(&logs)?;
+        fs::rename(again, &logs)?;
+        remove_disks(tested, &logs)
+    }
+
+    fn needs_confirmation(&self, tested: &Tested) -> bool {
+        confirmation::is_needed(tested, || (self.misses_target)(tested))
+    }
+
+    fn limits(&self, host: Host) -> Option<Limits> {
         if self.output.no_shrink || self.case.rules.is_shrunk {
             return None;
         }
         let limit = Duration::from_secs(self.output.shrink_limit);
-        let mut limits = Limits::within(limit, TURNS, self.output.threads());
-        limits.is_slow_to_start = self.clock.takes_long() || self.case.traced == Some(true);
-        if limits.is_slow_to_start {
-            limits.time = limit;
-        }
-        Some(limits)
+        Some(Limits::within(limit, host, self.output.threads()))
     }
 
     fn given(&self) -> Option<Case> {
@@ -87,6 +126,19 @@ impl Nodes for Job<'_> {
     fn announce(&self, tested: &Tested) {
         if let Some(failure) = tested.announcement() {
             self.progress.print(&fitted(failure));
+        }
+    }
+
+    fn announce_confirmation(&self, first: &Tested) {
+        let progress = self.progress_of(first.seed);
+        progress.print_before_wait(&fitted(confirmation::announcement(first)));
+    }
+
+    fn announce_replacement(&self, first: &Tested, second: &Tested) {
+        for warning in live_warnings(second) {
+            if !first.run.warnings.contains(warning) {
+                self.progress_of(first.seed).warn(warning);
+            }
         }
     }
 
@@ -109,7 +161,13 @@ impl Job<'_> {
         self.jobs.is_some() || self.followed_seed.is_some_and(|followed| followed != seed)
     }
 
-    fn run_seed(&self, case: Case, plan: Plan, thread: usize) -> io::Result<Tested> {
+    fn run_first(
+        &self,
+        case: Case,
+        plan: Plan,
+        thread: usize,
+        purpose: Purpose,
+    ) -> io::Result<Tested> {
         let mut progress = self.progress_of(plan.seed);
         let mut live_page = None;
         if self.is_parallel(plan.seed) {
@@ -129,98 +187,23 @@ impl Job<'_> {
             }
             *locked(current) = dir;
         }
-        let plan = self.with_changed_messages(&case, plan, thread)?;
-        // A search stores only a few of its runs, so it asks for no states.
-        let states = self.jobs.is_none() && !locked(&self.stateless_seeds).contains(&plan.seed);
-        let mut tested = self.judged(
-            case,
-            plan,
-            &self.logs.thread_dir(thread),
-            states,
-            Some(&mut progress),
-        )?;
+
+        let logs = self.logs.thread_dir(thread);
+        let plan = self.with_changed_messages(&case, plan, thread, purpose)?;
+        let tested = self.judged(case, plan, &logs, purpose, Some(&mut progress))?;
         progress.set_follower(None);
         live_page.as_deref().map(live::end).transpose()?;
-        if tested.ending() != Ending::Valid
-            || (self.misses_target)(&tested)
-            || confirmation::is_needed(&tested, || false)
-        {
-            tested = self.with_states(tested, thread);
-        }
-        Ok(self.confirmed(tested, &self.logs.thread_dir(thread), &mut progress))
-    }
-
-    /// Runs a seed of which only the result matters.
-    pub(crate) fn run_unstored(&self, seed: u64) -> io::Result<Tested> {
-        let (case, plan) = self.input(seed).map_err(io::Error::other)?;
-        let logs = self.logs.thread_dir(0);
-        let mut progress = self.progress_of(seed);
-        let tested = self.judged(case, plan, &logs, false, Some(&mut progress))?;
-        Ok(self.confirmed(tested, &logs, &mut progress))
-    }
-
-    /// Repeats the last run of a thread with node states, if its seed was stateless. The repetition replaces the run,
-    /// unless nondeterministic nodes give it another result.
-    pub(crate) fn with_states(&self, first: Tested, thread: usize) -> Tested {
-        if !locked(&self.stateless_seeds).remove(&first.seed) || self.is_interrupted() {
-            return first;
-        }
-        let logs = self.logs.thread_dir(thread);
-        let result = |tested: &Tested| (tested.identity(), (self.misses_target)(tested));
-        let repeat = || {
-            let second = self.judged(first.case.clone(), silent(&first.plan), &logs, true, None)?;
-            Ok((result(&second) == result(&first)).then_some(second))
-        };
-        match repeat_in(&logs, repeat, Option::is_some) {
-            Ok(Some(second)) => second,
-            Ok(None) => with_warning(
-                first,
-                "the run lacks node states, because its repetition had another result".to_owned(),
-            ),
-            Err(error) => with_warning(
-                first,
-                format!("the run could not be repeated for its node states: {error}"),
-            ),
-        }
-    }
-
-    /// Repeats a run without its shortcuts if it needs a [confirmation]. The logs are then those of the run that counts.
-    fn confirmed(&self, first: Tested, logs: &Path, progress: &mut Progress) -> Tested {
-        if !confirmation::is_needed(&first, || (self.misses_target)(&first)) {
-            return first;
-        }
-        progress.print(&fitted(confirmation::announcement(&first)));
-        progress.set_activity("repeating the run at full speed");
-
-        let run = |plan: Plan| {
-            remove(logs)?;
-            fs::create_dir(logs)?;
-            let run = self.record(&first.case, plan.clone(), logs, self.jobs.is_none(), None)?;
-            confirmation::has_ended(&run)
-                .then(|| self.judge(first.case.clone(), plan, run, logs))
-                .transpose()
-        };
-        let counts = |outcome: &Outcome| matches!(outcome, Outcome::Replaced(_));
-        let outcome = match repeat_in(logs, || confirmation::repeat(&first, run), counts) {
-            Ok(outcome) => outcome,
-            Err(error) => {
-                let warning = format!("the run could not be repeated at full speed: {error}");
-                return with_warning(first, warning);
-            }
-        };
-
-        if let Outcome::Replaced(second) = &outcome {
-            for warning in live_warnings(second) {
-                if !first.run.warnings.contains(warning) {
-                    progress.warn(warning);
-                }
-            }
-        }
-        outcome.conclude(first)
+        Ok(tested)
     }
 
     /// Returns the plan with the changes of `--what-if`, and keeps the run without them.
-    fn with_changed_messages(&self, case: &Case, plan: Plan, thread: usize) -> io::Result<Plan> {
+    fn with_changed_messages(
+        &self,
+        case: &Case,
+        plan: Plan,
+        thread: usize,
+        purpose: Purpose,
+    ) -> io::Result<Plan> {
         if case.what_if.is_empty() {
             return Ok(plan);
         }
@@ -230,7 +213,7 @@ impl Job<'_> {
         };
         let logs = self.logs.thread_dir(thread);
         let kept = self.logs.original_dir(thread);
-        let original = self.judged(unchanged, plan.clone(), &logs, self.jobs.is_none(), None)?;
+        let original = self.judged(unchanged, plan.clone(), &logs, purpose, None)?;
         remove(&kept)?;
         fs::rename(logs, kept)?;
         // A run without a schedule creates one.
@@ -244,71 +227,32 @@ impl Job<'_> {
         Arc::new(schedule).plan(&plan).map_err(io::Error::other)
     }
 
-    /// Checks determinism: runs the plan again, and says why the runs differ, if they do.
-    fn difference(&self, tested: &Tested, logs: &Path) -> io::Result<Option<String>> {
-        // Nodes may use or print the path of their disk, so both runs have the same one.
-        let first = logs.with_extension("first");
-        let again = logs.with_extension("again");
-        fs::rename(logs, &first)?;
-        let second = self.record(&tested.case, silent(&tested.plan), logs, false, None);
-        if logs.exists() {
-            fs::rename(logs, &again)?;
-        }
-        fs::rename(&first, logs)?;
-        let second = second?;
-        let nodes = node_names(&tested.plan)?;
-        let found = match &second.problem {
-            Some(problem) if !problem.depends_on_the_seed() => None,
-            // An early end kills nodes while they may still write.
-            end => difference::between(&tested.run, &second).or_else(|| {
-                let runs = [(&tested.run, logs), (&second, &*again)];
-                difference::between_logs(&nodes, runs, end.is_some())
-            }),
-        };
-        remove(&again)?;
-
-        let Some(difference) = found else {
-            return Ok(None);
-        };
-        let is_traced = self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan);
-        // The tracer seeds hash tables, too.
-        if !is_traced && let Some(why) = difference::in_order_of_items(&tested.run, &second) {
-            return Ok(Some(why));
-        }
-        Ok(Some(format!(
-            "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
-            causes_in_process(is_traced)
-        )))
-    }
-
-    /// Runs a plan, and judges the run. `states` says whether to record the states of nodes for a page.
+    /// Runs a plan, and judges the run.
     pub(super) fn judged(
         &self,
         case: Case,
         plan: Plan,
         logs: &Path,
-        states: bool,
+        purpose: Purpose,
         mut progress: Option<&mut Progress>,
     ) -> io::Result<Tested> {
-        remove(logs)?;
-        fs::create_dir_all(logs)?;
-        let run = self.record(&case, plan.clone(), logs, states, progress.as_deref_mut())?;
+        let run = self.record(&case, plan.clone(), logs, purpose, progress.as_deref_mut())?;
         if let Some(progress) = progress {
             progress.set_activity("checking the history");
         }
-        self.judge(case, plan, run, logs)
+        let tested = self.judge_run(case, plan, run);
+        remove_disks(&tested, logs)?;
+        Ok(tested)
     }
 
-    fn judge(&self, case: Case, plan: Plan, mut run: Run, logs: &Path) -> io::Result<Tested> {
+    fn judge_run(&self, case: Case, plan: Plan, mut run: Run) -> Tested {
         run.doubts.extend(
             case.omitted_checks
                 .iter()
                 .map(|option| format!("the replay lacks the recorded --{option}")),
         );
         run.doubts.extend_from_slice(&self.caveats);
-        let tested = Tested::of(case, plan, run);
-        Disks::new(logs, &node_names(&tested.plan)?)?.remove(tested.ending() == Ending::Valid)?;
-        Ok(tested)
+        Tested::of(case, plan, run)
     }
 
     fn record(
@@ -316,11 +260,18 @@ impl Job<'_> {
         case: &Case,
         plan: Plan,
         logs: &Path,
-        states: bool,
+        purpose: Purpose,
         progress: Option<&mut Progress>,
     ) -> io::Result<Run> {
+        remove(logs)?;
+        fs::create_dir_all(logs)?;
+
+        // After Ctrl-C, the smallest run so far still gets its explanation. A second Ctrl-C ends the process.
+        let interrupt = match purpose {
+            Purpose::Experiment | Purpose::Page if self.is_interrupted() => &Arc::default(),
+            _ => &self.interrupt,
+        };
         let mut quiet = Progress::new(true);
-        let interrupt = &self.interrupt;
         let log_stderr = self.output.log_stderr;
         match (self.nodes, case.turn_latency_of(&plan)) {
             (NodeKind::Remote(nodes), _) => {
@@ -341,7 +292,14 @@ impl Job<'_> {
                     log_stderr,
                 };
                 let states = StateUse {
-                    recorded: states,
+                    recorded: matches!(
+                        purpose,
+                        Purpose::Page
+                            | Purpose::Search {
+                                with_states: true,
+                                ..
+                            }
+                    ),
                     always: case.always.as_ref().map(Path::new),
                     eventually: case.eventually.as_ref().map(Path::new),
                 };
@@ -364,36 +322,8 @@ impl Job<'_> {
     }
 }
 
-/// Repeats a run in the same folder, because nodes may use the path of their disk. Restores the first logs unless
-/// the repetition counts.
-fn repeat_in<T>(
-    logs: &Path,
-    repeat: impl FnOnce() -> io::Result<T>,
-    counts: impl FnOnce(&T) -> bool,
-) -> io::Result<T> {
-    let first = logs.with_extension("first");
-    fs::rename(logs, &first)?;
-    let result = repeat();
-    if result.as_ref().is_ok_and(counts) {
-        // Leftover logs must not cost the result.
-        let _ = remove(&first);
-    } else {
-        remove(logs)?;
-        fs::rename(first, logs)?;
-    }
-    result
-}
-
-fn with_warning(tested: Tested, warning: String) -> Tested {
-    tested.amended(|_, remarks| remarks.warnings.push(warning))
-}
-
-fn silent(plan: &Plan) -> Plan {
-    Plan {
-        log_net_send: false,
-        log_net_recv: false,
-        ..plan.clone()
-    }
+fn remove_disks(tested: &Tested, logs: &Path) -> io::Result<()> {
+    Disks::new(logs, &node_names(&tested.plan)?)?.remove(tested.ending() == Ending::Valid)
 }
 
 /// Returns whether even nodes that speak the clock protocol run under the tracer.

@@ -8,7 +8,7 @@ use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::failures::Failures;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::{Repeated, Summary, by_frequency};
-use glomer_test::internal::search::{Nodes, Observer, Purpose, Search, Step};
+use glomer_test::internal::search::{Observer, Search, Step, run_seed};
 
 use super::job::Job;
 use super::saving::Saver;
@@ -189,7 +189,7 @@ impl Printer<'_> {
         let mut lines = vec![format!("\nThe search fails because {shortfall}.")];
         if let Some(number) = shortfall.seed() {
             let (case, plan) = job.input(number).map_err(io::Error::other)?;
-            let mut tested = job.run(case, plan, Purpose::Search(0))?;
+            let mut tested = run_seed(job, case, plan, 0, true)?;
             let (dir, _) = job.store(&mut tested, 0)?;
             self.needs_advice |= job.may_speak_another_workload(&tested);
             lines.push(format!("{}, in {}", seed(&tested), dir.display()));

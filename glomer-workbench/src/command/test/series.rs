@@ -74,6 +74,10 @@ struct Series<'a> {
 }
 
 impl Observer for Series<'_> {
+    fn expects_page(&self, _: u64) -> bool {
+        true
+    }
+
     fn ran(&mut self, step: &mut Step) -> io::Result<()> {
         let Job {
             output, progress, ..

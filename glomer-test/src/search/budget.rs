@@ -1,0 +1,351 @@
+//! Accounts for the runs that shrink and explain a failure.
+//!
+//! The budget counts [work](Host::work) instead of time, so that a seed has the same smallest run and the same explanation on every machine.
+//! Real time is only a backstop.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+use std::{fmt, io};
+
+use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::Script;
+use glomer_runtime::internal::find_first_on;
+
+use super::{Nodes, Purpose, locked, run_unless_check_crashes};
+use crate::case::Case;
+use crate::results::tested::Tested;
+
+/// The default limit.
+pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
+/// Minimum limit of real time for nodes without the tracer. They reach it only if their handlers block or are slow.
+const MIN_TIME: Duration = Duration::from_secs(300);
+/// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others.
+const SHARES: u32 = 10;
+/// Shrinking gives up after one of this many shares of the limit without progress.
+const PATIENCE_SHARES: u32 = 6;
+/// Even so, it has time for this number of runs like the smallest one so far.
+const PATIENT_RUNS: u64 = 4;
+
+/// How nodes are started, which decides the cost of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Host {
+    /// As values in the process of a `Test`.
+    InProcess,
+    /// As processes.
+    Processes,
+    /// As processes under `glomer-clock`.
+    Traced,
+}
+
+impl Host {
+    /// Returns the work that small nodes do in a second of processor time: in optimised Rust, or in Python under the
+    /// tracer.
+    fn work_per_second(self) -> u64 {
+        match self {
+            Host::InProcess => 333_333,
+            Host::Processes => 33_333,
+            Host::Traced => 20_000,
+        }
+    }
+
+    /// Returns the work of a run: one for each turn and message event, and more for starts and for large messages.
+    pub(super) fn work(self, tested: &Tested) -> u64 {
+        let (work_per_start, bytes_per_work) = match self {
+            Host::InProcess => (30, 500),
+            Host::Processes => (100, 2_000),
+            Host::Traced => (1_000, 2_000),
+        };
+        let journal = &tested.run.journal;
+        let starts = tested.plan.setting.nodes.len() + journal.crashes().len();
+        let bytes: usize = journal.events().iter().map(|event| event.body.len()).sum();
+        tested.run.timing.turns()
+            + journal.total()
+            + starts as u64 * work_per_start
+            + bytes as u64 / bytes_per_work
+    }
+}
+
+/// The limits of shrinking, in units of [work](Host::work).
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// The maximum for all runs.
+    pub work: u64,
+    /// The maximum without progress.
+    pub patience: u64,
+    /// The maximum for each strategy in the first round. It does not depend on the user's limit.
+    pub first_slice: u64,
+    /// Whether shrinking ends as soon as the run is easy to read.
+    pub ends_when_readable: bool,
+    /// Maximum duration in real time.
+    pub time: Duration,
+    /// Number of parallel runs.
+    pub threads: usize,
+}
+
+impl Limits {
+    /// Returns the limits for a time that the user gave.
+    pub fn within(limit: Duration, host: Host, threads: usize) -> Limits {
+        let work = |time: Duration| (time.as_secs_f64() * host.work_per_second() as f64) as u64;
+        Limits {
+            work: work(limit),
+            patience: work(limit.max(USUAL_LIMIT) / PATIENCE_SHARES),
+            first_slice: match host {
+                Host::InProcess => 50_000,
+                Host::Processes | Host::Traced => 15_000,
+            },
+            ends_when_readable: true,
+            // A traced program may be a virtual machine, which takes seconds to start.
+            time: match host {
+                Host::Traced => limit,
+                Host::InProcess | Host::Processes => limit.saturating_mul(10).max(MIN_TIME),
+            },
+            threads,
+        }
+    }
+
+    /// Returns the share of the experiments that follow shrinking.
+    pub(super) fn after_shrinking(self) -> u64 {
+        self.work / u64::from(SHARES)
+    }
+}
+
+/// How far shrinking has come.
+#[derive(Clone, Copy, Debug)]
+pub struct Headway {
+    /// Real time since shrinking began.
+    pub elapsed: Duration,
+    runs: u64,
+    /// The size of the smallest failing run so far.
+    operations: usize,
+    faults: usize,
+}
+
+impl fmt::Display for Headway {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "shrinking: {} and {} left after {} in {} s",
+            counted(self.operations, "operation"),
+            counted(self.faults, "fault"),
+            counted(self.runs as usize, "run"),
+            self.elapsed.as_secs()
+        )
+    }
+}
+
+/// The result of a run.
+#[derive(Debug)]
+pub(super) struct Tried<T> {
+    /// Its [work](Host::work).
+    pub(super) work: u64,
+    /// Result of the run, if it fails in the same way.
+    pub(super) outcome: Option<T>,
+}
+
+impl<T> Tried<T> {
+    /// A run that could not take place. Finding that out takes time, too.
+    pub(super) const SKIPPED: Tried<T> = Tried {
+        work: 1,
+        outcome: None,
+    };
+
+    pub(super) fn map<U>(self, change: impl FnOnce(T) -> U) -> Tried<U> {
+        Tried {
+            work: self.work,
+            outcome: self.outcome.map(change),
+        }
+    }
+}
+
+/// What remains of the limits. Each step is [allowed](Budget::allow) some work, and may begin runs until it has done
+/// that. So it exceeds its allowance by at most one run.
+pub(super) struct Budget<'a> {
+    nodes: &'a dyn Nodes,
+    limits: Limits,
+    began: Instant,
+    headway: Headway,
+    spent: u64,
+    /// The spent work at which the current step ends.
+    allowed: u64,
+    /// The spent work at which shrinking ends, unless it makes progress.
+    end: u64,
+    /// The size of the smallest script when shrinking last made progress.
+    milestone: Milestone,
+    end_in_real_time: Duration,
+    /// Whether the user has interrupted shrinking, and now waits for the explanation.
+    was_interrupted: bool,
+    /// The error that ended shrinking.
+    error: Option<io::Error>,
+}
+
+impl<'a> Budget<'a> {
+    pub(super) fn new(nodes: &'a dyn Nodes, limits: Limits) -> Budget<'a> {
+        Budget {
+            nodes,
+            limits,
+            began: Instant::now(),
+            headway: Headway {
+                elapsed: Duration::ZERO,
+                runs: 0,
+                operations: usize::MAX,
+                faults: 0,
+            },
+            spent: 0,
+            allowed: 0,
+            end: 0,
+            milestone: Milestone::NONE,
+            end_in_real_time: limits.time - limits.time / SHARES,
+            was_interrupted: false,
+            error: None,
+        }
+    }
+
+    pub(super) fn limits(&self) -> Limits {
+        self.limits
+    }
+
+    pub(super) fn runs(&self) -> u64 {
+        self.headway.runs
+    }
+
+    /// Notes a failing script and the cost of its run. Shrinking begins with the first one.
+    pub(super) fn note(&mut self, script: &Script, work: u64) {
+        let headway = &mut self.headway;
+        if script.operations.len() + script.faults.len() < headway.operations + headway.faults {
+            headway.operations = script.operations.len();
+            headway.faults = script.faults.len();
+        }
+
+        if self.milestone.advance(script) {
+            let patience = self.limits.patience.max(PATIENT_RUNS * work);
+            let limit = self.limits.work - self.limits.after_shrinking();
+            self.end = self.spent.saturating_add(patience).min(limit);
+        }
+    }
+
+    /// Lets the current step do this much further work.
+    pub(super) fn allow(&mut self, work: u64) {
+        self.allowed = self.spent.saturating_add(work);
+    }
+
+    /// Ends shrinking, and allows this much work for experiments. A fixed amount gives a remembered run the same
+    /// explanation.
+    pub(super) fn begin_experiments(&mut self, work: u64) {
+        self.allow(work);
+        self.end = self.allowed;
+        self.end_in_real_time = self.limits.time;
+        self.was_interrupted = self.nodes.is_interrupted();
+    }
+
+    /// Returns whether the current step must end.
+    pub(super) fn is_over(&self) -> bool {
+        self.spent >= self.allowed || self.is_exhausted()
+    }
+
+    /// Returns whether no step may begin another run.
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.spent >= self.end
+            || self.began.elapsed() >= self.end_in_real_time
+            || self.error.is_some()
+            || self.nodes.is_interrupted()
+    }
+
+    /// Returns the error that ended shrinking, if any.
+    pub(super) fn check(&mut self) -> io::Result<()> {
+        self.error.take().map_or(Ok(()), Err)
+    }
+
+    /// Adds a run to the account, and returns its outcome.
+    pub(super) fn charge<T>(&mut self, tried: Tried<T>) -> Option<T> {
+        self.headway.runs += 1;
+        self.spent += tried.work;
+        tried.outcome
+    }
+
+    /// Runs an experiment, unless the budget is spent.
+    pub(super) fn experiment(&mut self, case: Case, plan: Plan) -> io::Result<Option<Tested>> {
+        if self.is_over() {
+            return Ok(None);
+        }
+        self.replay(case, plan)
+    }
+
+    /// Runs a replay that the explanation needs, even if the budget is spent.
+    pub(super) fn replay(&mut self, case: Case, plan: Plan) -> io::Result<Option<Tested>> {
+        if self.nodes.is_interrupted() && !self.was_interrupted {
+            return Ok(None);
+        }
+        let outcome = run_unless_check_crashes(self.nodes, case, plan, Purpose::Experiment)?;
+        let work = outcome
+            .as_ref()
+            .map_or(0, |tested| self.nodes.host(tested).work(tested));
+        Ok(self.charge(Tried { work, outcome }))
+    }
+
+    /// Runs candidates until one fails, and returns its outcome. The runs are parallel, but the result and the cost are
+    /// those of one run after the other. `attempt` also gets the number of its thread.
+    pub(super) fn race<C: Send, T: Send>(
+        &mut self,
+        mut candidates: impl Iterator<Item = C> + Send,
+        attempt: impl Fn(usize, C) -> io::Result<Tried<T>> + Sync,
+    ) -> Option<T> {
+        let waiting: Mutex<BTreeMap<u64, C>> = Mutex::default();
+        let ended: Mutex<BTreeMap<u64, io::Result<Tried<T>>>> = Mutex::default();
+        let indices = (0..).map_while(|index| {
+            let work: u64 = locked(&ended).values().flatten().map(|run| run.work).sum();
+            if self.spent + work >= self.allowed.min(self.end) || self.is_exhausted() {
+                return None;
+            }
+            locked(&waiting).insert(index, candidates.next()?);
+            self.nodes.show(Headway {
+                elapsed: self.began.elapsed(),
+                runs: self.headway.runs + index,
+                ..self.headway
+            });
+            Some(index)
+        });
+        find_first_on(self.limits.threads, indices.fuse(), |thread, index| {
+            let candidate = locked(&waiting).remove(&index)?;
+            let tried = attempt(thread, candidate);
+            let continues = tried.as_ref().is_ok_and(|tried| tried.outcome.is_none());
+            locked(&ended).insert(index, tried);
+            (!continues).then_some(())
+        });
+
+        // Other threads may have run ahead.
+        for tried in std::mem::take(&mut *locked(&ended)).into_values() {
+            if self.spent >= self.allowed.min(self.end) {
+                break;
+            }
+            match tried.map(|tried| self.charge(tried)) {
+                Ok(None) => {}
+                Ok(found) => return found,
+                Err(error) => {
+                    self.error = Some(error);
+                    break;
+                }
+            }
+        }
+        None
+    }
+}
+
+/// The size of a script at the last progress, which is the removal of a fifth of its operations, faults and nodes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Milestone(usize);
+
+impl Milestone {
+    pub(super) const NONE: Milestone = Milestone(usize::MAX);
+
+    /// Returns whether this script is progress. It then becomes the milestone.
+    pub(super) fn advance(&mut self, script: &Script) -> bool {
+        let size = super::shrink::parts(script) + script.cast.nodes().len();
+        let is_progress = size <= self.0 - self.0.div_ceil(5);
+        if is_progress {
+            self.0 = size;
+        }
+        is_progress
+    }
+}
