@@ -118,8 +118,8 @@ fn shrinking_removes_no_receiver_and_says_when_it_removes_nodes() {
     assert!(text.contains(" faults, on 1 of 3 nodes"), "{text}");
 }
 
-/// Keeps its values to itself. The node n0 notes the number of nodes in each run. With the argument `interrupts`, it
-/// presses Ctrl-C in the fifth run.
+/// Keeps its values to itself. The node n0 notes the number of nodes in each run. It presses Ctrl-C in the run
+/// whose number is its argument.
 const KEEPS_VALUES: &str = r#"
 import os
 values = []
@@ -129,7 +129,7 @@ for line in sys.stdin:
     reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
     if body["type"] == "init" and body["node_id"] == "n0":
         print(len(body["node_ids"]), file=open(__file__ + ".runs", "a"), flush=True)
-        if "interrupts" in sys.argv and len(open(__file__ + ".runs").readlines()) == 5:
+        if str(len(open(__file__ + ".runs").readlines())) in sys.argv:
             os.kill(os.getppid(), 2)
     if body["type"] == "broadcast":
         values.append(body["message"])
@@ -178,9 +178,12 @@ fn a_search_repeats_only_the_first_failure_of_a_kind() {
 
 #[test]
 fn an_interrupted_shrink_keeps_its_trail() {
-    let sandbox = Sandbox::new();
-    let options = "--node-count 10 --rate 200 --time-limit 20 -- interrupts";
-    let (text, _) = lose_values(&sandbox, options);
-    assert!(text.contains("the search was interrupted"), "{text}");
-    assert_eq!(trails(&sandbox, "smallest/run.json"), 1, "{text}");
+    // The third run is the first candidate.
+    for (run, file) in [(3, "run.json"), (4, "smallest/run.json")] {
+        let sandbox = Sandbox::new();
+        let options = format!("--node-count 10 --rate 150 --time-limit 20 --jobs 1 -- {run}");
+        let (text, _) = lose_values(&sandbox, &options);
+        assert!(!text.contains("→ 1 operation"), "{text}");
+        assert_eq!(trails(&sandbox, file), 1, "{text}");
+    }
 }

@@ -271,8 +271,9 @@ impl Search<'_> {
         let usual = Limits::within(USUAL_LIMIT, host, 1);
         let defers = step.is_shrunk
             && host.work(&step.tested) > usual.first_slice
-            && step.tested.case.what_if.is_empty();
-        if is_shown && !defers {
+            && step.tested.case.what_if.is_empty()
+            && !nodes.is_interrupted();
+        if is_shown && !defers && !nodes.is_interrupted() {
             // Nothing has shown that a later run of a kind is deterministic. Its replays check that themselves.
             let work = if is_new { usual.work } else { 0 };
             step.tested = self.explained(step.tested, usual, work);
@@ -294,9 +295,6 @@ impl Search<'_> {
     }
 
     fn explained(&self, tested: Tested, limits: Limits, work: u64) -> Tested {
-        if self.nodes.is_interrupted() {
-            return tested;
-        }
         let mut budget = Budget::new(self.nodes, limits);
         budget.begin_experiments(work);
         experiments::with_experiments(tested, &mut budget)

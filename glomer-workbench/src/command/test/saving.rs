@@ -10,7 +10,7 @@ use glomer_test::internal::case::{Case, option};
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::shrink::Smallest;
-use glomer_test::internal::search::{Nodes, Observer, Step, locked};
+use glomer_test::internal::search::{Observer, Step, locked};
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::logs::{LOG, TIMES};
 use glomer_test::internal::stored::page_input::ReportInput;
@@ -66,7 +66,7 @@ impl Observer for Saver<'_> {
     fn examined(&mut self, step: &mut Step) -> io::Result<()> {
         let job = self.job;
         let mut stored = job.store_smallest(step.smallest.as_mut(), &self.dir);
-        if step.is_amended && !job.is_interrupted() {
+        if step.is_amended {
             stored = stored.and_then(|()| job.write(&step.tested, &self.dir, false, None));
         }
         job.progress.clear();
