@@ -134,11 +134,13 @@ fn elsewhere_a_challenge_searches_by_name() {
     let workspace = Workspace::new()
         .with("echo", "", &["bin/echo"])
         .with("library", "", &[])
+        .with("shown", "", &["examples/demo"])
         .with("tools", "", &["bin/one", "bin/two"])
         .with("unique-ids", "", &["bin/unique-ids"]);
     for (folder, warned_of) in [
         ("", &[][..]),
         ("library", &[]),
+        ("shown", &["demo"]),
         ("tools", &["two"]),
         ("unique-ids", &["unique-ids"]),
     ] {

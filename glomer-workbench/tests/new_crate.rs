@@ -97,3 +97,21 @@ fn cargo_reads_the_path_of_a_clone_with_any_characters() {
     let printed = |path: &Path| path.to_str().unwrap().replace('\u{7f}', "");
     assert_eq!(printed(&clone_of(&dir.join("node"))), printed(&clone));
 }
+
+#[test]
+fn the_printed_cd_works_for_a_folder_with_a_space() {
+    let dir = TempDir::new().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+        .args(["new", "--git", "file:///glomer", "my nodes/node"])
+        .current_dir(&dir)
+        .output()
+        .unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    let cd = text.lines().find(|line| line.starts_with("  cd ")).unwrap();
+    let script = format!("{cd} && test -f Cargo.toml");
+    let shell = Command::new("sh")
+        .args(["-c", &script])
+        .current_dir(&dir)
+        .status();
+    assert!(shell.unwrap().success(), "{text}");
+}

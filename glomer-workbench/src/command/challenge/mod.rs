@@ -432,7 +432,7 @@ fn programs(args: &Args, wanted: &[&Challenge]) -> io::Result<Vec<Located>> {
         &Vec::from_iter(groups.clone().map(|group| group[0])),
     );
     if !namesakes.is_empty() {
-        program::warn_of_untested(&namesakes, "which has the same name");
+        program::warn_of_untested(&namesakes, "in spite of the same name");
     }
     let mut located = Vec::new();
     for group in groups {

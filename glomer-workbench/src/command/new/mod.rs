@@ -11,6 +11,7 @@ use glomer_test::internal::stored::folder;
 
 use self::source::Source;
 use crate::command::options::workspace::{cargo, no_cargo};
+use crate::command::terminal::shell::shell_command;
 use crate::drivers::terminal::{print, print_error};
 
 /// The options of `glomer new`.
@@ -230,8 +231,9 @@ pub fn run(args: &Args) -> io::Result<ExitCode> {
     };
     let commands = steps.iter().map(|step| format!("\n  {}", step.command));
     print(&format!(
-        "Created {}. {next}:\n\n  cd {0}{}",
+        "Created {}. {next}:\n\n  cd {}{}",
         folder.display(),
+        shell_command(&[folder.display().to_string()]),
         String::from_iter(commands)
     ))?;
     Ok(ExitCode::SUCCESS)

@@ -356,6 +356,11 @@ pub(crate) fn announce(metadata: &Metadata, chosen: &[Runnable<'_>]) {
     };
     if is_meant && !defaults.iter().any(|binary| chosen.contains(binary)) {
         warn_of_untested(&defaults, "which `cargo run` finds in this folder");
+    } else if let Some(member) = metadata.current_member() {
+        let own = Vec::from_iter(member.programs());
+        if !own.is_empty() && !own.iter().any(|program| chosen.contains(program)) {
+            warn_of_untested(&own, "which this folder has");
+        }
     }
 }
 
