@@ -147,6 +147,15 @@ fn only_runs_that_may_be_stored_record_states() {
     let (sandbox, _) = challenge_with(&node, "3a --seed 5 --runs 9 --jobs 1", 1);
     assert_eq!(starts(&sandbox)[2..4], [false, true]);
     assert!(sandbox.kept("node-logs/n0.states.js").len() > 100);
+
+    // The explanation of a stuck node needs its last state.
+    let node = NODE.replace(
+        r#"kind == "broadcast" and has("pauses") and len(values) > 9 and now < 60 * SECOND"#,
+        "116 in values",
+    );
+    let (sandbox, text) = challenge_with(&node, "3a --seed 5 --runs 9 --jobs 1", 1);
+    assert_eq!(schedule(&sandbox)["seed"], 6);
+    assert!(sandbox.kept("run.json").contains(" values\""), "{text}");
 }
 
 #[test]

@@ -67,7 +67,7 @@ impl Host {
     }
 }
 
-/// The limits of shrinking, in units of [work](Host::work).
+/// The limits of shrinking, in units of work: about one for each turn and message event.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// The maximum for all runs.

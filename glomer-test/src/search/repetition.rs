@@ -119,6 +119,7 @@ fn with_states(mut tested: Tested, second: Recording) -> Tested {
             run.unsettled = again.unsettled;
         }
         run.journal = again.journal;
+        run.last_states = again.last_states;
     })
 }
 

@@ -19,7 +19,7 @@
 //! operations alone do not.
 //!
 //! Invariant: a candidate replaces the best script only after it has run and shown the
-//! [same bug](super::sameness::shows_same_bug). So shrinking can stop at any time and still return a counterexample to
+//! same bug, as `sameness.rs` defines it. So shrinking can stop at any time and still return a counterexample to
 //! the same check. The result is at best a local minimum: no single removal failed with the seeds that were tried.
 //!
 //! The limit only ends the rounds, so a higher one never gives a larger result. Candidates run in parallel, but the
