@@ -23,9 +23,7 @@ pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
 const MIN_TIME: Duration = Duration::from_secs(300);
 /// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others.
 const SHARES: u32 = 10;
-/// Shrinking gives up after one of this many shares of the limit without progress.
-const PATIENCE_SHARES: u32 = 6;
-/// Even so, it has time for this number of runs like the smallest one so far.
+/// However large its runs, shrinking gives up only after this number of them without progress.
 const PATIENT_RUNS: u64 = 4;
 
 /// How nodes are started, which decides the cost of a run.
@@ -44,7 +42,7 @@ impl Host {
     /// tracer.
     fn work_per_second(self) -> u64 {
         match self {
-            Host::InProcess => 333_333,
+            Host::InProcess => 1_000_000,
             Host::Processes => 33_333,
             Host::Traced => 20_000,
         }
@@ -87,14 +85,16 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for a time that the user gave.
     pub fn within(limit: Duration, host: Host, threads: usize) -> Limits {
-        let work = |time: Duration| (time.as_secs_f64() * host.work_per_second() as f64) as u64;
+        // The patience is about 5 s for the command. In `cargo test`, it depends much on the profile.
+        let (first_slice, patience) = match host {
+            Host::InProcess => (50_000, 1_700_000.0),
+            Host::Processes => (15_000, 170_000.0),
+            Host::Traced => (15_000, 100_000.0),
+        };
         Limits {
-            work: work(limit),
-            patience: work(limit.max(USUAL_LIMIT) / PATIENCE_SHARES),
-            first_slice: match host {
-                Host::InProcess => 50_000,
-                Host::Processes | Host::Traced => 15_000,
-            },
+            work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
+            patience: (patience * limit.div_duration_f64(USUAL_LIMIT).max(1.0)) as u64,
+            first_slice,
             ends_when_readable: true,
             // A traced program may be a virtual machine, which takes seconds to start.
             time: match host {
