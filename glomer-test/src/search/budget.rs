@@ -43,7 +43,7 @@ impl Host {
     fn work_per_second(self) -> u64 {
         match self {
             Host::InProcess => 1_000_000,
-            Host::Processes => 33_333,
+            Host::Processes => 100_000,
             Host::Traced => 20_000,
         }
     }
@@ -85,11 +85,11 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for a time that the user gave.
     pub fn within(limit: Duration, host: Host, threads: usize) -> Limits {
-        // The patience is about 5 s for the command. In `cargo test`, it depends much on the profile.
+        // The patience is about 10 s. With a quarter of it, the tutorial's `kv_store` keeps 47 operations instead of 4.
         let (first_slice, patience) = match host {
             Host::InProcess => (50_000, 1_700_000.0),
-            Host::Processes => (15_000, 170_000.0),
-            Host::Traced => (15_000, 100_000.0),
+            Host::Processes => (15_000, 680_000.0),
+            Host::Traced => (15_000, 200_000.0),
         };
         Limits {
             work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
