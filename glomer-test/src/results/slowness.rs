@@ -102,6 +102,7 @@ impl Judged {
                 // A custom checker does not say which of its reasons demand convergence.
                 let is_unclear =
                     plan.workload.is_custom() && plan.workload.has_final_phase(&plan.setting);
+
                 if epilogue.accepted.is_some() && epilogue.refuted.is_none() {
                     Diagnosis::Late
                 } else if self.answers.checked_no_success() {

@@ -1,6 +1,6 @@
 //! Accounts for the runs that shrink and explain a failure.
 //!
-//! The budget counts [work](Host::work) instead of time, so that a seed has the same smallest run and the same explanation on every machine.
+//! The budget counts [work](Hosting::work) instead of time, so that a seed has the same smallest run and the same explanation on every machine.
 //! Real time is only a backstop.
 
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ const PATIENT_RUNS: u64 = 4;
 
 /// How nodes are started, which decides the cost of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Host {
+pub enum Hosting {
     /// As values in the process of a `Test`.
     InProcess,
     /// As processes.
@@ -37,23 +37,22 @@ pub enum Host {
     Traced,
 }
 
-impl Host {
-    /// Returns the work that small nodes do in a second of processor time: in optimised Rust, or in Python under the
-    /// tracer.
+impl Hosting {
+    /// Returns the work that one second of the user's limit allows. Most nodes need more than a second for it.
     fn work_per_second(self) -> u64 {
         match self {
-            Host::InProcess => 1_000_000,
-            Host::Processes => 100_000,
-            Host::Traced => 20_000,
+            Hosting::InProcess => 1_000_000,
+            Hosting::Processes => 100_000,
+            Hosting::Traced => 20_000,
         }
     }
 
     /// Returns the work of a run: one for each turn and message event, and more for starts and for large messages.
     pub(super) fn work(self, tested: &Tested) -> u64 {
         let (work_per_start, bytes_per_work) = match self {
-            Host::InProcess => (30, 500),
-            Host::Processes => (100, 2_000),
-            Host::Traced => (1_000, 2_000),
+            Hosting::InProcess => (30, 500),
+            Hosting::Processes => (100, 2_000),
+            Hosting::Traced => (1_000, 2_000),
         };
         let journal = &tested.run.journal;
         let starts = tested.plan.setting.nodes.len() + journal.crashes().len();
@@ -84,12 +83,12 @@ pub struct Limits {
 
 impl Limits {
     /// Returns the limits for a time that the user gave.
-    pub fn within(limit: Duration, host: Host, threads: usize) -> Limits {
-        // The patience is about 10 s. With a quarter of it, the tutorial's `kv_store` keeps 47 operations instead of 4.
+    pub fn within(limit: Duration, host: Hosting, threads: usize) -> Limits {
+        // The command's patience is 10 to 20 s. With a quarter of it, the tutorial's `kv_store` keeps 47 operations instead of 4.
         let (first_slice, patience) = match host {
-            Host::InProcess => (50_000, 1_700_000.0),
-            Host::Processes => (15_000, 680_000.0),
-            Host::Traced => (15_000, 200_000.0),
+            Hosting::InProcess => (50_000, 1_700_000.0),
+            Hosting::Processes => (15_000, 680_000.0),
+            Hosting::Traced => (15_000, 200_000.0),
         };
         Limits {
             work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
@@ -98,8 +97,8 @@ impl Limits {
             ends_when_readable: true,
             // A traced program may be a virtual machine, which takes seconds to start.
             time: match host {
-                Host::Traced => limit,
-                Host::InProcess | Host::Processes => limit.saturating_mul(10).max(MIN_TIME),
+                Hosting::Traced => limit,
+                Hosting::InProcess | Hosting::Processes => limit.saturating_mul(10).max(MIN_TIME),
             },
             threads,
         }
@@ -138,7 +137,7 @@ impl fmt::Display for Headway {
 /// The result of a run.
 #[derive(Debug)]
 pub(super) struct Tried<T> {
-    /// Its [work](Host::work).
+    /// Its [work](Hosting::work).
     pub(super) work: u64,
     /// Result of the run, if it fails in the same way.
     pub(super) outcome: Option<T>,

@@ -37,7 +37,7 @@ use self::summary::Summary;
 use crate::case::Case;
 use crate::results::tested::Tested;
 
-pub use self::budget::Host;
+pub use self::budget::Hosting;
 pub use self::nodes::{Detail, Nodes, Purpose, Recording};
 
 /// The threads on which a search runs.

@@ -10,7 +10,7 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::Run;
 
-use super::budget::{Headway, Host, Limits};
+use super::budget::{Headway, Hosting, Limits};
 use crate::case::Case;
 use crate::results::tested::Tested;
 
@@ -59,7 +59,7 @@ pub struct Recording {
 /// The nodes of a search. An error means that a run could not take place.
 pub trait Nodes: Sync {
     /// Returns how the nodes of this run were started.
-    fn host(&self, tested: &Tested) -> Host;
+    fn host(&self, tested: &Tested) -> Hosting;
 
     /// Runs the plan of a case, and judges the run. A page or an experiment that begins after an interruption runs to
     /// its end.
@@ -86,7 +86,7 @@ pub trait Nodes: Sync {
     fn needs_confirmation(&self, tested: &Tested) -> bool;
 
     /// Returns the limits of shrinking, or `None` if it is turned off.
-    fn limits(&self, host: Host) -> Option<Limits>;
+    fn limits(&self, host: Hosting) -> Option<Limits>;
 
     /// Returns the case as the user gave it, from which shrinking may draw further runs. Returns `None` if the
     /// user chose the operations and faults, as with a schedule.

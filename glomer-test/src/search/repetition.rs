@@ -8,7 +8,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Asks;
 
 use super::nodes::{Detail, Recording};
-use super::{Host, Nodes, difference, sameness};
+use super::{Hosting, Nodes, difference, sameness};
 use crate::checks::finding::Finding;
 use crate::results::tested::Tested;
 
@@ -20,7 +20,7 @@ pub fn check(nodes: &dyn Nodes, mut tested: Tested, thread: usize, needs_states:
     let host = nodes.host(&tested);
     // A process that hangs would hang as long again. Nodes in this process have no logs without a repetition.
     let is_in_vain = !tested.can_run_again() || tested.run.timing.unrepeatable().is_some();
-    if is_in_vain && host != Host::InProcess || nodes.is_interrupted() {
+    if is_in_vain && host != Hosting::InProcess || nodes.is_interrupted() {
         return tested;
     }
 
@@ -36,7 +36,7 @@ pub fn check(nodes: &dyn Nodes, mut tested: Tested, thread: usize, needs_states:
     };
     let mut has_new_logs = false;
     let repeated = match nodes.repeat(&tested.case, plan, thread, detail) {
-        Ok(second) if host == Host::InProcess || !is_aborted(&second.run) => {
+        Ok(second) if host == Hosting::InProcess || !is_aborted(&second.run) => {
             if needs_states && second.took >= SLOW && nodes.limits(host).is_some() {
                 tested = explain_slowness(nodes, tested, second.took);
             }
@@ -70,13 +70,13 @@ fn is_aborted(run: &Run) -> bool {
 fn nondeterminism(nodes: &dyn Nodes, first: &Tested, second: &Recording) -> Option<String> {
     let host = nodes.host(first);
     let mut difference = sameness::first_difference(&first.run, second)?;
-    if host == Host::InProcess && first.has_failed() {
+    if host == Hosting::InProcess && first.has_failed() {
         // A `HashSet` in the nodes' own messages is no reason to do without trails.
         if first.run.entries().eq(second.run.entries()) {
             return None;
         }
     } else if cfg!(feature = "seeded-hashes")
-        && host == Host::InProcess
+        && host == Hosting::InProcess
         && !first.run.checked_states.is_empty()
     {
         // Each hash table of an invariant changes the keys of the tables that nodes create later.
@@ -85,23 +85,23 @@ fn nondeterminism(nodes: &dyn Nodes, first: &Tested, second: &Recording) -> Opti
     }
 
     // The tracer seeds hash tables, too.
-    if host != Host::Traced
+    if host != Hosting::Traced
         && let Some(why) = difference::in_order_of_items(&first.run, &second.run)
     {
         return Some(why);
     }
     Some(match host {
-        Host::InProcess => format!("{}. {difference}", difference::causes()),
-        Host::Processes | Host::Traced => format!(
+        Hosting::InProcess => format!("{}. {difference}", difference::causes()),
+        Hosting::Processes | Hosting::Traced => format!(
             "a second run with this seed was different, so the nodes are not deterministic; {}. {difference}",
-            difference::causes_in_process(host == Host::Traced)
+            difference::causes_in_process(host == Hosting::Traced)
         ),
     })
 }
 
-fn unrepeatable(tested: Tested, why: String, host: Host) -> Tested {
+fn unrepeatable(tested: Tested, why: String, host: Hosting) -> Tested {
     // The command prints the reason itself, and so does a test that passes.
-    if host != Host::InProcess || !tested.has_failed() {
+    if host != Hosting::InProcess || !tested.has_failed() {
         return tested.unrepeatable(why);
     }
     let note = format!(

@@ -25,14 +25,18 @@ pub(super) fn saving_change(
     base: Base,
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<SavingChange>> {
+    if smallest.run.explains_itself() {
+        return Ok(None);
+    }
     // The user replays the recorded schedule. It has the times at which operations really began.
-    let Some(recorded) = smallest
-        .script()
-        .filter(|_| !smallest.run.explains_itself())
-    else {
+    let Some(recorded) = smallest.script() else {
         return Ok(None);
     };
+
     for saving in candidates(smallest) {
+        if budget.is_over() {
+            break;
+        }
         let mut changed = recorded.clone();
         changed.message_changes.push(saving.change.clone());
         if let Some((case, plan)) = base.input(changed)

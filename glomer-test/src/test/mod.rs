@@ -441,7 +441,7 @@ impl Test {
     /// zero disables the search.
     ///
     /// The test measures work instead of time, so that a seed has the same smallest run on every
-    /// machine. Small, optimised nodes take about as long as the limit says, and others take longer.
+    /// machine. Most nodes take longer for that work than the limit says, above all without optimisation.
     pub fn shrink(mut self, limit: Duration) -> Test {
         self.shrink_limit = limit;
         self

@@ -21,7 +21,7 @@ use crate::checks::FailedCheck;
 use crate::environment;
 use crate::search::repetition::SLOW;
 use crate::search::shrink::{Headway, Limits};
-use crate::search::{Detail, Host, Nodes, Purpose, Recording, confirmation};
+use crate::search::{Detail, Hosting, Nodes, Purpose, Recording, confirmation};
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
@@ -56,8 +56,8 @@ pub(super) struct InProcess<'a> {
 }
 
 impl Nodes for InProcess<'_> {
-    fn host(&self, _: &Tested) -> Host {
-        Host::InProcess
+    fn host(&self, _: &Tested) -> Hosting {
+        Hosting::InProcess
     }
 
     fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
@@ -88,7 +88,7 @@ impl Nodes for InProcess<'_> {
         self.changes.is_empty() && confirmation::is_needed(tested, || false)
     }
 
-    fn limits(&self, host: Host) -> Option<Limits> {
+    fn limits(&self, host: Hosting) -> Option<Limits> {
         let is_off = matches!(
             env::var(SHRINK_VARIABLE).as_deref(),
             Ok("0" | "false" | "no" | "off")
@@ -152,7 +152,7 @@ impl InProcess<'_> {
             took = began.elapsed();
             programs.explain(
                 &mut run,
-                states.is_some() && took < SLOW && self.limits(Host::InProcess).is_some(),
+                states.is_some() && took < SLOW && self.limits(Hosting::InProcess).is_some(),
             );
             run
         });

@@ -184,6 +184,7 @@ impl Test {
                     .drawing(&case.nemesis.clone().unwrap_or_default()),
             }),
         };
+
         // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
         let continues = |index: &u64| {
             chosen.is_none() || *index == 0 || search.summary().tally.shortfall().is_some()
@@ -199,6 +200,7 @@ impl Test {
                 .map_err(|error| error.to_string())?,
             _ => None,
         };
+
         let summary = search.summary().clone();
         let mut tests = self.conclude(nodes, summary, last, |seed| {
             case.of_seed(&self.workload, seed)
@@ -209,6 +211,7 @@ impl Test {
         {
             tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} is inconclusive, so the test continued with its other seeds"));
         }
+
         if let Some(tested) = &tests.refused {
             let case = &tested.case;
             let drawn = &mut tests.drawn;
@@ -241,6 +244,7 @@ impl Test {
             let tested = run_seed(nodes, case, plan, 0, true).map_err(|error| error.to_string())?;
             refused = Some(tested.noting(format!("The test fails because {shortfall}.")));
         }
+
         // The explanation of the whole run says this itself.
         let explained = match shrunk {
             Some(Some(Ok(_))) => None,
@@ -260,6 +264,7 @@ impl Test {
             .tally
             .tolerated()
             .map(|shortfall| shortfall.to_string());
+
         Ok(Tests {
             name: self.workload.name(),
             warnings: unrepeatable.chain(tolerated).collect(),

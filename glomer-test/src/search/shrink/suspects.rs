@@ -112,6 +112,7 @@ impl Suspects {
             (!kept.is_empty()).then(|| script.with_operations(&kept))
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
+
         match reduction {
             Reduction::Everything => self.has_probes.then(|| Script {
                 time_limit: REMAINING_TIME.min(script.time_limit),

@@ -17,7 +17,7 @@ use crate::case::Case;
 use crate::prelude::*;
 use crate::results::tested::Tested;
 use crate::search::budget::Tried;
-use crate::search::{Detail, Host, Nodes, Purpose, Recording};
+use crate::search::{Detail, Hosting, Nodes, Purpose, Recording};
 
 fn second(number: u64) -> Duration {
     Duration::from_secs(number)
@@ -63,7 +63,7 @@ const LIMITS: Limits = Limits {
 struct NoNodes;
 
 impl Nodes for NoNodes {
-    fn host(&self, _: &Tested) -> Host {
+    fn host(&self, _: &Tested) -> Hosting {
         unreachable!()
     }
 
@@ -83,7 +83,7 @@ impl Nodes for NoNodes {
         unreachable!()
     }
 
-    fn limits(&self, _: Host) -> Option<Limits> {
+    fn limits(&self, _: Hosting) -> Option<Limits> {
         unreachable!()
     }
 
@@ -512,7 +512,7 @@ fn a_rare_race_shrinks_to_its_cited_operations_with_another_seed() {
 
 #[test]
 fn the_highest_limit_shrinks_to_the_end() {
-    let limits = Limits::within(Duration::MAX, Host::Processes, 1);
+    let limits = Limits::within(Duration::MAX, Hosting::Processes, 1);
     let shrunk = shrunk_within(limits, |script| has(script, 100));
     assert_eq!(shrunk.unwrap().schedule.size(), "1 operation, 0 faults");
 }

@@ -37,6 +37,7 @@ impl Series<'_> {
         };
         let short = job.run(case, plan, purpose)?;
         job.progress.clear();
+
         let diagnosis = short.diagnosis();
         let has_failed = match short.ending() {
             Ending::Broken => true,
@@ -66,25 +67,27 @@ impl Series<'_> {
             }
             // A repetition at full speed is slow, so only the sparse run has had one.
             if is_unconfirmed {
-                return self.measured(self.report(&sparse_job, sparse, false)?);
+                return self
+                    .measured(self.report(&sparse_job, sparse, false)?)
+                    .map(Some);
             }
         }
-        self.measured(self.report(&job, short, true)?)
+        self.measured(self.report(&job, short, true)?).map(Some)
     }
 
     /// Adds the figures of an official run for `--json`, because programs expect a number for each target.
-    fn measured(&self, mut failed: ChallengeRun) -> io::Result<Option<ChallengeRun>> {
+    fn measured(&self, mut failed: ChallengeRun) -> io::Result<ChallengeRun> {
         if self.args.options.output.json && !self.has_targets() {
             let job = self.silent_job(self.with_part(Part::Official).case())?;
             let tested = run_silently(&job, failed.seed)?;
             if job.is_interrupted() {
-                return Ok(Some(failed));
+                return Ok(failed);
             }
             let targets = self.challenge.targets.iter();
             failed.outcome.targets = targets.map(|target| target.result(&tested)).collect();
             failed.outcome.messages_per_operation = tested.results.messages_per_operation;
         }
-        Ok(Some(failed))
+        Ok(failed)
     }
 
     /// Adds a caveat to a challenge that is done, if many clients expose a safety violation. With the official

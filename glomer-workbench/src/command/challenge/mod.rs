@@ -218,12 +218,14 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             &"--no-short-run has no effect here, because only virtual time has a short run",
         );
     }
+
     // Find all programs first, so that errors show before the first run.
     let programs = programs(args, &wanted)?;
     if args.topology.is_some() && !wanted.iter().any(|challenge| challenge.has_topology()) {
         print_error(&"--topology has no effect here, because only challenge 3 has a topology");
     }
     ignored_variables().for_each(|warning| print_error(&warning));
+
     let interrupt = signals::interrupt()?;
     let mut outcomes = Vec::new();
     let mut worst = Ending::Valid;
@@ -236,6 +238,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             ..
         } = challenge.run(args, &program, workloads, &interrupt)?;
         worst = worst.max(ending);
+
         if !output.json {
             print(&if wanted.len() == 1 {
                 let more = if outcome.done {
@@ -248,6 +251,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
                 outcome.in_a_line(challenge)
             })?;
         }
+
         outcomes.push(outcome.clone());
         let is_interrupted = interrupt.load(Ordering::Relaxed);
         // An interrupted run says nothing of the program.
@@ -259,6 +263,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             break;
         }
     }
+
     if output.json {
         terminal::print(&serde_json::to_string_pretty(&outcomes).map_err(io::Error::other)?)?;
     }
@@ -307,6 +312,7 @@ impl Challenge {
             progress: &Progress::new(args.is_quiet()),
             interrupt,
         };
+
         let mut run = series.run()?;
         if !run.outcome.done {
             return Ok(run);

@@ -113,7 +113,8 @@ impl Series<'_> {
         // A command with the user's own seed repeats the runs under partitions, too.
         runs.short_seed = match self.part {
             Part::Official => has_short_run.then_some(first),
-            _ => args.seed.filter(|_| !args.no_short_run),
+            _ if args.no_short_run => None,
+            _ => args.seed,
         };
         // `Runs` ends the search at a failure.
         let mut search = job.search(Summary::default(), false);
@@ -163,6 +164,7 @@ impl Series<'_> {
             _ if last.tested.misses_only_targets() => Validity::True.to_string(),
             _ => last.tested.validity().to_string(),
         };
+
         // The official run stays the latest one, unless a later run fails.
         if last.tested.ending() == Ending::Valid && self.part != Part::Partitions {
             if !last.has_states {
@@ -177,6 +179,7 @@ impl Series<'_> {
             runs.store(&mut last)?;
             runs.saver.examined(&mut last)?;
         }
+
         let output = &self.args.options.output;
         if output.results && !output.json {
             runs.saver.job.progress.clear();

@@ -14,7 +14,7 @@ use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::shrink::{Headway, Limits};
 use glomer_test::internal::search::{
-    Detail, Host, Nodes, Purpose, Recording, confirmation, locked,
+    Detail, Hosting, Nodes, Purpose, Recording, confirmation, locked,
 };
 
 use super::job::{Job, Logs};
@@ -29,11 +29,11 @@ use crate::drivers::virtual_processes::{self, RunControl, StateUse};
 use crate::drivers::{NodeKind, node_names, processes};
 
 impl Nodes for Job<'_> {
-    fn host(&self, tested: &Tested) -> Host {
+    fn host(&self, tested: &Tested) -> Hosting {
         if self.clock.takes_long() || needs_tracer(&tested.case, &tested.plan) {
-            Host::Traced
+            Hosting::Traced
         } else {
-            Host::Processes
+            Hosting::Processes
         }
     }
 
@@ -108,7 +108,7 @@ impl Nodes for Job<'_> {
         confirmation::is_needed(tested, || (self.misses_target)(tested))
     }
 
-    fn limits(&self, host: Host) -> Option<Limits> {
+    fn limits(&self, host: Hosting) -> Option<Limits> {
         if self.output.no_shrink || self.case.rules.is_shrunk {
             return None;
         }
