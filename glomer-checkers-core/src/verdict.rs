@@ -100,6 +100,8 @@ pub struct Reason {
     nodes: Vec<String>,
     /// The keys that the evidence rests on, if its operations may use others, too.
     keys: Vec<Edn>,
+    /// The written value that the evidence names, if its operations wrote others to the same key.
+    written: Option<Edn>,
     /// The first value that a node lacks, and the index of the line on its messages, if any.
     missing: Option<(Carried, Option<usize>)>,
     is_accepted_by_maelstrom: bool,
@@ -169,6 +171,7 @@ impl Reason {
             messages: Vec::new(),
             nodes: Vec::new(),
             keys: Vec::new(),
+            written: None,
             missing: None,
             is_accepted_by_maelstrom: false,
             is_whole: false,
@@ -298,6 +301,12 @@ impl Reason {
     /// Adds keys that the evidence rests on.
     pub(crate) fn resting_on<'k>(mut self, keys: impl IntoIterator<Item = &'k Edn>) -> Reason {
         self.keys.extend(keys.into_iter().cloned());
+        self
+    }
+
+    /// Sets the written value that the evidence names.
+    pub(crate) fn of_write(mut self, value: Option<Edn>) -> Reason {
+        self.written = value;
         self
     }
 

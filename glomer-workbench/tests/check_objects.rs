@@ -33,7 +33,7 @@ fn a_wrong_sum_is_shown_with_the_possible_ones() {
         &after_adds("final read 14"),
         "",
         INVALID,
-        "the sum of a final read is 7 too high",
+        "the sum of a final read lies between the allowed sums",
     );
     expect(
         &after_adds("ok read 14; final read 7"),

@@ -70,7 +70,7 @@ fn the_reason_names_the_function_that_never_succeeded() {
         panic!("{stats:?}");
     };
     assert_eq!(reason.headline(), "no `read` succeeded");
-    assert_eq!(reason.lines(), ["Of 3, 1 failed and 2 are indeterminate."]);
+    assert_eq!(reason.lines(), ["Clients tried 3 times."]);
     let availability = checker::availability(&history, Some(Availability::Total));
     let [reason] = availability.reasons() else {
         panic!("{availability:?}");

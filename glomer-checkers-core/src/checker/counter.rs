@@ -10,15 +10,13 @@ use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::verdict::internal::ReasonExt;
 use crate::verdict::{Reason, Validity, Verdict};
-use crate::words::{counted, entry, listed, not_proved};
+use crate::words::{counted, entry, not_proved};
 
 pub use self::sums::possible_sums;
 
-/// The maximum number of nodes for which the checker finds the nodes whose additions are missing.
-const MAX_NODES: usize = 12;
 /// The maximum number of wrong reads in results.
 const ERRORS_SHOWN: usize = 32;
-/// The maximum number of additions or ranges that a reason names.
+/// The maximum number of ranges that a reason names.
 const MAX_NAMED: usize = 3;
 /// The maximum number of sums in the search for other additions that explain a wrong read.
 const MAX_SUMS: usize = 1_000;
@@ -444,10 +442,8 @@ fn out_of_bounds<Op, Output>(
                 let reason = Reason::new(IMPOSSIBLE).of_kind(IMPOSSIBLE);
                 let mut reason = reason.because(text, [index]);
                 let explains = |delta: i64| (min..=max).contains(&(sum - i128::from(delta)));
-                if let Some((addition, delta)) = refused
-                    .iter()
-                    .find(|(addition, delta)| addition.invoked < at && explains(*delta))
-                {
+                refused.retain(|(addition, delta)| addition.invoked < at && explains(*delta));
+                if let [(addition, delta)] = refused[..] {
                     let text = format!(
                         "An addition of {delta} would explain it, but {} refused it with a definite error, which \
                          guarantees that nothing changed.",
@@ -463,7 +459,7 @@ fn out_of_bounds<Op, Output>(
     None
 }
 
-/// Returns the reason for a wrong read: the difference, and the additions that sum up to it.
+/// Returns the reason for a wrong read: the allowed sums, and the addition that makes the difference.
 fn why<Op, Output>(
     history: &TypedHistory<Op, Output>,
     (at, read): (Moment, i128),
@@ -476,28 +472,35 @@ fn why<Op, Output>(
         .find(|operation| operation.completed == Some(at))?;
     let node = history.node_of(reader);
     let index = reader.invoked.index;
-    let ends = acceptable
-        .iter()
-        .flat_map(|(lower, upper)| [*lower, *upper]);
-    let nearest = ends.min_by_key(|end| (end - read).abs())?;
-    let by = (nearest - read).abs();
-    let (way, kind) = if read < nearest {
-        ("low", "the sum of n# is # too low")
-    } else {
-        ("high", "the sum of n# is # too high")
-    };
     let sum: i128 = added.iter().map(|(_, delta)| delta).sum();
+    let lowest = acceptable.first()?.0;
+    let highest = acceptable.last()?.1;
+    let whose = node.unwrap_or("a final read");
+    let reason = Reason::new(if read < lowest {
+        format!("the sum of {whose} is {} too low", lowest - read)
+    } else if read > highest {
+        format!("the sum of {whose} is {} too high", read - highest)
+    } else {
+        format!("the sum of {whose} lies between the allowed sums")
+    });
+    // Shrinking keeps the kind, and should be free to remove the additions without an outcome.
+    let kind = if read < sum {
+        "the sum of n# is # too low"
+    } else {
+        "the sum of n# is # too high"
+    };
+
     let mut right = acknowledged(added.len(), sum);
     if acceptable != [(sum, sum)] {
         let sums = alternatives(acceptable, read);
-        right += &format!(" Others may have taken effect, so the sum must be {sums}.");
+        right += &format!(
+            " Additions without an outcome may have taken effect, so the sum must be {sums}."
+        );
     }
-    let whose = node.unwrap_or("a final read");
     let who = node.unwrap_or("The read");
-    let reason = Reason::new(format!("the sum of {whose} is {by} too {way}"));
     // A node that is only behind lacks some acknowledged additions.
-    let min = acceptable.first()?.0 - added.iter().map(|(_, delta)| delta.max(&0)).sum::<i128>();
-    let max = acceptable.last()?.1 - added.iter().map(|(_, delta)| delta.min(&0)).sum::<i128>();
+    let min = lowest - added.iter().map(|(_, delta)| delta.max(&0)).sum::<i128>();
+    let max = highest - added.iter().map(|(_, delta)| delta.min(&0)).sum::<i128>();
     let reason = if (min..=max).contains(&read) {
         reason.of_convergence()
     } else {
@@ -510,6 +513,7 @@ fn why<Op, Output>(
             [index],
         )
         .because(right, []);
+
     let of_refused: i128 = refused.iter().map(|(_, delta)| delta).sum();
     let first_refused = refused.iter().find(|(_, delta)| *delta != 0);
     if let Some((first, delta)) = first_refused
@@ -524,58 +528,32 @@ fn why<Op, Output>(
         );
         return Some(reason.because(text, [first.invoked.index]));
     }
-    // The ends of the ranges say nothing about which indeterminate additions took effect.
-    let is_certain = |difference| acceptable == [(sum, sum)] && has_one_subset(added, difference);
-    let is_remote =
-        |operation: &Operation<Op, Output>| history.node_of(operation) != history.node_of(reader);
-    let missing = come_to(
-        history,
-        |delta| contains(acceptable, read + delta),
-        added,
-        is_remote,
-    );
-    let twice = come_to(
-        history,
-        |delta| contains(acceptable, read - delta),
-        added,
-        |_| true,
-    );
-    // With additions of both signs, a loss and a double count move the sum in the same direction.
-    let has_both_signs = [-1, 1]
-        .iter()
-        .all(|sign| added.iter().any(|(_, delta)| delta.signum() == *sign));
-    let (text, operations) = match (missing, twice) {
-        (None, None) => return Some(reason),
-        (Some((lost, of_lost)), Some((doubled, of_doubled))) if has_both_signs => (
-            format!("The loss of {lost} would fit. So would a double count of {doubled}."),
-            [of_lost, of_doubled].concat(),
-        ),
-        (Some((which, operations)), _) => {
-            let text = if has_both_signs {
-                format!("The loss of {which} would fit. {BOTH_MAY_FIT}")
-            } else if is_certain(sum - read) {
-                format!("The difference is {which}.")
-            } else {
-                format!("The loss of {which} would fit. {OTHERS_MAY_FIT}")
-            };
-            (text, operations)
-        }
-        (None, Some((which, operations))) => {
-            let text = if has_both_signs {
-                format!("A double count of {which} would fit. {BOTH_MAY_FIT}")
-            } else if is_certain(read - sum) {
-                format!("The difference is {which}. It may have been counted twice.")
-            } else {
-                format!("A double count of {which} would fit. {OTHERS_MAY_FIT}")
-            };
-            (text, operations)
-        }
-    };
-    Some(reason.because(text, operations))
+
+    // An addition without an outcome may be part of the difference.
+    if acceptable == [(sum, sum)]
+        && let Some((addition, delta)) = only_addition(added, (read - sum).abs())
+    {
+        let index = addition.invoked.index;
+        let by = history.node_of(addition).map(|node| format!(" by {node}"));
+        let text = format!(
+            "The difference is the addition of {delta}{} at {} (operation {index}).",
+            by.unwrap_or_default(),
+            addition.invoked
+        );
+        return Some(reason.because(text, [index]));
+    }
+    Some(reason)
 }
 
-const BOTH_MAY_FIT: &str = "Other losses or double counts may fit, too.";
-const OTHERS_MAY_FIT: &str = "Other additions may fit, too.";
+/// Returns the addition of this size, if the loss or the double count of no other additions gives the same difference.
+fn only_addition<'h, Op, Output>(
+    added: &[Addition<'h, Op, Output>],
+    size: i128,
+) -> Option<Addition<'h, Op, Output>> {
+    let &(addition, delta) = added.iter().find(|(_, delta)| delta.abs() == size)?;
+    let has_one_sign = added.iter().all(|(_, other)| other * delta >= 0);
+    (has_one_sign && has_one_subset(added, delta)).then_some((addition, delta))
+}
 
 /// Returns whether exactly one set of additions is known to have this sum.
 fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) -> bool {
@@ -606,76 +584,6 @@ fn with_other_reads(reason: Reason, wrong: &[(Moment, i128)]) -> Reason {
 }
 
 type Addition<'h, Op, Output> = (&'h Operation<Op, Output>, i128);
-
-/// Finds additions whose sum `fits`, among those for which `may_be` returns true: all
-/// additions, a few single ones, all additions of the fewest possible nodes, or many single ones.
-fn come_to<Op, Output>(
-    history: &TypedHistory<Op, Output>,
-    fits: impl Fn(i128) -> bool,
-    added: &[Addition<'_, Op, Output>],
-    may_be: impl Fn(&Operation<Op, Output>) -> bool,
-) -> Option<(String, Vec<usize>)> {
-    let added = || added.iter().filter(|(operation, _)| may_be(operation));
-    let mut sums: BTreeMap<&str, i128> = BTreeMap::new();
-    for (operation, delta) in added() {
-        if let Some(node) = history.node_of(operation) {
-            *sums.entry(node).or_default() += delta;
-        }
-    }
-    let all: Vec<&str> = sums.keys().copied().collect();
-    let of_nodes = |nodes: &[&str]| {
-        let text = format!("the sum of all additions by {}", listed(nodes));
-        let mut cited: Vec<usize> = added()
-            .filter(|(addition, _)| {
-                history
-                    .node_of(addition)
-                    .is_some_and(|node| nodes.contains(&node))
-            })
-            .map(|(addition, _)| addition.invoked.index)
-            .collect();
-        // Many additions would crowd the read out of the diagram.
-        if cited.len() > MAX_NAMED {
-            cited.clear();
-        }
-        Some((text, cited))
-    };
-    if !all.is_empty() && fits(sums.values().sum()) {
-        return of_nodes(&all);
-    }
-    let same: Vec<_> = added().filter(|(_, delta)| fits(*delta)).collect();
-    if (1..=MAX_NAMED).contains(&same.len()) {
-        let named = same.iter().map(|(operation, delta)| {
-            let node = history.node_of(operation);
-            let index = operation.invoked.index;
-            let by = node.map(|node| format!(" by {node}")).unwrap_or_default();
-            format!("{delta}{by} at {} (operation {index})", operation.invoked)
-        });
-        let named: Vec<String> = named.collect();
-        let named: Vec<&str> = named.iter().map(String::as_str).collect();
-        let which = if same.len() == 1 {
-            "the addition"
-        } else {
-            "one of the additions"
-        };
-        let text = format!("{which} of {}", listed(&named));
-        let operations = same.iter().map(|(operation, _)| operation.invoked.index);
-        return Some((text, operations.collect()));
-    }
-    let chosen = |subset: u32| {
-        let sums = sums.iter().enumerate();
-        sums.filter(move |(bit, _)| subset >> bit & 1 == 1)
-            .map(|(_, (node, sum))| (*node, *sum))
-    };
-    let found = (1_u32..1 << sums.len().min(MAX_NODES))
-        .filter(|subset| fits(chosen(*subset).map(|(_, sum)| sum).sum()))
-        .min_by_key(|subset| subset.count_ones());
-    let Some(found) = found else {
-        return (!same.is_empty())
-            .then(|| (format!("one of {} additions", same.len()), Vec::new()));
-    };
-    let nodes: Vec<&str> = chosen(found).map(|(node, _)| node).collect();
-    of_nodes(&nodes)
-}
 
 fn acknowledged(additions: usize, sum: i128) -> String {
     match additions {

@@ -10,6 +10,7 @@ use crate::history::{History, OpType, lacks_result};
 
 use super::{Validity, Verdict};
 use crate::verdict::{Reason, merge_validity};
+use crate::words::counted;
 
 #[derive(Default)]
 struct Counts {
@@ -98,24 +99,16 @@ pub fn stats(history: &History) -> Verdict {
         if lacks_results(f) {
             return Reason::new(format!("the history has no result of any `{f}`"));
         }
-        let count = counts.fail + counts.info;
-        let reason = Reason::new(format!("no `{f}` succeeded")).because(
-            format!(
-                "Of {count}, {} failed and {} {} indeterminate.",
-                counts.fail,
-                counts.info,
-                if counts.info == 1 { "is" } else { "are" }
-            ),
-            [],
-        );
         let mut operations = history.client_ops().filter(|op| op.f == **f);
-        match operations.find_map(|op| op.error.as_ref().filter(|error| !error.is_nil())) {
-            Some(error) => reason.because(
-                format!("The first error was {}.", error_in_words(error)),
-                [],
-            ),
-            None => reason,
-        }
+        let error = operations.find_map(|op| op.error.as_ref().filter(|error| !error.is_nil()));
+        let text = match (counts.fail + counts.info, error.map(error_in_words)) {
+            (1, Some(error)) => format!("The only `{f}` ended with {error}."),
+            (count, Some(error)) => {
+                format!("Clients tried {count} times. The first error was {error}.")
+            }
+            (count, None) => format!("Clients tried {}.", counted(count, "time")),
+        };
+        Reason::new(format!("no `{f}` succeeded")).because(text, [])
     });
     let verdict = all.verdict(valid).figure("by-f", shown);
     never.fold(verdict, Verdict::because)

@@ -31,5 +31,7 @@ pub fn error_in_words(error: &Edn) -> String {
             .unwrap_or_else(|| part.to_string())
     });
     let text = words.collect::<Vec<String>>().join(": ");
+    // Maelstrom's histories give this prefix even to a definite error. The type of an entry has its outcome.
+    let text = text.strip_prefix("indeterminate: ").unwrap_or(&text);
     shortened(text.trim_end_matches('.'), MAX_ERROR)
 }

@@ -119,6 +119,9 @@ pub trait ReasonExt {
     /// Returns whether the evidence may rest on this key of the cited operations.
     fn concerns(&self, key: &Edn) -> bool;
 
+    /// Returns the written value that the evidence names, if the cited operations alone do not tell.
+    fn written(&self) -> Option<&Edn>;
+
     /// Cites further messages.
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>);
 
@@ -292,6 +295,10 @@ impl ReasonExt for Reason {
 
     fn concerns(&self, key: &Edn) -> bool {
         self.keys.is_empty() || self.keys.contains(key)
+    }
+
+    fn written(&self) -> Option<&Edn> {
+        self.written.as_ref()
     }
 
     fn mark(&mut self, messages: impl IntoIterator<Item = u64>) {

@@ -310,3 +310,26 @@ fn without_a_final_read_only_an_impossible_sum_is_invalid() {
     let impossible = "a read returned an impossible sum".to_owned();
     assert_eq!(why(6), (Validity::False, impossible));
 }
+
+#[test]
+fn only_a_sum_outside_of_all_allowed_ones_is_too_low_or_too_high() {
+    let headline = |read: i64| {
+        let history = history(&format!(
+            "0 invoke add 2\n0 ok add 2\n0 invoke add 3\n0 info add 3
+             1 invoke read nil final\n1 ok read {read} final"
+        ));
+        let workloads = Workloads::default();
+        let verdict = workloads
+            .get("g-counter")
+            .unwrap()
+            .check(&Setting::new(1), &history);
+        verdict.reasons()[0]
+            .headline()
+            .replace("the sum of n0 ", "")
+    };
+    let between = "lies between the allowed sums";
+    assert_eq!(
+        [1, 3, 4, 7].map(headline),
+        ["is 1 too low", between, between, "is 2 too high"]
+    );
+}

@@ -703,6 +703,18 @@ fn a_refused_write_of_a_node_gets_no_advice_for_logs() {
 }
 
 #[test]
+fn a_refused_write_is_not_blamed_if_another_write_fits_as_well() {
+    let text = why(
+        "0 invoke write [1 3]\n0 ok write [1 3]\n0 invoke write [1 4]\n0 ok write [1 4]
+         0 invoke write [1 3]\n0 fail write [1 3]\n0 invoke read [1 nil]\n0 ok read [1 3]",
+    );
+    assert!(
+        text.contains("old value 3") && !text.contains("would explain it"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_wrong_error_is_not_explained_by_another_failed_operation() {
     let history = r#"
         {:type :invoke, :process 0, :f :write, :value [1 3]} {:type :ok, :process 0, :f :write, :value [1 3]}

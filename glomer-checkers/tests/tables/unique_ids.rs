@@ -1,6 +1,8 @@
 //! unique-ids
 
-use glomer_checkers_support::{assert_has, assert_table, check};
+use glomer_checkers_support::{assert_has, assert_table, check, history};
+use glomer_engine::internal::Workloads;
+use glomer_engine::workloads::Setting;
 
 #[test]
 fn distinct_ids_of_any_type_are_valid() {
@@ -173,4 +175,25 @@ fn the_verdict_matches_maelstroms() {
             ),
         ],
     );
+}
+
+#[test]
+fn repeated_ids_with_the_digits_of_a_large_float_are_called_rounded() {
+    for (id, is_rounded) in [
+        ("7147375873295909000", true),
+        ("17147375873295909000", true),
+        ("7.147375873295909e18", true),
+        ("7147375873295909001", false),
+        ("4503599627370000", false),
+        ("\"7147375873295909000\"", false),
+    ] {
+        let history = history(&format!("0 invoke generate\n0 ok generate {id}\n").repeat(2));
+        let workloads = Workloads::default();
+        let verdict = workloads
+            .get("unique-ids")
+            .unwrap()
+            .check(&Setting::new(1), &history);
+        let reason = verdict.reasons()[0].to_string();
+        assert_eq!(reason.contains("probably rounded"), is_rounded, "{reason}");
+    }
 }

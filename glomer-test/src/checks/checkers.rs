@@ -69,7 +69,7 @@ pub(super) fn findings(
                 name: name(checker, verdict, &reason.kind()),
                 place,
                 reason: Box::new(reason.clone()),
-                all_dead: (has_faults && all_dead(run, nodes, span(run, reason)))
+                all_dead: (has_faults && all_dead(run, nodes, span(run, plan, reason)))
                     || follows_power_loss(run, plan, reason),
             });
         }
@@ -165,18 +165,24 @@ pub(crate) fn follows_power_loss(run: &Run, plan: &Plan, reason: &Reason) -> boo
         return false;
     }
     // The checker of a final phase accepted everything before it, and may cite only the lost write.
-    plan.workload.has_final_phase(&plan.setting) || time < *span(run, reason).end()
+    plan.workload.has_final_phase(&plan.setting) || time < *span(run, plan, reason).end()
 }
 
 /// Returns the time from the first to the last operation of a reason, in ns. It is empty if the reason cites none.
-fn span(run: &Run, reason: &Reason) -> RangeInclusive<i64> {
+fn span(run: &Run, plan: &Plan, reason: &Reason) -> RangeInclusive<i64> {
     let mut from = i64::MAX;
     let mut until = i64::MIN;
+    let mut cites_write = false;
     for (invoked, completed) in run.pairs() {
         if reason.operations().contains(&invoked.index) {
+            cites_write |= plan.workload.is_write(invoked);
             from = from.min(invoked.time);
             until = until.max(completed.map_or(i64::MAX, |op| op.time));
         }
+    }
+    // A wrong sum may lack any earlier addition.
+    if reason.is_of_convergence() && !cites_write {
+        from = i64::MIN;
     }
     from..=until
 }

@@ -46,13 +46,12 @@ fn additions(faults: Value) -> Test {
 }
 
 #[test]
-fn with_negative_additions_a_low_sum_may_be_a_double_count() {
-    let said = [
-        "2 too low",
-        "The loss of the addition of 2",
-        "double count of the addition of -2",
-    ];
-    Failure::new(additions(json!([])).run::<Counter>()).assert_shows(&[], &said);
+fn with_negative_additions_no_addition_is_blamed() {
+    // The loss of the addition of 2 fits, and so does a double count of the addition of -2.
+    let tests = additions(json!([])).run::<Counter>();
+    let reason = tests.refused().unwrap().reasons().next().unwrap();
+    assert_eq!(reason.headline(), "the sum of n0 is 2 too low");
+    assert_eq!(reason.operations(), [4]);
 }
 
 #[test]

@@ -331,7 +331,7 @@ impl Words<'_> {
             let first = side(after)?;
             let last = match side(before) {
                 Some(last) => format!("{did} {}", self.at_offset(last.last()?)),
-                None => "got a new client of the key".to_owned(),
+                None => "got a new consumer of the key".to_owned(),
             };
             let first = format!("next {did} {}", self.at_offset(first.first()?));
             reason = self.did(reason, before, &last);

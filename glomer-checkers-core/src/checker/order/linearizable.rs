@@ -254,7 +254,7 @@ impl<M: Model> Searched<'_, M> {
         }
     }
 
-    /// Finds the last operation that is recorded as failed and would have made this one possible.
+    /// Finds the only operation that would have made this one possible, if it is recorded as failed.
     fn failed_cause<'h>(
         &self,
         history: &'h TypedHistory<M::Op, M::Output>,
@@ -267,18 +267,20 @@ impl<M: Model> Searched<'_, M> {
         if stuck.outcome == Outcome::Fail {
             return None;
         }
-        history.iter().rfind(|failed| {
-            failed.outcome == Outcome::Fail
-                && failed.invoked != stuck.invoked
-                && stuck.completed.is_none_or(|end| failed.invoked < end)
-                && model.key(&failed.op) == self.key
+
+        let mut candidates = history.iter().filter(|other| {
+            other.invoked != stuck.invoked
+                && stuck.completed.is_none_or(|end| other.invoked < end)
+                && model.key(&other.op) == self.key
                 && before.iter().any(|ending| {
-                    let after = model.step(self.state(ending), &failed.op, None);
+                    let after = model.step(self.state(ending), &other.op, None);
                     after.is_some_and(|state| {
                         model.step(&state, &stuck.op, model.shown(stuck)).is_some()
                     })
                 })
-        })
+        });
+        let first = candidates.next()?;
+        (first.outcome == Outcome::Fail && candidates.next().is_none()).then_some(first)
     }
 
     pub(crate) fn model(&self) -> &M {

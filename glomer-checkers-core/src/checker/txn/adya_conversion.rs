@@ -311,6 +311,7 @@ fn to_sentence(text: &str) -> Sentence {
         text: plain + rest,
         ends: Vec::new(),
         keys,
+        written: None,
     }
 }
 

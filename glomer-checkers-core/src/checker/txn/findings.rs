@@ -679,7 +679,10 @@ pub(super) fn local_evidence(txns: &TxnHistory<'_>, case: &Edn) -> Evidence {
                 "{read}, but its own earlier reads and writes imply {}",
                 shown("expected")
             );
-            Evidence::Text(Sentence::new(text, vec![reader], key))
+            Evidence::Text(Sentence {
+                written: case.get("expected").cloned(),
+                ..Sentence::new(text, vec![reader], key)
+            })
         }
     }
 }

@@ -104,7 +104,7 @@ pub(super) fn impossible(txns: &TxnHistory<'_>) -> Vec<Impossible> {
             );
             Some(Impossible {
                 kind,
-                sentence: Sentence::new(text, vec![end], Some(&read.key)),
+                sentence: Sentence::new(text, vec![end], Some(&read.key)).of_write(value),
                 case: case(ok, read, txns.write, value.clone()),
             })
         });

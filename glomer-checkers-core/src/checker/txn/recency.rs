@@ -79,7 +79,7 @@ pub(super) fn stale_reads(txns: &TxnHistory<'_>) -> Vec<StaleRead> {
                 Excerpt(&read.value)
             );
             Some(StaleRead {
-                sentence: Sentence::new(text, vec![writer, reader], Some(key)),
+                sentence: Sentence::new(text, vec![writer, reader], Some(key)).of_write(missed.value),
                 case: Edn::map([
                     ("op", entry(reader)),
                     ("mop", read.to_edn(txns.write)),

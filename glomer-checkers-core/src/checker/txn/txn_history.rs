@@ -143,6 +143,7 @@ impl<'a> TxnHistory<'a> {
                     Excerpt(&mop.key)
                 ),
                 ends: vec![reader, writer],
+                written: Some(value.clone()),
                 keys: vec![mop.key.clone()],
             };
             let case = Edn::map([
@@ -168,6 +169,7 @@ impl<'a> TxnHistory<'a> {
                     Excerpt(twice)
                 ),
                 ends: vec![reader],
+                written: Some(twice.clone()),
                 keys: vec![mop.key.clone()],
             };
             let case = Edn::map([("op", entry(reader)), ("mop", mop.to_edn(self.write))]);

@@ -93,12 +93,24 @@ pub(super) struct Sentence {
     pub(super) ends: Vec<usize>,
     /// The keys whose reads and writes the text is about.
     pub(super) keys: Vec<Edn>,
+    /// The written value that the text is about.
+    pub(super) written: Option<Edn>,
 }
 
 impl Sentence {
     pub(super) fn new(text: String, ends: Vec<usize>, key: Option<&Edn>) -> Self {
         let keys = key.into_iter().cloned().collect();
-        Self { text, ends, keys }
+        Self {
+            text,
+            ends,
+            keys,
+            written: None,
+        }
+    }
+
+    pub(super) fn of_write(self, value: &Edn) -> Self {
+        let written = Some(value.clone());
+        Self { written, ..self }
     }
 }
 
@@ -141,9 +153,14 @@ pub(super) fn reason(case: &Case, txns: &TxnHistory<'_>, who: &dyn Fn(u64) -> Ph
         reason = reason.with_headline(headline).says(loss);
     }
     let reason = match &case.what {
-        Evidence::Text(Sentence { text, ends, keys }) => {
+        Evidence::Text(Sentence {
+            text,
+            ends,
+            keys,
+            written,
+        }) => {
             let first = ends.iter().take(TRANSACTIONS);
-            let reason = first.fold(reason, |reason, &end| {
+            let reason = first.fold(reason.of_write(written.clone()), |reason, &end| {
                 names.introduce(reason, end, ends, &Vec::from_iter(keys))
             });
             let text = shortened(&capital(&names.rename(text, ends)), CHARACTERS);

@@ -111,6 +111,7 @@ pub(crate) fn cited_writes<'a>(
     // Among equals, the latest write comes first: a list has many old elements.
     candidates.sort_by_key(|write| {
         (
+            reason.written() == Some(write.value),
             write.evidence,
             is_cited(write.writer.begun),
             write.writer.begun.index,
