@@ -97,9 +97,9 @@ fn virtual_time_tries_several_seeds() {
         stdout(&glomer(dir.path(), &args.collect::<Vec<_>>()))
     };
     let printed = run("3a --clock virtual");
-    assert!(printed.contains("all 20 runs passed"), "{printed}");
+    assert!(printed.contains("All 20 runs passed"), "{printed}");
     let printed = run("3a --clock virtual --runs 3 --seed 1");
-    assert!(printed.contains("all 3 runs passed"), "{printed}");
+    assert!(printed.contains("All 3 runs passed"), "{printed}");
     let printed = run("3a --clock virtual --seed 1");
     assert!(!printed.contains("runs passed"), "{printed}");
 }
@@ -209,6 +209,9 @@ fn a_missed_target_is_reported_with_its_figure() {
         outcome["why"][0].as_str().unwrap().starts_with(why),
         "{outcome}"
     );
+    let lines = outcome["why"].to_string();
+    assert_eq!(lines.matches("The slowest value, ").count(), 1, "{lines}");
+    assert!(lines.contains(" to its last node: n"), "{lines}");
     let stored = |command: &str| {
         let mut glomer = Command::new(GLOMER);
         glomer
@@ -244,7 +247,7 @@ fn a_challenge_without_targets_prints_its_messages_per_operation() {
     let results = fs::read(dir.path().join("store/latest/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     let each: f64 = results["net"]["servers"]["msgs-per-op"].as_f64().unwrap();
-    let line = format!("\n  messages between nodes for an operation {each:.2} (no target)\n");
+    let line = format!("\n  Messages per operation: {each:.2}\n");
     assert!(printed.contains(&line), "{line}{printed}");
     // A single node sends nothing.
     let printed = run("3a");

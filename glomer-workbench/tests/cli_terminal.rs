@@ -54,7 +54,7 @@ fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
 #[test]
 fn the_output_has_figures_verdict_and_the_path_of_the_report() {
     let text = terminal_output(&["--seed", "7"], None);
-    for part in ["echo", " ok", "an operation", "index.html", "--seed 7"] {
+    for part in ["echo", " ok", "per operation", "index.html", "--seed 7"] {
         assert!(text.contains(part), "{part:?} is not in:\n{text}");
     }
     assert!(

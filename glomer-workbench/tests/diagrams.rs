@@ -108,7 +108,7 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
     let text = with_subjects(tests);
     let parts = [
         &*format!(" #{offer} offer element="),
-        &*format!("With the offer #{offer} of "),
+        &*format!("If the offer #{offer} from "),
         ": dropped by a partition",
         " s  partition until ",
         "\nLeft out: ",
@@ -172,7 +172,7 @@ fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
     let text = failure(sets().rate(0.0).always(early).run::<Listening>());
     let run = text
         .split_whitespace()
-        .rfind(|word| word.contains("glomer-reports"));
+        .find(|word| word.contains("glomer-reports"));
     let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
         .args(["explain", run.expect(&text).trim_end_matches("index.html")])
         .output()
@@ -234,7 +234,7 @@ fn of_two_clients_that_ask_at_once_the_cited_one_is_marked() {
 fn operations_are_counted_even_if_none_is_listed() {
     let few = |_: &mut (), turn: &Turn<'_, Offering>| assert!(turn.state.elements.len() < 12);
     let test = sets().rate(50.0).always(few).shrink(ms(10));
-    let parts = [" operations, which the reason does not name\n"];
+    let parts = ["\nOperations: 21\n"];
     assert_has(&failure(test.run::<Offering>()), &parts);
 }
 
@@ -397,7 +397,7 @@ fn read_greeted(node: &Greeted) -> BTreeSet<u64> {
 fn a_message_from_before_the_cited_operations_is_no_remedy() {
     let text = with_subjects(sets().run::<Greeted>());
     assert_has(&text, &[" is lost.", "but does not have it."]);
-    assert!(!text.contains("the run is valid"), "{text}");
+    assert!(!text.contains("the run passes"), "{text}");
 }
 
 #[test]

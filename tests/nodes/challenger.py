@@ -26,6 +26,8 @@ def handle(src, body):
         return send(src, type="add_ok", in_reply_to=request)
 
     requests += 1
+    if has("late") and len(values) == 1 and now > values[0][2] + 6 * SECOND:
+        values.append(send(values[0][0], type="read_ok", in_reply_to=values[0][1], value=0))
     if kind == "init":
         nodes = body["node_ids"]
         for _ in range(3400 if has("chatty") else 0):
@@ -37,6 +39,8 @@ def handle(src, body):
         answer = {"type": "error", "code": 10 if has("rejects-at-first") else 11}
     elif kind == "broadcast" and has("pauses") and len(values) > 9 and now < 60 * SECOND:
         answer = {"type": "error", "code": 11}
+    elif kind == "add" and has("late"):
+        sums[me], next_gossip = sums.get(me, 0) + body["delta"], next_gossip or now + SECOND
     elif kind == "add":
         waiting[requests] = (src, body["msg_id"], sums.get(me, 0) + body["delta"])
         return send("lin-tso", type="ts", msg_id=requests)
@@ -44,6 +48,8 @@ def handle(src, body):
         answer = {"echo": body["echo"]}
     elif kind == "broadcast":
         values.append(body["message"])
+    elif has("late") and now > 15 * SECOND and not values:
+        return values.append((src, body["msg_id"], now))
     elif has("counter"):
         answer = {"value": sum(sums.values())}
     else:

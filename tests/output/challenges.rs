@@ -162,8 +162,18 @@ fn only_runs_that_may_be_stored_record_states() {
 fn only_runs_that_will_count_are_started() {
     // With these messages, only the first two runs fit the limit of work.
     let (sandbox, text) = challenge("1 --jobs 16 -- chatty", 0);
-    assert!(text.contains("all 2 runs passed"), "{text}");
+    assert!(text.contains("All 2 runs passed"), "{text}");
     assert_eq!(starts(&sandbox).len(), 3);
+}
+
+#[test]
+fn a_warning_of_several_runs_appears_once_and_a_late_reply_is_a_caveat() {
+    let (_, text) = challenge("4 --seed 1 --runs 2 --no-short-run -- counter late", 0);
+    let warnings = Vec::from_iter(
+        text.lines()
+            .filter(|line| line.contains("Maelstrom") || line.contains("is done")),
+    );
+    insta::assert_snapshot!(warnings.join("\n"));
 }
 
 #[test]

@@ -24,7 +24,7 @@ fn assert_why_is_on_the_last_screen(text: &str, rows_below: usize) {
 }
 
 /// Returns the output with each command in one line, and without what depends on the machine, the day and the draws.
-fn stable(text: &str) -> String {
+pub(super) fn stable(text: &str) -> String {
     let mut lines: Vec<String> = Vec::new();
     let mut is_command = false;
     for line in text.lines() {
@@ -173,7 +173,7 @@ fn loses_values() {
 }
 
 #[test]
-fn a_test_names_its_failure_before_it_shrinks_and_fits_the_terminal() {
+fn a_test_announces_its_failure_before_it_shrinks_and_fits_the_terminal() {
     let output = Command::new("python3")
         .args(["-c", TERMINAL, "60"])
         .arg(std::env::current_exe().unwrap())
@@ -183,7 +183,7 @@ fn a_test_names_its_failure_before_it_shrinks_and_fits_the_terminal() {
     let text = stdout(&output.unwrap());
     let (running, _) = text.split_once("FAILED").expect(&text);
     assert!(
-        running.contains("layout::loses_values: The run with seed 0 is invalid: "),
+        running.contains("layout::loses_values: The run with seed 0 is invalid. Shrinking it."),
         "{text}"
     );
     let (_, why) = text.split_once("\nWhy: ").expect(&text);

@@ -6,6 +6,7 @@
 mod bugs;
 mod challenges;
 mod crashes;
+mod facts;
 mod layout;
 mod loops;
 mod quotes;

@@ -46,7 +46,12 @@ const TEST: &str =
 fn why(sandbox: &Sandbox, command: &str, bug: &str) -> [String; 2] {
     sandbox.script(NODE);
     let command = format!("{command} --seed 1 --bin node.py -- {bug}");
-    [&*command, "explain store/latest"].map(|command| {
+    let is_shrunk = !command.contains("--no-shrink");
+    let explain = format!(
+        "explain store/latest{}",
+        if is_shrunk { "/smallest" } else { "" }
+    );
+    [&command, &explain].map(|command| {
         let (code, text) = glomer(sandbox, command);
         assert_eq!(code, Some(1), "{text}");
         in_one_line(&text[text.find("Why: ").expect(&text)..])
@@ -95,7 +100,7 @@ fn a_missed_replication_target_shrinks_and_quotes_the_log() {
     for text in why(&sandbox, "challenge 6b --clock virtual", "none") {
         assert!(
             text.contains("sent each other no message")
-                && text.contains("logged `cannot send: no socket`"),
+                && text.contains("logged lines like `cannot send: no socket`"),
             "{text}"
         );
     }

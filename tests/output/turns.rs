@@ -20,7 +20,7 @@ fn location(attribute: &str) -> String {
 }
 
 /// Returns a schedule for two nodes with these operations, one each second from the first on.
-fn schedule(
+pub(super) fn schedule(
     workload: &str,
     operations: &[(usize, &str, &str)],
     faults: serde_json::Value,
@@ -84,7 +84,7 @@ fn turns_replace_the_diagram_of_a_counter_and_are_stored() {
             .run::<overwriting::State>(),
     );
     let turns =
-        &text[text.find("The turns up to").expect(&text)..text.find("\nThe run has").unwrap()];
+        &text[text.find("What the nodes did").expect(&text)..text.find("\nThe run has").unwrap()];
     assert!(turns.contains(&location(r#"#[handler("add")]"#)), "{text}");
     assert!(!text.contains('●'), "{text}");
     insta::assert_snapshot!(turns);

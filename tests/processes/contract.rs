@@ -227,6 +227,11 @@ fn slow_refusals_meet_no_target() {
         "{result}"
     );
     assert_eq!(met(&result), [false, true, true], "{result}");
+    let types = result["why"][1].as_str().unwrap();
+    assert!(
+        types.contains(" messages: ") && types.contains(" `"),
+        "{types}"
+    );
 
     let result = failed_challenge("3e", "star refuses-reads");
     assert_eq!(met(&result), [true, false, false], "{result}");

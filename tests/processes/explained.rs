@@ -65,10 +65,7 @@ fn the_run_of_a_test_is_explained_again() {
     let folder = stored(test.run::<Flood>());
     assert!(explained(&folder).contains("is lost."));
     let smallest = explained(&folder.join("smallest"));
-    assert!(
-        smallest.contains("delivered, the run is valid."),
-        "{smallest}"
-    );
+    assert!(smallest.contains("arrives, the run passes."), "{smallest}");
     for page in ["index.html", "explained/index.html"] {
         let page = read(&folder, page);
         assert!(page.contains(

@@ -81,8 +81,7 @@ fn the_film_of_a_cluster_has_its_faults_and_unknown_outcomes() {
     let scene: Value = serde_json::from_str(scene.split_once("</script>").unwrap().0).unwrap();
     let second = 1_000_000_000;
     let cuts = json!([["n0", ["n1", "n2"]], ["n1", ["n0"]], ["n2", ["n0"]]]);
-    let partition = "n0 drops messages from n1 and n2; n1 drops messages from n0; \
-                     n2 drops messages from n0";
+    let partition = "n0 is cut off from n1 and n2";
     let expected = json!([
         {"kind": "partition", "effect": partition, "start": 0, "stop": second,
          "cuts": cuts, "holds": [], "struck": []},
@@ -170,7 +169,7 @@ fn a_test_names_its_page() {
     let failed = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
     let text = failed.downcast_ref::<String>().unwrap();
     // Another fate of a single message saves the smallest run.
-    assert!(text.contains("delivered, the run is valid."), "{text}");
+    assert!(text.contains("arrives, the run passes."), "{text}");
     let page = report("a_test_names_its_page").join("index.html");
     let explained = page.with_file_name("smallest").join("index.html");
     assert!(

@@ -185,7 +185,7 @@ fn a_write_and_a_committed_offset_must_become_visible() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_a_challenge_needs_storage_and_replication() {
-    let missed: &str = "a probe's write never reaches 2 (missed: must be 0)";
+    let missed: &str = "each write must reach all nodes";
     check(
         "challenge 5a",
         &[UNSTEADY, "forgets"],

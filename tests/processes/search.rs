@@ -316,7 +316,7 @@ fn a_trail_doubts_the_copy_of_an_earlier_request_that_is_still_open() {
     fs::write(sandbox.0.path().join("race.json"), schedule.to_string()).unwrap();
     let test = "test --schedule race.json --clock virtual --latency 100 --no-shrink --bin node.py";
     let (_, text) = glomer(&sandbox, test);
-    assert!(text.contains("maybe for operation 2"), "{text}");
+    assert!(text.contains("n0 received an equal value  "), "{text}");
 }
 
 #[test]

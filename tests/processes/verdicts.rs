@@ -502,7 +502,7 @@ fn a_challenge_is_not_done_with_dead_nodes() {
         (
             "3a",
             "if kind == 'broadcast' and logs: more, kind = {'code': 11}, 'error'",
-            "invalid: n0 is stuck on `broadcast`",
+            "Why: n0 is stuck.",
         ),
     ] {
         let more = format!(
@@ -566,7 +566,7 @@ exec \"$2\" 'loses a value'";
         sandbox.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
     assert_eq!(code, Some(1), "{text}");
     assert!(sandbox.0.path().join("was-stored").exists(), "{text}");
-    assert_has(&text, &["The run with seed 1 is invalid: value 3 is lost."]);
+    assert_has(&text, &["The run with seed 1 is invalid. Shrinking it."]);
 }
 
 #[test]

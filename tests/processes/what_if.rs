@@ -63,7 +63,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     let search = ["--until-failure", "--runs", "50", "--jobs", "1"];
     let (failed, text) = run(&dir, "3", &[&faults[..], &search[..]].concat());
     assert_eq!(failed.status.code(), Some(1), "{text}");
-    assert!(text.contains("delivered, the run is valid."), "{text}");
+    assert!(text.contains("arrives, the run passes."), "{text}");
 
     // Replay the schedule of the smallest run without and with the change.
     let runs = dir.path().join("store/broadcast");

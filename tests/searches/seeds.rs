@@ -118,7 +118,7 @@ fn a_search_draws_what_the_options_do_not_set() {
     let drawn = drawn.unwrap_or_else(|| panic!("{text}"));
     let timings = [
         " clients, partition every ",
-        " clients, partition in rounds",
+        " clients, faults in rounds (partition)",
     ];
     assert!(
         timings.iter().any(|timing| drawn.contains(timing)),

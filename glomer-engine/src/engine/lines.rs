@@ -6,6 +6,7 @@ use glomer_runtime::sim::{Address, Delivery, Role};
 
 use super::problem::{Problem, ProblemKind};
 use super::record::warnings::Topic;
+use super::watch::unread::late_warning;
 use super::watch::{Alarm, Written};
 use super::{Engine, Phase, wire};
 use crate::workloads::text::excerpt;
@@ -171,9 +172,11 @@ impl Engine {
             Role::Client if self.clients.owner(dest).is_none() => {
                 let is_on_time =
                     self.plan.delivery == Delivery::OnTime && !self.plan.latency.mean().is_zero();
-                if !is_on_time
-                    && let Some(text) = self.unread_nodes.note_late(sender, receiver, body)
-                {
+                if !is_on_time && self.unread_nodes.note_late() {
+                    let request = self.replies.timed_out(dest, body);
+                    let kind = request.map(|request| request.kind.clone());
+                    let text = late_warning(sender, receiver, body, kind.as_deref());
+                    self.epilogue.late_reply = kind;
                     self.warn(text);
                 }
             }

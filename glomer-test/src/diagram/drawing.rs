@@ -489,24 +489,18 @@ impl Diagram<'_> {
         rows
     }
 
-    /// Returns one row for each fault that lasted until this time or longer. Dropped messages show its links.
+    /// Returns one row for each fault that lasted until this time or longer.
     fn fault_periods(&self, faults: &[&FaultPeriod], since: i64) -> Vec<Row> {
         let lasting = faults
             .iter()
             .filter(|fault| fault.stop.is_none_or(|stop| stop >= since));
         let rows = lasting.map(|fault| {
             let until = fault.stop.map(|stop| format!(" until {}", seconds(stop)));
-            let effect = if fault.changes.iter().any(is_of_node) {
-                words::effect(fault)
-            } else {
-                None
-            };
-            let effect = effect.map(|effect| format!(": {}", self.truncate(&effect, BODY)));
+            let effect = words::changes(&fault.changes).map(|effect| self.truncate(&effect, BODY));
             let text = format!(
-                "== {}{}{} ==",
-                fault.kind,
-                until.unwrap_or_default(),
-                effect.unwrap_or_default()
+                "== {}{} ==",
+                effect.as_ref().unwrap_or(&fault.kind),
+                until.unwrap_or_default()
             );
             Row {
                 time: fault.start,
@@ -537,11 +531,12 @@ impl Diagram<'_> {
                 .epilogue
                 .cut
                 .is_some_and(|cut| cut < fault.start);
-            let effect = if is_outage || fault.changes.iter().any(is_of_node) {
-                words::effect(fault)
-            } else {
-                None
-            };
+            let effect =
+                if is_outage || !self.lists_faults() || fault.changes.iter().any(is_of_node) {
+                    words::effect(fault)
+                } else {
+                    None
+                };
             rows.push(row(fault.start, note("begins", effect)));
             // A period lasts until its nodes have started again, and they send messages before that.
             let (time, effect) = match (&fault.repair, fault.stop) {

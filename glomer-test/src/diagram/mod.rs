@@ -1,6 +1,7 @@
 //! A failed run as text: its operations and faults, and a diagram of the messages that explain the failure.
 
 mod drawing;
+mod faults;
 mod listing;
 mod node_lines;
 mod selection;
@@ -24,7 +25,7 @@ use crate::explanation::text::seconds;
 use crate::explanation::trail::{Row, Sight};
 use crate::results::tested::Tested;
 
-/// Maximum number of faults, unless the whole run is shown.
+/// Maximum number of faults in a drawing, unless the whole run is shown.
 const MAX_FAULTS: usize = 8;
 /// Maximum number of types by which the messages that are left out are counted.
 const MAX_TYPES: usize = 4;
@@ -94,14 +95,11 @@ impl<'a> Diagram<'a> {
         }
     }
 
-    /// Returns the text for a failure in the terminal. If the turns are whole, it has only the faults.
+    /// Returns the text for a failure in the terminal.
     ///
-    /// If a trail shows the states, it has only the subjects of the
-    /// first reason, the messages of the trail's turns, and the faults between them. Otherwise, it is that of [`in_lines`](Diagram::in_lines).
+    /// If a trail shows the states, the drawing has only the subjects of the first reason, the messages of the trail's
+    /// turns, and the faults between them. Otherwise, the text is that of [`in_lines`](Diagram::in_lines).
     pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &str) -> String {
-        if self.tested.results.why.turns.is_whole {
-            return self.fault_listing(&self.faults_near(&BTreeSet::new()));
-        }
         let trail = self.tested.results.why.trails.first();
         if trail.is_none_or(|trail| trail.sight == Sight::Messages) {
             return self.in_lines(lines, way_to_all);
@@ -191,7 +189,11 @@ impl<'a> Diagram<'a> {
 
     fn text(&self, shown: &BTreeSet<usize>) -> String {
         let faults = self.faults_near(shown);
-        let parts = [self.listing(&faults), self.drawing(shown, &faults)];
+        let parts = [
+            self.fault_listing(),
+            self.listing(),
+            self.drawing(shown, &faults),
+        ];
         let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
         parts.join("\n\n")
     }

@@ -1,5 +1,7 @@
 //! Messages and faults in words.
 
+use std::collections::BTreeMap;
+
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::listed;
 use glomer_engine::internal::period::{Change, FaultPeriod};
@@ -26,7 +28,7 @@ pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
     }
 }
 
-/// Describes what a fault did: `n0 drops messages from n1`, `n2 killed`, `messages take 100 ms`.
+/// Describes what a fault did: `n0 is cut off from n1 and n2`, `n2 killed`, `messages take 100 ms`.
 pub fn effect(fault: &FaultPeriod) -> Option<String> {
     let amounts = fault.amounts.iter().map(ToString::to_string);
     changes(&fault.changes)
@@ -36,14 +38,57 @@ pub fn effect(fault: &FaultPeriod) -> Option<String> {
 
 /// Describes the changes to links and to the conditions of nodes, if there are any.
 pub(super) fn changes(changes: &[Change]) -> Option<String> {
-    let all = |names: &[String]| listed(&names.iter().map(String::as_str).collect::<Vec<_>>());
-    let parts = changes.iter().filter_map(|change| match change {
-        Change::Cut(node, from) => Some(format!("{node} drops messages from {}", all(from))),
-        Change::Hold(node, from) => Some(format!("{node} waits for messages from {}", all(from))),
-        Change::Node(node, condition) => Some(format!("{node} {}", condition.name())),
-        Change::Speed(_) | Change::Loss | Change::Network => None,
+    let mut cuts = Links::new();
+    let mut holds = Links::new();
+    let mut conditions = Vec::new();
+    for change in changes {
+        match change {
+            Change::Cut(node, from) => add_links(&mut cuts, node, from),
+            Change::Hold(node, from) => add_links(&mut holds, node, from),
+            Change::Node(node, condition) => {
+                conditions.push(format!("{node} {}", condition.name()))
+            }
+            Change::Speed(_) | Change::Loss | Change::Network => {}
+        }
+    }
+
+    let cuts = sides(&cuts).map(|(receivers, senders, is_mutual)| {
+        let verb = match (is_mutual, receivers.len()) {
+            (true, 1) => "is cut off from",
+            (true, _) => "are cut off from",
+            (false, 1) => "drops messages from",
+            (false, _) => "drop messages from",
+        };
+        format!("{} {verb} {}", listed(receivers), listed(senders))
     });
+    let holds = sides(&holds).map(|(receivers, senders, is_mutual)| {
+        let [to, from] = [receivers, senders].map(listed);
+        if is_mutual {
+            format!("messages from {to} to {from}, and back, are held")
+        } else {
+            format!("messages from {from} to {to} are held")
+        }
+    });
+    let parts = cuts.chain(holds).chain(conditions);
     parts.reduce(|text, part| format!("{text}; {part}"))
+}
+
+/// For each group of senders, the nodes that do not get their messages.
+type Links<'a> = BTreeMap<Vec<&'a str>, Vec<&'a str>>;
+
+fn add_links<'a>(links: &mut Links<'a>, node: &'a str, from: &'a [String]) {
+    let senders = from.iter().map(String::as_str).collect();
+    links.entry(senders).or_default().push(node);
+}
+
+/// Returns the receivers and the senders of each group, and whether the opposite direction is affected, too. Such a pair
+/// appears once, with its smaller side first.
+fn sides<'a>(links: &'a Links<'a>) -> impl Iterator<Item = (&'a [&'a str], &'a [&'a str], bool)> {
+    links.iter().filter_map(|(senders, receivers)| {
+        let is_mutual = links.get(receivers) == Some(senders);
+        let is_first = (receivers.len(), receivers) < (senders.len(), senders);
+        (!is_mutual || is_first).then_some((&receivers[..], &senders[..], is_mutual))
+    })
 }
 
 /// Describes a value of the nemesis: `n0 started; n1 already-running`, `deaf, one`.

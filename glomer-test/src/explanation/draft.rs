@@ -1,6 +1,5 @@
 //! A reason on its way from the collectors to the selection.
 
-use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 
@@ -24,8 +23,6 @@ pub(crate) struct Focus {
     /// The indices of the cited operations, the failing one first.
     pub(super) operations: Vec<usize>,
     pub(super) nodes: Vec<String>,
-    /// The keys of those operations on which the reason rests. A counter has none.
-    pub(super) keys: Vec<Edn>,
     /// The numbers of the messages that its sentences name.
     pub(super) named: Vec<u64>,
     /// The numbers of the messages of its operations, and of those that carried a missing value.
@@ -39,7 +36,6 @@ impl Focus {
         Focus {
             operations: reason.operations().to_vec(),
             nodes: reason.nodes().to_vec(),
-            keys: Vec::new(),
             named: reason.named_messages(),
             marked: reason.messages().to_vec(),
             missing_at: reason.missing().map(|(value, _)| value.node.clone()),

@@ -22,6 +22,8 @@ const MAX_CHARS: usize = 40;
 pub struct Experiments {
     /// The events without which the run passed.
     pub causes: Vec<Cause>,
+    /// The events that an explanation would name, and without which the run still failed.
+    pub harmless: Vec<Cause>,
     /// The kinds of its errors that a passing run had, too.
     pub routine_errors: BTreeSet<ErrorKind>,
     /// The trails of the cited writes.

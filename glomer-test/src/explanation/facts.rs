@@ -26,7 +26,10 @@ use crate::checks::answers::Answers;
 /// Something that happened in a run, and may explain its failure. Times are in ns.
 pub(crate) enum Fact<'a> {
     StaleRead(StaleRead),
+    /// The run passes without stale reads.
+    FreshReads,
     CopiedRequest(Box<CopiedRequest>),
+    Overwrite(Box<Overwrite>),
     /// The run ended by crashing all nodes at this time.
     FinalCrash(i64, &'a Epilogue),
     KillOfAll,
@@ -89,7 +92,6 @@ pub(crate) enum Fact<'a> {
     },
     /// The write that a stuck node lacks, and the node that got it.
     LackedWrite {
-        lacks: &'a str,
         write: (&'a Op, &'a Op),
         writer: Option<String>,
     },
@@ -97,7 +99,7 @@ pub(crate) enum Fact<'a> {
     LastWrites(&'a [usize]),
     Path(ValuePath),
     NoPeerMessage,
-    /// What a node logged since it got a write that another one lacks.
+    /// What a node logged while it handled a write that another one lacks.
     LogAfterWrite(String, Vec<&'a LogLine>),
     /// The probes of a stuck node, and the last one.
     Tries(&'a Symptom, Request<'a>, &'a Epilogue),
@@ -135,14 +137,11 @@ impl Fact<'_> {
         }
     }
 
-    /// If the fact is about a key of a service, returns that key, and the cause that would confirm the fact.
-    pub(super) fn in_store(&self) -> Option<(&Edn, Cause)> {
+    /// Returns the cause that an experiment must take out, if the fact appears even without one.
+    pub(super) fn possible_cause(&self) -> Option<Cause> {
         match self {
-            Fact::StaleRead(read) => Some((&read.key, Cause::StaleReads)),
-            Fact::CopiedRequest(copy) => Some((
-                copy.first.request.field("key")?,
-                Cause::Message(copy.first.request_id),
-            )),
+            Fact::StaleRead(_) => Some(Cause::StaleReads),
+            Fact::CopiedRequest(copy) => Some(Cause::Message(copy.first.request_id)),
             _ => None,
         }
     }
@@ -215,6 +214,7 @@ impl Fact<'_> {
         match self {
             Fact::StaleRead(read) => vec![read.message],
             Fact::CopiedRequest(copy) => vec![copy.first.request_id],
+            Fact::Overwrite(found) => vec![found.write.request_id, found.earlier.request_id],
             Fact::Suspect(suspect) => suspect.messages(),
             Fact::ErrorInTurn(event, _) => vec![event.id],
             Fact::LastMessages(_, events) => events.iter().map(|(event, _)| event.id).collect(),
@@ -249,6 +249,12 @@ pub(crate) struct StaleRead {
 pub(crate) struct CopiedRequest {
     pub(super) first: StoreCall,
     pub(super) second: StoreCall,
+}
+
+/// A `write` to a service whose node had not read the value of an earlier call.
+pub(crate) struct Overwrite {
+    pub(super) earlier: StoreCall,
+    pub(super) write: StoreCall,
 }
 
 /// An operation, with the type and the time of the request that ended it.

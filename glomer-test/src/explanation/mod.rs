@@ -39,7 +39,7 @@ use self::experiments::{Cause, Experiments, Stall};
 use self::facts::{Fact, Suspect};
 use self::index::Index;
 use self::select::select;
-use self::trail::{Row, Trail};
+use self::trail::{Row, Sight, Trail};
 use self::turns::Turns;
 pub use self::words::errors::without_backtraces;
 use self::words::sentences::with_fact;
@@ -70,8 +70,8 @@ pub struct Explanation {
     pub decisive: usize,
     /// Whether the first reason says that all nodes were killed at once.
     pub(crate) names_kill_of_all: bool,
-    /// The possible causes that only `glomer explain` shows, unless an experiment confirms them.
-    pub(crate) unconfirmed: Vec<Cause>,
+    /// The events that the reasons name, and that an experiment may confirm or clear.
+    pub(crate) possible_causes: Vec<Cause>,
     /// The message that a newer one overtook, if that reason names it.
     #[doc(hidden)]
     pub race: Option<Subject>,
@@ -154,14 +154,10 @@ impl Explanation {
             ..Explanation::default()
         };
         for (position, draft) in drafts.all.into_iter().enumerate() {
-            let selected = select(draft.candidates, &draft.focus, experiments);
+            let selected = select(draft.candidates, experiments);
             let mut reason = draft.reason;
             for (fact, prominence) in &selected {
                 why.note(fact);
-                if *prominence == Prominence::Detail {
-                    why.unconfirmed
-                        .extend(fact.in_store().map(|(_, cause)| cause));
-                }
                 reason = with_fact(reason, fact, *prominence, &experiments.stall);
             }
             // The facts follow the evidence of a checker, and a brief explanation must not truncate them.
@@ -178,6 +174,7 @@ impl Explanation {
 
     /// Keeps what the diagram, the page and the experiments need to know of a selected fact.
     fn note(&mut self, fact: &Fact<'_>) {
+        self.possible_causes.extend(fact.possible_cause());
         match fact {
             Fact::FinalCrash(..) | Fact::KillOfAll => self.names_kill_of_all = true,
             Fact::Error(event, _) => self.quoted.push((*event).clone()),
@@ -267,6 +264,13 @@ impl Explanation {
         } else {
             &self.trails
         }
+    }
+
+    /// Returns whether a diagram would only repeat the turns and the trail. If no node lost the value of a trail, its
+    /// messages are innocent, and the turns have the wrong answer.
+    pub(crate) fn turns_suffice(&self) -> bool {
+        let is_healthy = |trail: &Trail| trail.sight == Sight::States && trail.loss().is_none();
+        self.turns.is_whole || self.turns.has_answer && self.trails.first().is_some_and(is_healthy)
     }
 
     /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the

@@ -1,7 +1,7 @@
 //! The layout of a failure in the terminal, for `Test` and for all commands.
 //!
-//! People read a terminal from the bottom. So the details come first, and the end has *Why*, its trail, one report
-//! and one command. `glomer explain` prints what the layout leaves out.
+//! Each failure has the same sections: the size of the run, its faults, what happened, *Why* with its trail, and what to
+//! do next. From the size on, they describe only the [`shown`] run. `glomer explain` prints what they leave out.
 
 pub mod keep;
 
@@ -11,6 +11,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::shortened;
 use glomer_checkers_core::verdict::Validity;
 
+use crate::case::millis;
 use crate::checks::finding::{Finding, Kind};
 use crate::diagram::Diagram;
 use crate::explanation::text::broken;
@@ -25,6 +26,8 @@ const MAX_LINE: usize = 2_000;
 /// Maximum number of figures of a checker that gives no reason.
 const MAX_FIGURES: usize = 12;
 
+const ONLY_CHECKS: &str = "No client operation is needed: Glomer's final checks show the failure.";
+
 /// A run that is not valid, and the ways to go on from it.
 #[derive(Debug)]
 pub struct Layout<'a> {
@@ -32,7 +35,7 @@ pub struct Layout<'a> {
     pub whole: &'a Tested,
     /// The result of shrinking it, if any.
     pub smallest: Option<&'a Smallest>,
-    /// Further advice, such as how to shrink the run further.
+    /// Further advice, such as how to keep the run as a test.
     pub hints: Vec<String>,
     /// The sentence that follows the messages which the diagram leaves out.
     pub way_to_all: String,
@@ -59,29 +62,47 @@ impl Layout<'_> {
         shown(self.whole, self.smallest)
     }
 
-    /// Returns the paragraphs above the end.
+    /// Returns the paragraphs above *Why*.
     fn details(&self) -> Vec<String> {
-        let shown = self.shown();
         let size = self.smallest.map(|smallest| match smallest {
             Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
             Err(not_shrunk) => not_shrunk.to_string(),
         });
-        let heading = [self.errors_of_whole_run(), size].into_iter().flatten();
-        let heading: Vec<String> = heading.chain(self.hints.clone()).collect();
+        let run = &self.shown().run;
+        let has_only_checks = size.is_some()
+            && run.schedule.operations.is_empty()
+            && self
+                .shown()
+                .reasons()
+                .any(|reason| !reason.operations().is_empty());
+        let checks = has_only_checks.then(|| ONLY_CHECKS.to_owned());
+        let heading = [self.errors_of_whole_run(), size, checks, self.settings()];
+        let heading = Vec::from_iter(heading.into_iter().flatten()).join("\n");
 
-        let mut details = vec![heading.join("\n")];
-        details.extend(
-            [
-                self.end_of_node(),
-                self.diagram(),
-                Some(self.turns()),
-                self.figures(),
-            ]
-            .into_iter()
-            .flatten(),
-        );
-        details.push(shown.remarks.notes.join("\n"));
-        details
+        let details = [
+            Some(heading),
+            self.faults_and_diagram(),
+            Some(self.turns()),
+            self.end_of_node(),
+            self.figures(),
+            Some(self.shown().remarks.notes.join("\n")),
+        ];
+        details.into_iter().flatten().collect()
+    }
+
+    /// Names the settings that the user left to the seed. A smallest run has its own clients, keys and faults.
+    fn settings(&self) -> Option<String> {
+        let shown = self.shown();
+        let mut settings = Vec::new();
+        if !matches!(self.smallest, Some(Ok(_))) {
+            settings.extend_from_slice(&shown.case.drawn);
+            settings.extend(shown.run.described_choices());
+        } else if shown.rules().drew_latency {
+            settings.push(format!("latency {} ms", millis(shown.plan.latency.mean())));
+        }
+        let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
+        (!settings.is_empty() && !needs_no_setting)
+            .then(|| format!("Settings: {}", settings.join(", ")))
     }
 
     /// Returns the end of the log of a node with a problem. After a panic, returns the problem only if that has more
@@ -123,23 +144,27 @@ impl Layout<'_> {
         (!lines.is_empty()).then(|| format!("In the whole run, {}", lines.join("\n")))
     }
 
-    fn diagram(&self) -> Option<String> {
+    fn faults_and_diagram(&self) -> Option<String> {
         let shown = self.shown();
         let has_order = shown.case.is_virtual() && !shown.fails_with_any_seed() && !shown.hangs();
-        if !has_order || shown.run.explains_itself() {
+        if shown.run.explains_itself() || !has_order && shown.run.journal.faults().is_empty() {
             return None;
         }
+
         let diagram = Diagram::of(shown, self.width);
-        diagram
-            .adds_to_reason()
-            .then(|| self.fitted(&diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)))
+        let is_drawn = has_order && !shown.results.why.turns_suffice() && diagram.adds_to_reason();
+        Some(self.fitted(&if is_drawn {
+            diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)
+        } else {
+            diagram.fault_listing()
+        }))
     }
 
-    /// Whole turns stand in for the diagram, and so say where the other messages are.
+    /// Turns that stand in for the diagram say where the other messages are.
     fn turns(&self) -> String {
-        let turns = &self.shown().results.why.turns;
-        let mut text = turns.lines(self.width);
-        if turns.is_whole {
+        let why = &self.shown().results.why;
+        let mut text = why.turns.lines(self.width);
+        if why.turns_suffice() {
             text += &format!("\nThe run has further messages. {}", self.way_to_all);
         }
         self.fitted(text.trim_start())
@@ -189,10 +214,12 @@ impl fmt::Display for Layout<'_> {
 
         let shown = self.shown();
         let explanation = &shown.results.why;
-        let mut why = shown.problem_as_why().map_or_else(
-            || explanation.for_screen(has_one_cause(shown)),
-            |(why, _)| why,
-        );
+        let mut why = match (shown.problem_as_why(), shown.failures().next()) {
+            (Some((why, _)), _) => why,
+            // One missed target does not follow from another.
+            (None, Some(Finding::MissedTarget(_))) => explanation.to_string(),
+            (None, _) => explanation.for_screen(has_one_cause(shown)),
+        };
         why.extend(
             explanation
                 .main_trails()
@@ -201,11 +228,12 @@ impl fmt::Display for Layout<'_> {
         );
         write!(
             f,
-            "{}\n{}\n{}",
+            "{}\n\n{}\n{}",
             self.fitted(&why),
             self.report,
             self.command
-        )
+        )?;
+        self.hints.iter().try_for_each(|hint| write!(f, "\n{hint}"))
     }
 }
 

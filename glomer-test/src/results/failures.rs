@@ -104,16 +104,16 @@ impl fmt::Display for Failures {
             let line_break = if number > 0 { "\n" } else { "" };
             let outcome = match kind.outcome {
                 OpType::Fail => "failed",
-                _ => "has an unknown outcome",
+                _ => "got no result",
             };
             let error = if kind.sample == kind.error {
-                error_in_words(&kind.error)
+                format!(": {}", error_in_words(&kind.error))
             } else {
-                format!("such as {}", error_in_words(&kind.sample))
+                format!(", the first with {}", error_in_words(&kind.sample))
             };
             write!(
                 f,
-                "{line_break}{} × {} {outcome}: {error}",
+                "{line_break}{} × {} {outcome}{error}",
                 kind.count, kind.f
             )?;
         }
@@ -189,10 +189,10 @@ mod tests {
         let text = failures.to_string();
         assert_eq!(
             text.lines().next(),
-            Some("3 × read failed: such as not-supported: no 0")
+            Some("3 × read failed, the first with not-supported: no 0")
         );
         assert!(
-            text.contains("1 × write has an unknown outcome: net-timeout"),
+            text.contains("1 × write got no result: net-timeout"),
             "{text}"
         );
         assert_eq!(Failures::of(&History::default()).to_edn(), None);

@@ -22,9 +22,9 @@ impl SavingChange {
     /// Returns the change that gives a message the other fate. `number` is its number on its link.
     fn new(message: &Message<'_>, number: u64) -> SavingChange {
         let (fate, outcome) = if message.is_dropped() {
-            (ChangedFate::Deliver, "delivered")
+            (ChangedFate::Deliver, "arrives")
         } else {
-            (ChangedFate::Drop, "lost")
+            (ChangedFate::Drop, "is lost")
         };
         let kind = &message.kind;
         let sent = &message.sent;
@@ -34,7 +34,7 @@ impl SavingChange {
             change: MessageChange::new(&sent.src, &sent.dest, number, fate),
             message: id,
             sentence: format!(
-                "With the {kind} #{id} of {at:.3} s from {} to {} {outcome}, the run is valid.",
+                "If the {kind} #{id} from {} to {} at {at:.3} s {outcome}, the run passes.",
                 sent.src, sent.dest
             ),
         }

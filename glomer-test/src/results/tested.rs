@@ -317,18 +317,14 @@ impl Tested {
         self.results.why.reasons().get(self.results.why.decisive)
     }
 
-    /// Says in one line that the run has failed, and how.
+    /// Says that the run has failed, and is being shrunk. Its reason would name other keys and nodes than the smallest run.
     #[doc(hidden)]
-    pub fn announcement(&self) -> Option<String> {
-        let what = self.decisive_reason()?.headline();
+    pub fn announcement(&self) -> String {
         let verdict = match self.ending() {
             Ending::Broken => "could not be completed".to_owned(),
             _ => format!("is {}", self.validity()),
         };
-        Some(format!(
-            "The run with seed {} {verdict}: {what}.",
-            self.seed
-        ))
+        format!("The run with seed {} {verdict}. Shrinking it.", self.seed)
     }
 
     /// Names the most important failure in a few words.

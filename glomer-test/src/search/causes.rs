@@ -11,51 +11,59 @@ use super::budget::Budget;
 use super::sameness::keeps_results;
 use crate::explanation::collect::suspects::suspects;
 use crate::explanation::draft::Focus;
-use crate::explanation::experiments::Cause;
+use crate::explanation::experiments::{Cause, Experiments};
 use crate::explanation::facts::Suspect;
-use crate::explanation::index::Index;
+use crate::explanation::index::{Index, is_small};
 use crate::results::Ending;
 use crate::results::tested::Tested;
 
-/// Returns the causes of a failure, at most one of each kind.
-pub(super) fn causes(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Vec<Cause>> {
+/// Returns the causes of a failure, at most one of each kind, and the events that proved harmless.
+pub(super) fn causes(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Experiments> {
+    let mut found = Experiments::default();
     let Some(focus) = tested.decisive_reason().map(Focus::new) else {
-        return Ok(Vec::new());
+        return Ok(found);
     };
     let index = Index::new(&tested.run, &tested.plan, None);
     let suspects = suspects(&focus, tested.results.why.names_kill_of_all, &index);
-    let mut known: Vec<(Vec<Cause>, bool)> = Vec::new();
-    let mut passes_without = |causes: &[Cause], budget: &mut Budget<'_>| -> io::Result<bool> {
-        let mut causes = causes.to_vec();
-        causes.dedup();
-        if let Some((_, result)) = known.iter().find(|(earlier, _)| *earlier == causes) {
-            return Ok(*result);
-        }
-        let result = passes(tested, without(&causes, &tested.run), budget)? == Some(true);
-        known.push((causes, result));
-        Ok(result)
-    };
+    let mut known: Vec<(Vec<Cause>, Option<bool>)> = Vec::new();
+    let mut passes_without =
+        |causes: &[Cause], budget: &mut Budget<'_>| -> io::Result<Option<bool>> {
+            let mut causes = causes.to_vec();
+            causes.dedup();
+            if let Some((_, result)) = known.iter().find(|(earlier, _)| *earlier == causes) {
+                return Ok(*result);
+            }
+            let result = passes(tested, without(&causes, &tested.run), budget)?;
+            known.push((causes, result));
+            Ok(result)
+        };
 
-    let mut causes = Vec::new();
     for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
         let taken_out = Vec::from_iter(of_kind.iter().map(Suspect::cause));
         for (index, suspect) in of_kind.iter().enumerate() {
             let without_earlier = without(&taken_out[..index], &tested.run);
-            if passes_without(&taken_out[..=index], budget)?
+            if passes_without(&taken_out[..=index], budget)? == Some(true)
                 && order_matters(suspect, tested, without_earlier, budget)?
             {
-                causes.push(suspect.cause());
+                found.causes.push(suspect.cause());
                 break;
             }
         }
     }
-    for cause in &tested.results.why.unconfirmed {
-        if !causes.contains(cause) && passes_without(&[*cause], budget)? {
-            causes.push(*cause);
+
+    let mut named = tested.results.why.possible_causes.clone();
+    named.dedup();
+    // In a long run, a change to one message shifts all that follows.
+    named.retain(|cause| is_small(&tested.run) || !matches!(cause, Cause::Message(_)));
+    for cause in named {
+        match passes_without(&[cause], budget)? {
+            Some(true) => found.causes.push(cause),
+            Some(false) => found.harmless.push(cause),
+            None => {}
         }
     }
-    Ok(causes)
+    Ok(found)
 }
 
 fn without(causes: &[Cause], run: &Run) -> Experiment {
@@ -107,7 +115,7 @@ fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {
     })
 }
 
-/// Returns `None` if the experiment did not take place.
+/// Returns `None` if the experiment did not take place, or only hid the failure from the clients.
 fn passes(
     tested: &Tested,
     experiment: Experiment,
@@ -125,5 +133,8 @@ fn passes(
         ..experiment
     };
     let tried = budget.experiment(tested.case.clone(), plan)?;
-    Ok(tried.map(|tried| tried.ending() <= worst && keeps_results(tested, &tried)))
+    Ok(tried.and_then(|tried| {
+        let passes = tried.ending() <= worst;
+        (!passes || keeps_results(tested, &tried)).then_some(passes)
+    }))
 }

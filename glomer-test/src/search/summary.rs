@@ -74,6 +74,8 @@ pub struct Summary {
     warnings: BTreeMap<String, Repeated>,
     /// What the valid runs would hide, by its kind.
     caveats: BTreeMap<Identity, Repeated>,
+    /// The runs with a reply after which Maelstrom would stop reading a node.
+    late_replies: Option<Repeated>,
 }
 
 /// The runs that are inconclusive for the same reason.
@@ -212,6 +214,10 @@ impl Summary {
             warnings.map(|warning| (without_numbers(&warning), warning)),
         );
         count(&mut self.caveats, seed, tested.caveats());
+        if let Some(kind) = &run.epilogue.late_reply {
+            let text = format!("the handler for `{kind}` replies too late for the real Maelstrom");
+            self.late_replies.get_or_insert_default().add(seed, text);
+        }
         if let Some(why) = run.timing.unrepeatable() {
             self.unrepeatable
                 .get_or_insert_default()
@@ -525,8 +531,8 @@ impl Summary {
             Kind::SlowReplies,
             Kind::Doubt,
         ];
-        let group = kinds.into_iter().find_map(|kind| self.first_caveat(kind))?;
-        Some(self.describe(group))
+        let group = kinds.into_iter().find_map(|kind| self.first_caveat(kind));
+        Some(self.describe(group.or(self.late_replies.as_ref())?))
     }
 
     fn first_caveat(&self, kind: Kind) -> Option<&Repeated> {

@@ -10,6 +10,7 @@ use glomer_engine::internal::drivers::run::Run;
 use super::budget::Budget;
 use super::sameness::{cited_operations, keeps_results};
 use super::shrink::Base;
+use crate::explanation::index::is_small;
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::results::Ending;
 pub use crate::results::saving_change::SavingChange;
@@ -25,7 +26,8 @@ pub(super) fn saving_change(
     base: Base,
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<SavingChange>> {
-    if smallest.run.explains_itself() {
+    // In a long run, almost any change hides the failure.
+    if smallest.run.explains_itself() || !is_small(&smallest.run) {
         return Ok(None);
     }
     // The user replays the recorded schedule. It has the times at which operations really began.

@@ -60,6 +60,9 @@ pub struct RunSummary {
     /// The events without which the run passed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
+    /// The events without which the run still failed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub harmless: Vec<Cause>,
     /// The kinds of its errors that a passing run had, too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub routine_errors: BTreeSet<ErrorKind>,
@@ -169,6 +172,7 @@ impl RunSummary {
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             causes: tested.remarks.experiments.causes.clone(),
+            harmless: tested.remarks.experiments.harmless.clone(),
             routine_errors: tested.remarks.experiments.routine_errors.clone(),
             trails: tested.remarks.experiments.trails.clone(),
             stall: tested.remarks.experiments.stall.clone(),

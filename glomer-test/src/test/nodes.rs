@@ -103,9 +103,7 @@ impl Nodes for InProcess<'_> {
     }
 
     fn announce(&self, tested: &Tested) {
-        if let Some(failure) = tested.announcement() {
-            self.status.announce(&failure);
-        }
+        self.status.print(&tested.announcement());
     }
 
     fn show(&self, headway: Headway) {

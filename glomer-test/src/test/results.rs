@@ -47,8 +47,6 @@ pub struct Tests {
     /// How many variants fail, if this is a regression test that fails.
     pub(super) strength: Option<Strength>,
     pub(super) refused: Option<Box<Tested>>,
-    /// The settings that the seed of the refused run drew.
-    pub(super) drawn: Vec<String>,
     /// The result of shrinking, if the test tried it.
     pub(super) shrunk: Option<Box<Smallest>>,
 }
@@ -104,7 +102,7 @@ impl Tests {
     /// # Panics
     /// If a run failed, a function succeeded in no run, no run was valid, or no run reached a case of
     /// [`sometimes`](glomer_runtime::Context::sometimes). The message has the smallest
-    /// such seed, the settings that it drew, the reason, and the command that reproduces the run. The panic
+    /// such seed, the faults, the reason, and the command that reproduces the run. The panic
     /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
     pub fn assert_valid(self) {
@@ -165,15 +163,11 @@ impl Tests {
             width,
             breaks_lines: terminal.is_some(),
         };
-        format!(
-            "{}{}{layout}",
-            all.unwrap_or_default(),
-            self.heading(whole, shown)
-        )
+        format!("{}{}{layout}", all.unwrap_or_default(), self.heading(whole))
     }
 
-    /// Returns the lines with the verdict, the settings of the seed, and the warnings.
-    fn heading(&self, whole: &Tested, shown: &Tested) -> String {
+    /// Returns the lines with the verdict and the warnings.
+    fn heading(&self, whole: &Tested) -> String {
         let verdict = match whole.validity() {
             Validity::Unknown => "unknown",
             _ => "invalid",
@@ -182,10 +176,6 @@ impl Tests {
             "{} is {verdict} with seed {}, the smallest seed that fails: {self}\n",
             self.name, whole.seed
         );
-        let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
-        if !self.drawn.is_empty() && !needs_no_setting {
-            let _ = writeln!(text, "The seed drew: {}", self.drawn.join(", "));
-        }
 
         let mut kinds = BTreeSet::new();
         let warnings = self.warnings.iter().chain(whole.own_warnings());

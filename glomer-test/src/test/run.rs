@@ -14,7 +14,7 @@ use super::nodes::{InProcess, NewPrograms, cores};
 use super::status::Status;
 use super::{Test, Tests};
 use crate::case::rules::Role;
-use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, millis, numbered_nodes};
+use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, numbered_nodes};
 use crate::search::summary::Summary;
 use crate::search::{Search, Step, Threads, run_seed};
 
@@ -211,19 +211,6 @@ impl Test {
         {
             tests.warnings.insert(0, format!("the run of GLOMER_SEED={seed} is inconclusive, so the test continued with its other seeds"));
         }
-
-        if let Some(tested) = &tests.refused {
-            let case = &tested.case;
-            let drawn = &mut tests.drawn;
-            let max = if case.turn_latency.is_none() {
-                case.turn_latency_of(&tested.plan)
-            } else {
-                None
-            };
-            drawn.clone_from(&case.drawn);
-            drawn.extend(max.map(|max| format!("turn latency up to {} ms", millis(max))));
-            drawn.extend(tested.run.described_choices());
-        }
         Ok(tests)
     }
 
@@ -274,7 +261,6 @@ impl Test {
             recipe: Recipe::new(self),
             strength: None,
             refused: refused.map(Box::new),
-            drawn: Vec::new(),
             shrunk: shrunk.flatten().map(Box::new),
         })
     }

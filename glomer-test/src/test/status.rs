@@ -31,10 +31,6 @@ impl Status {
         }
     }
 
-    pub(super) fn announce(&self, failure: &str) {
-        self.print(&format!("{failure} Shrinking it."));
-    }
-
     pub(super) fn show(&self, headway: Headway) {
         let due = headway.elapsed.as_secs() / INTERVAL;
         if self.is_terminal && self.shown.fetch_max(due, Ordering::Relaxed) < due {
@@ -49,7 +45,7 @@ impl Status {
         }
     }
 
-    fn print(&self, text: &str) {
+    pub(super) fn print(&self, text: &str) {
         if self.is_terminal {
             self.print_now(text);
         } else {

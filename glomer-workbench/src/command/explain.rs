@@ -11,7 +11,6 @@ use glomer_test::internal::case::option;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::diagram::Diagram;
 use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::search::summary::Summary;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 
@@ -83,18 +82,21 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         let diagram = if args.all || misses_target {
             String::new()
         } else {
-            diagram(&tested, &args.dir)
+            Diagram::of(&tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all(&args.dir))
         };
+        let details = [&diagram, &why.turns.lines(layout::width())];
+        for text in details.into_iter().filter(|text| !text.is_empty()) {
+            print(&format!("{}\n", text.trim_start_matches('\n')))?;
+        }
         paint.print_why(&why.brief())?;
+        for trail in &why.trails {
+            paint.print_why(&trail.to_string())?;
+        }
         if let Some(way) = tested.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
         } else if let Some(change) = &why.remedy {
             let command = saving::command(&tested, &args.dir, &option("what_if", change));
             print(&format!("Try it:\n  {command}"))?;
-        }
-        paint.print_why(why.trail_lines().trim_start())?;
-        if !diagram.is_empty() {
-            print(&format!("\n{}", diagram.trim_start_matches('\n')))?;
         }
         print("")?;
     }
@@ -109,14 +111,6 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         print_error(&format!("Full report: {}", page.display()));
     }
     Ok(ending.exit_code())
-}
-
-/// Returns the diagram of the failed run in `dir` behind an empty line, if it has one.
-fn diagram(tested: &Tested, dir: &Path) -> String {
-    match Diagram::of(tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all(dir)) {
-        diagram if diagram.is_empty() => diagram,
-        diagram => format!("\n\n{diagram}"),
-    }
 }
 
 /// Says how to see all messages of the run in `dir`.

@@ -268,7 +268,7 @@ impl ProcessDriver<'_> {
                 | Action::DiskHealth(..)
                 | Action::DiskLatency(..) => {}
                 Action::Log(line) => self.progress.print_always(&line),
-                Action::Warn(text) => self.progress.print_always(&text),
+                Action::Warn(text) => self.progress.warn(&text),
             }
         }
     }

@@ -26,8 +26,8 @@ pub struct Progress {
     follower: Option<RunFollower>,
     /// Whether any run of the command has been described as slow.
     has_shown_slow_run: Arc<AtomicBool>,
-    /// Whether the user cannot change the load.
-    has_fixed_load: bool,
+    /// Whether the run belongs to a challenge, which has a fixed load, and sums up the warnings of its runs.
+    is_of_challenge: bool,
     /// The messages of a run that may not count.
     held: Arc<Mutex<Option<Vec<String>>>>,
 }
@@ -65,7 +65,7 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::default(),
-            has_fixed_load: false,
+            is_of_challenge: false,
             held: Arc::default(),
         }
     }
@@ -74,7 +74,7 @@ impl Progress {
     pub(crate) fn for_part_of_challenge(&self) -> Progress {
         Progress {
             has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
-            has_fixed_load: true,
+            is_of_challenge: true,
             ..Progress::new(self.quiet)
         }
     }
@@ -102,7 +102,7 @@ impl Progress {
             rate: 0.0,
             follower: None,
             has_shown_slow_run: Arc::clone(&self.has_shown_slow_run),
-            has_fixed_load: self.has_fixed_load,
+            is_of_challenge: self.is_of_challenge,
             held: Arc::clone(&self.held),
         }
     }
@@ -171,16 +171,16 @@ impl Progress {
             .suspend(|| print_error(&format_args!("{prefix}{text}")));
     }
 
-    /// Prints a warning that does not end the run. Warnings of parallel runs are only counted.
+    /// Prints a warning that does not end the run. Warnings of parallel runs and of challenges are only counted.
     pub fn warn(&self, text: &str) {
-        if self.prefix.is_none() {
+        if self.prefix.is_none() && !self.is_of_challenge {
             self.print_always(text);
         }
     }
 
     /// Describes the first slow run, and an interrupted one. Of parallel runs, only slow ones are worth that.
     pub(super) fn observe(&self, observation: &Observation, is_interrupted: bool) {
-        let observation = observation.with_fixed_load(self.has_fixed_load);
+        let observation = observation.with_fixed_load(self.is_of_challenge);
         let text =
             || format!("{observation} If the nodes must work like that, use `--clock real`.");
         if is_interrupted {

@@ -342,7 +342,7 @@ fn faults_of_clocks_links_and_processes_have_words_and_appear_in_the_film() {
     });
     let page = page(&report);
     let effects = [
-        "n0 waits for messages from n1; n1 waits for messages from n0",
+        "messages from n0 to n1, and back, are held",
         "n1 killed",
         "n1's wall clock is 1.500 s behind",
         "n0's clock runs at 0.39 times the real speed; n1's clock leaps 0.250 s ahead",

@@ -93,5 +93,5 @@ fn a_lost_request_that_only_hides_the_failure_is_no_remedy() {
     let tests = test.time_limit(secs(2)).run::<Forwarding>();
     let why = tests.smallest().unwrap().outcome.results.why.brief();
     assert!(why.starts_with("Why: the same id was given out"), "{why}");
-    assert!(!why.contains("the run is valid"), "{why}");
+    assert!(!why.contains("the run passes"), "{why}");
 }

@@ -34,7 +34,6 @@ fn explains_missing_additions_of_other_nodes() {
 Why: the sum of n0 is 3 too high.
   n0 returned -12 at 15.000 s (operation 44).
   17 additions were acknowledged. Their sum is -15.
-  The loss of the sum of all additions by n1 and n2 would fit. Other losses or double counts may fit, too.
   2 other reads are wrong, too."
     );
 }
@@ -49,7 +48,7 @@ fn the_smallest_run_cites_the_addition_that_a_node_lacks() {
         "{text}"
     );
     assert!(
-        text.contains("The difference is the sum of all additions by n"),
+        text.contains("The difference is the addition of "),
         "{text}"
     );
     assert_eq!(why.reasons()[0].operations().len(), 2, "{text}");
@@ -73,11 +72,7 @@ fn an_unanswered_addition_leaves_open_which_addition_is_missing() {
         Some(delta) => Some(CounterOp::Add(delta)),
         None => operation.output().copied().map(CounterOp::Read),
     });
-    assert_eq!(
-        verdict.reasons()[0].lines()[2],
-        "The loss of one of the additions of -2 by n1 at 0.001 s (operation 0) and -3 by n2 at 0.002 s \
-         (operation 1) would fit. Other losses or double counts may fit, too."
-    );
+    assert_eq!(verdict.reasons()[0].operations(), [8]);
 }
 
 /// Sends each addition to its peers once, without retries and without detecting duplicates.
@@ -120,19 +115,20 @@ fn explains_a_lost_addition() {
 Why: the sum of n0 is 1 too low.
   n0 returned 13 at 15.001 s (operation 48).
   12 additions were acknowledged. Their sum is 14.
-  The loss of the addition of 1 by n1 at 4.958 s (operation 44) would fit. Other additions may fit, too.
   Another read is wrong, too."
     );
 }
 
 #[test]
 fn explains_an_addition_that_counted_twice() {
-    assert_eq!(why::<Unreliable>(g_counter().nemesis(Duplicate).seeds([3])), "\
+    assert_eq!(
+        why::<Unreliable>(g_counter().nemesis(Duplicate).seeds([3])),
+        "\
 Why: the sum of n0 is 1 too high.
   n0 returned 449 at 15.001 s (operation 56).
   12 additions were acknowledged. Their sum is 448.
-  A double count of one of the additions of 1 by n1 at 2.606 s (operation 28), 1 by n0 at 3.289 s (operation 34) and 1 by n1 at 4.900 s (operation 52) would fit. Other additions may fit, too.
-  Another read is wrong, too.");
+  Another read is wrong, too."
+    );
 }
 
 /// Applies each addition, and replies to some with a definite error.
@@ -188,7 +184,7 @@ fn explains_a_stale_read_of_seq_kv() {
 Why: the sum of n1 is 2 too low.
   n1 returned 21 at 15.023 s (operation 63).
   10 additions were acknowledged. Their sum is 23.
-  The loss of the addition of 2 by n0 at 4.477 s (operation 56) would fit. Other additions may fit, too.
   Nothing is lost: n1 caught up at 16.722 s, after the recovery time of 10 s.
-  seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads; a node that first writes a new value to any key reads the latest state.");
+  seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads.
+  Without stale reads, the run passes. A node reads the latest state if it first writes a new value to any key.");
 }

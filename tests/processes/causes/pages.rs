@@ -26,7 +26,7 @@ fn the_saving_message_stands_below_the_reason_that_it_removes() {
         env!("CARGO_BIN_EXE_flood"),
     ];
     let (_, text) = sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
-    let parts = ["no settings file", "is lost", "delivered, the run is valid"];
+    let parts = ["no settings file", "is lost", "arrives, the run passes"];
     assert_in_order(text.rsplit_once("Why: ").expect(&text).1, &parts);
     let page: String = sandbox.kept("smallest/index.html");
     let second: &str = page.split("<div class=\"reason\">").nth(2).unwrap();

@@ -1,4 +1,4 @@
-//! "With this message lost, the run is valid" is true of the stored run, and does not merely hide the failure.
+//! "If this message is lost, the run passes" is true of the stored run, and does not merely hide the failure.
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, Program, ms, secs};

@@ -121,7 +121,7 @@ fn a_write_that_never_shows_is_explained_like_a_lost_value() {
     let tests = probing(Test::new(workloads::GSet::default()), "g-set", add).run::<Spoke>();
     let said = [
         "still missing a write",
-        "n2 acknowledged value",
+        "n2 acknowledged that write",
         "n0 got it; nobody sent it to n1.",
     ];
     Failure::new(tests).assert_shows(&[" push element="], &said);

@@ -431,8 +431,8 @@ fn a_trail_takes_one_replay_or_two_and_a_passing_run_none() {
         // A test also makes each program once before its runs.
         count.into_inner() - 1
     };
-    // Each failed run is repeated for its page.
-    assert_eq!(["", "trims", "trims,large"].map(runs), [1, 3, 4]);
+    // Each failed run is repeated for its page, and for the turn of its wrong answer.
+    assert_eq!(["", "trims", "trims,large"].map(runs), [1, 4, 5]);
 }
 
 #[test]

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::Address;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use super::Expired;
 use crate::engine::epilogue::{FailedRequests, SentRequest};
@@ -19,7 +19,7 @@ pub(crate) struct Replies {
     /// The requests that timed out before any fault took effect and still lack a reply, by client and `msg_id`.
     overdue: FxHashMap<(Address, u64), SentRequest>,
     /// The same for those that a fault explains. Their late replies still count as progress.
-    excused: FxHashSet<(Address, u64)>,
+    excused: FxHashMap<(Address, u64), SentRequest>,
     /// The request types that have succeeded.
     working: BTreeSet<String>,
     /// The requests before the epilogue that a node did not understand or answered with a malformed
@@ -55,7 +55,7 @@ impl Replies {
     ) {
         let key = (expired.client, expired.msg_id);
         if is_excused {
-            self.excused.insert(key);
+            self.excused.insert(key, request);
         } else {
             self.overdue.insert(key, request);
         }
@@ -67,8 +67,15 @@ impl Replies {
             return false;
         }
         in_reply_to(body).is_some_and(|id| {
-            self.overdue.remove(&(client, id)).is_some() || self.excused.remove(&(client, id))
+            self.overdue.remove(&(client, id)).is_some()
+                || self.excused.remove(&(client, id)).is_some()
         })
+    }
+
+    /// Returns the request that a message to a client answers, if that has timed out.
+    pub(crate) fn timed_out(&self, client: Address, body: &str) -> Option<&SentRequest> {
+        let key = (client, in_reply_to(body)?);
+        self.overdue.get(&key).or(self.excused.get(&key))
     }
 
     /// Returns whether a request lacks its reply, and no fault explains that.
@@ -79,7 +86,7 @@ impl Replies {
     /// Excuses the missing replies of a node that stopped, because they may only have been late.
     pub(crate) fn note_stop(&mut self, node: &str) {
         let lost = self.overdue.extract_if(|_, request| request.node == node);
-        self.excused.extend(lost.map(|(key, _)| key));
+        self.excused.extend(lost);
     }
 
     pub(crate) fn unanswered(&self) -> Vec<SentRequest> {

@@ -50,6 +50,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[doc(hidden)]
     pub endless: BTreeSet<usize>,
+    /// The type of the first request whose reply came so late that Maelstrom would stop reading the node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub late_reply: Option<String>,
     /// The loops of stuck nodes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]

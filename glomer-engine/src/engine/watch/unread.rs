@@ -51,16 +51,9 @@ impl UnreadNodes {
         }
     }
 
-    /// Notes a message to a client whose timeout has expired. Returns the warning, if it gets one.
-    pub(crate) fn note_late(&mut self, node: &str, client: &str, body: &str) -> Option<String> {
-        if self.warn.is_none() || std::mem::replace(&mut self.has_warned_of_late, true) {
-            return None;
-        }
-        Some(format!(
-            "{node} sent {} to {client} after the timeout of its request. The real Maelstrom stops \
-             reading a node after such a message. Reply within the timeout, or not at all",
-            kind(body)
-        ))
+    /// Notes a message to a client whose timeout has expired. Returns whether it gets a warning.
+    pub(crate) fn note_late(&mut self) -> bool {
+        self.warn.is_some() && !std::mem::replace(&mut self.has_warned_of_late, true)
     }
 
     /// Reads from the reply to `init` whether a node holds its early messages.
@@ -85,6 +78,17 @@ impl UnreadNodes {
         });
         warnings.collect()
     }
+}
+
+/// Returns the warning about a late message. `request` is the type of the request that it answers, if any.
+pub(crate) fn late_warning(node: &str, client: &str, body: &str, request: Option<&str>) -> String {
+    let handler = request.map(|kind| format!(", in the handler for `{kind}`"));
+    format!(
+        "{node} sent {} to {client} after the timeout of its request{}. The real Maelstrom stops \
+         reading a node after such a message. Reply within the timeout, or not at all",
+        kind(body),
+        handler.unwrap_or_default()
+    )
 }
 
 /// Returns the type of a message for a warning.

@@ -67,7 +67,7 @@ pub(super) fn follow_values(drafts: &mut [Draft<'_>], index: &Index<'_>) {
     }
 }
 
-/// Adds the nodes, the keys, the requests and the replies of the cited operations.
+/// Adds the nodes, the requests and the replies of the cited operations.
 pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
     let cited = drafts.iter().flat_map(|draft| &draft.focus.operations);
     let numbers = Traffic::numbers_by_operation(index.run, &cited.copied().collect());
@@ -77,8 +77,6 @@ pub(super) fn locate_operations(drafts: &mut [Draft<'_>], index: &Index<'_>) {
         for operation in &focus.operations {
             if let Ok(pair) = pairs.binary_search_by_key(operation, |(begun, _)| begun.index) {
                 let (begun, ended) = pairs[pair];
-                let keys = index.plan.workload.keys_of(begun).into_iter();
-                focus.keys.extend(keys.filter(|key| reason.concerns(key)));
                 focus
                     .nodes
                     .extend(cast.node_of(begun, ended).map(str::to_owned));

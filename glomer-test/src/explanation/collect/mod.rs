@@ -6,6 +6,7 @@ pub(crate) mod crashes;
 pub(super) mod findings;
 pub(crate) mod incident;
 mod outages;
+mod overwrites;
 mod repeats;
 mod replies;
 mod stale_reads;
@@ -20,7 +21,7 @@ use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
 
 use super::draft::{Draft, Drafts, Focus, MAX_REASONS};
-use super::facts::{CopiedRequest, Fact, StaleRead};
+use super::facts::{CopiedRequest, Fact, Overwrite, StaleRead};
 use super::index::Index;
 use crate::checks::answers::{Missing, Probes};
 use crate::checks::finding::{Finding, Kind};
@@ -162,9 +163,12 @@ pub(super) fn with_messages<'a>(
     } = &mut drafts[0];
     let stale = StaleRead::find(focus, index).into_iter().flatten();
     candidates.extend(stale.map(Fact::StaleRead));
+    candidates.push(Fact::FreshReads);
     let copied = CopiedRequest::find(focus, index).into_iter().flatten();
     candidates.extend(copied.map(Box::new).map(Fact::CopiedRequest));
     if reason.is_of_convergence() {
+        let overwrite = Overwrite::find(focus, index);
+        candidates.extend(overwrite.map(Box::new).map(Fact::Overwrite));
         candidates.extend(stderr::of_unsent_write(focus, index));
     }
     drafts

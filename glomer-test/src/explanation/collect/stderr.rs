@@ -64,16 +64,25 @@ pub(super) fn last_lines<'a>(stuck: &'a Symptom, index: &'a Index<'_>) -> Vec<Fa
     let served = stuck.last_success(index.run, index.plan);
     let is_routine = |line: &LogLine| match served {
         Some(begun) => line.since < begun.time,
-        None => line.since <= 0 && line.recurs,
+        None => recurs_since_start(line),
     };
     let mut unusual = Vec::from_iter(lines.iter().filter(|line| !is_routine(line)));
     unusual.drain(..unusual.len().saturating_sub(SHOWN));
     let unusual = (!unusual.is_empty()).then_some(Fact::UnusualLines(node, unusual));
-    let last = lines.last().map(|line| Fact::LastLine(node, &line.text));
+    // The last line shows where a node waits. A node that only lacks a write keeps answering.
+    let last = lines
+        .last()
+        .filter(|line| stuck.lacks.is_none() || !is_routine(line));
+    let last = last.map(|line| Fact::LastLine(node, &line.text));
     unusual.into_iter().chain(last).collect()
 }
 
-/// Returns the first kinds of lines that a node logged since it got a write. Routine lines recur later.
+fn recurs_since_start(line: &LogLine) -> bool {
+    line.since <= 0 && line.recurs
+}
+
+/// Returns the kinds of lines that a node logged while it handled a write. The run has the first and the last time of
+/// each kind, and its last text.
 pub(super) fn after_write<'a>(
     begun: &Op,
     ended: Option<&Op>,
@@ -82,11 +91,12 @@ pub(super) fn after_write<'a>(
     let cast = index.plan.setting.cast();
     let node = cast.node_of(begun, ended)?;
     let lines = index.run.journal.stderr.last_lines.get(node)?.iter();
-    let lines = Vec::from_iter(
-        lines
-            .filter(|line| line.until >= Some(begun.time))
-            .take(SHOWN),
-    );
+    let during = begun.time..=ended?.time;
+    let of_write = lines.filter(|line| {
+        let mut times = line.until.into_iter().chain([line.since]);
+        times.any(|time| during.contains(&time)) && !recurs_since_start(line)
+    });
+    let lines = Vec::from_iter(of_write.take(SHOWN));
     (!lines.is_empty()).then(|| Fact::LogAfterWrite(node.to_owned(), lines))
 }
 

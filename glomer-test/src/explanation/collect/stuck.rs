@@ -41,7 +41,7 @@ pub(super) fn facts<'a>(
     let traffic = index.traffic();
     let mut facts = Vec::new();
     match &first.lacks {
-        Some(lacks) => facts.extend(lacked_write(first, lacks, index)),
+        Some(_) => facts.extend(lacked_write(first, index)),
         None => {
             facts.extend(passed_on(first, traffic).unwrap_or_default());
             if first.error.is_none() {
@@ -178,7 +178,7 @@ fn telling_request(op: &Op, symptom: Option<&Symptom>, traffic: &Traffic<'_>) ->
 }
 
 /// Returns who acknowledged the write that a node lacks, and how far the write got.
-fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+fn lacked_write<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
     let mut writes = index.run.pairs();
     writes.retain(|(begun, _)| symptom.writes.contains(&begun.index));
     let (begun, ended) = match writes[..] {
@@ -192,7 +192,6 @@ fn lacked_write<'a>(symptom: &'a Symptom, lacks: &'a str, index: &'a Index<'_>) 
     };
     let cast = index.plan.setting.cast();
     let mut facts = vec![Fact::LackedWrite {
-        lacks,
         write: (begun, ended),
         writer: cast.node_of(begun, Some(ended)).map(str::to_owned),
     }];

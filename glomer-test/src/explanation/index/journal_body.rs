@@ -8,7 +8,7 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 /// The body of a message, as far as the journal has it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct JournalBody {
     /// The type of the message.
     pub kind: String,

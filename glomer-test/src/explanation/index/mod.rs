@@ -15,7 +15,9 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::involves_client;
 
+pub use self::messages::hops::hops;
 use self::traffic::Traffic;
+pub use self::traffic::kind_of;
 // The former path of this type.
 pub use super::experiments::Experiments;
 use crate::checks::Symptom;

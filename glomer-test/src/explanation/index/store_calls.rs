@@ -9,6 +9,7 @@ use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use super::journal_body::JournalBody;
 
 /// One delivery of a request to a key-value service, and the reply.
+#[derive(Clone)]
 pub(crate) struct StoreCall {
     /// The number of the request. Its copies have the same.
     pub(crate) request_id: u64,

@@ -35,7 +35,7 @@ const CHAIN: usize = 8;
 const MAX_KIND: usize = 40;
 
 /// Returns the type of a message, or the kind of a foreign one.
-pub(crate) fn kind_of(event: &NetEvent) -> String {
+pub fn kind_of(event: &NetEvent) -> String {
     let kind = foreign_kind(&event.body).unwrap_or_else(|| JournalBody::parse(&event.body).kind);
     shortened(&kind, MAX_KIND).replace(char::is_control, " ")
 }

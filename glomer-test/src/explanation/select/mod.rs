@@ -6,8 +6,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::Prominence;
 use glomer_runtime::Error;
 
-use super::draft::Focus;
-use super::experiments::{ErrorKind, Experiments};
+use super::experiments::{Cause, ErrorKind, Experiments};
 use super::facts::Fact;
 
 /// Maximum number of possible causes of one kind.
@@ -16,11 +15,10 @@ const MAX_ALIKE: usize = 2;
 /// Keeps the facts that say something new, in their order.
 pub(super) fn select<'a>(
     mut candidates: Vec<Fact<'a>>,
-    focus: &Focus,
     experiments: &Experiments,
 ) -> Vec<(Fact<'a>, Prominence)> {
-    // Facts outside the focus must not take the room of those within it.
-    candidates.sort_by_key(|fact| is_unrelated(fact, focus, experiments));
+    // Harmless facts must not take the room of the others.
+    candidates.sort_by_key(|fact| is_harmless(fact, experiments));
     let mut kept: Vec<Fact<'_>> = Vec::new();
     for fact in candidates {
         if is_wanted(&fact, &kept, experiments) && !kept.iter().any(|earlier| fact.repeats(earlier))
@@ -30,7 +28,7 @@ pub(super) fn select<'a>(
     }
 
     let prominences = Vec::from_iter(kept.iter().map(|fact| {
-        if is_unrelated(fact, focus, experiments) || is_displaced(fact, &kept, experiments) {
+        if is_harmless(fact, experiments) || is_displaced(fact, &kept, experiments) {
             Prominence::Detail
         } else {
             Prominence::Main
@@ -46,6 +44,7 @@ fn is_wanted(fact: &Fact<'_>, earlier: &[Fact<'_>], experiments: &Experiments) -
     let has_room = alike.count() < MAX_ALIKE;
     match fact {
         Fact::Suspect(suspect) => experiments.causes.contains(&suspect.cause()),
+        Fact::FreshReads => experiments.causes.contains(&Cause::StaleReads),
         // A trail shows by itself what a plain restart lost.
         Fact::Restart(_) => experiments.trails.is_empty(),
         // A routine error still matters if it is the fate of a cited message.
@@ -63,19 +62,10 @@ fn is_wanted(fact: &Fact<'_>, earlier: &[Fact<'_>], experiments: &Experiments) -
     }
 }
 
-/// Returns whether a fact is about another key than the cited ones, and no experiment has confirmed it.
-fn is_unrelated(fact: &Fact<'_>, focus: &Focus, experiments: &Experiments) -> bool {
-    let Some((key, cause)) = fact.in_store() else {
-        return false;
-    };
-    let is_cited = focus.keys.iter().any(|cited| is_named_after(key, cited));
-    !focus.keys.is_empty() && !is_cited && !experiments.causes.contains(&cause)
-}
-
-/// Returns whether the key of a service has a client's key as a word, as `log/7` has 7.
-fn is_named_after(key: &Edn, cited: &Edn) -> bool {
-    let words = |key: &Edn| format!(" {key} ").replace(|c: char| !c.is_alphanumeric(), " ");
-    words(key).contains(&format!(" {} ", words(cited).trim()))
+/// Returns whether the run failed even without this fact.
+fn is_harmless(fact: &Fact<'_>, experiments: &Experiments) -> bool {
+    let cause = fact.possible_cause();
+    cause.is_some_and(|cause| experiments.harmless.contains(&cause))
 }
 
 /// Returns whether another fact is nearer to the cause.

@@ -8,7 +8,7 @@ use glomer_engine::internal::engine::stderr::LogLine;
 use glomer_engine::workloads::Echo;
 
 use super::*;
-use crate::explanation::experiments::{Cause, RestartChanges};
+use crate::explanation::experiments::RestartChanges;
 use crate::explanation::facts::{StaleRead, Suspect};
 use crate::explanation::index::traffic::Traffic;
 
@@ -106,13 +106,12 @@ fn each_rule_selects_its_facts() {
     };
     let logged = || Fact::LogAfterWrite("n0".into(), vec![&line]);
 
-    // The rule, the cited key, the confirmed cause, the candidates, and the indices of the selected ones.
+    // The rule, the harmless cause, the confirmed cause, the candidates, and the indices of the selected ones.
     #[rustfmt::skip]
     let table = [
-        ("another key is a detail", Some(7), None, vec![stale(0, "log/17")], vec![(0, Detail)]),
-        ("unless it is confirmed", Some(7), Some(Cause::StaleReads), vec![stale(0, "root")], vec![(0, Main)]),
-        ("the cited key comes first", Some(7), None, vec![stale(0, "a"), stale(1, "b"), stale(2, "log/7")], vec![(2, Main), (0, Detail)]),
-        ("a counter lists its candidates", None, None, vec![stale(0, "n0"), stale(1, "n1")], vec![(0, Main), (1, Main)]),
+        ("a harmless stale read is a detail", Some(Cause::StaleReads), None, vec![stale(0, "log/7"), Fact::FreshReads], vec![(0, Detail)]),
+        ("a confirmed one has advice", None, Some(Cause::StaleReads), vec![stale(0, "root"), Fact::FreshReads], vec![(0, Main), (1, Main)]),
+        ("without an experiment, the candidates are listed", None, None, vec![stale(0, "n0"), stale(1, "n1"), Fact::FreshReads], vec![(0, Main), (1, Main)]),
         ("a suspect needs its experiment", None, Some(Cause::Message(1)), vec![copy(cas), copy(join)], vec![(1, Main)]),
         ("a passed-on error leads", None, None, vec![passed_on(refusal), in_vain(), last(None)], vec![(0, Main), (1, Detail), (2, Detail)]),
         ("but not over a repeated reply", None, None, vec![passed_on(refusal), refused()], vec![(0, Main), (1, Main)]),
@@ -125,13 +124,10 @@ fn each_rule_selects_its_facts() {
         ("a peer's restart adds new fields", None, None, vec![restarted(0), restarted(1), restarted(2)], vec![(0, Main), (2, Main)]),
         ("a line appears once", None, None, vec![logged(), Fact::LastLine("n1", "oh")], vec![(0, Main)]),
     ];
-    for (rule, key, cause, candidates, expected) in table {
-        let focus = Focus {
-            keys: Vec::from_iter(key.map(Edn::Int)),
-            ..Focus::default()
-        };
+    for (rule, harmless, cause, candidates, expected) in table {
         let experiments = Experiments {
             causes: Vec::from_iter(cause),
+            harmless: Vec::from_iter(harmless),
             ..Experiments::default()
         };
         let expected = expected
@@ -139,7 +135,7 @@ fn each_rule_selects_its_facts() {
             .map(|&(index, prominence)| (identity(&candidates[index]), prominence));
         let expected = Vec::from_iter(expected);
 
-        let selected = select(candidates, &focus, &experiments);
+        let selected = select(candidates, &experiments);
         let selected = selected
             .iter()
             .map(|(fact, prominence)| (identity(fact), *prominence));

@@ -25,6 +25,9 @@ pub struct Trail {
     pub lookalikes: usize,
     /// How much the states showed.
     pub sight: Sight,
+    /// Whether any node showed a state.
+    #[serde(default)]
+    pub has_states: bool,
     /// The rows, oldest first.
     pub rows: Vec<Row>,
     /// The number of further rows.

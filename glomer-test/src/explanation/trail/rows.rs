@@ -162,6 +162,7 @@ impl<'a> Reader<'a> {
             value: value.to_string(),
             lookalikes: requests.count().saturating_sub(1),
             sight: self.sight,
+            has_states: !self.periods.is_empty(),
             left_out: 0,
             messages: self.first_messages(),
             rows: self.into_rows(),

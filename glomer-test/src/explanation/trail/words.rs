@@ -17,6 +17,9 @@ const MAX_WIDTH: usize = 50;
 /// Number of spaces before each column.
 const GAP: usize = 2;
 
+/// Names a value that may come from another operation.
+const EQUAL: &str = "an equal value";
+
 impl Trail {
     /// Names the write.
     pub fn heading(&self) -> String {
@@ -33,15 +36,17 @@ impl Trail {
     pub fn limits(&self) -> Option<String> {
         let mut limits = Vec::new();
         match self.sight {
-            Sight::States => {}
             Sight::Truncated => {
                 limits.push("Some states are truncated, so changes may be missing.".to_owned())
             }
-            Sight::Messages => limits.push("No state shows the value.".to_owned()),
+            Sight::Messages if self.has_states => {
+                limits.push("No state shows the value.".to_owned())
+            }
+            Sight::Messages | Sight::States => {}
         }
         if self.lookalikes > 0 {
             let requests = counted(self.lookalikes, "other request");
-            limits.push(format!("Copies may come from {requests} with this value."));
+            limits.push(format!("{requests} had the same value."));
         }
         if self.left_out > 0 {
             limits.push(format!(
@@ -157,16 +162,14 @@ impl Row {
             .message
             .as_ref()
             .is_some_and(|message| is_client(&message.src));
-        let maybe = if is_request { "" } else { "maybe " };
-        let label = self
-            .lookalike
-            .map(|index| format!(", {maybe}for operation {index}"));
-        format!(
-            "{} {}{}",
-            names(&nodes),
-            self.event.words(it),
-            label.unwrap_or_default()
-        )
+        let event = match self.lookalike {
+            None => self.event.words(it, &format!("a copy of {it}")),
+            Some(index) if is_request => {
+                format!("{}, for operation {index}", self.event.words(EQUAL, EQUAL))
+            }
+            Some(_) => self.event.words(EQUAL, EQUAL),
+        };
+        format!("{} {event}", names(&nodes))
     }
 
     fn function_name(&self) -> Option<&str> {
@@ -195,7 +198,8 @@ impl Row {
 }
 
 impl Event {
-    fn words(&self, it: &str) -> String {
+    /// `it` stands for the value, and `copy` for one of several in a field.
+    fn words(&self, it: &str, copy: &str) -> String {
         match self {
             Event::Changed {
                 before,
@@ -203,11 +207,11 @@ impl Event {
                 is_late,
             } => {
                 let late = if *is_late { " in an earlier turn" } else { "" };
-                change(before, after, it) + late
+                change(before, after, it, copy) + late
             }
-            Event::Restarted { before, after } => restart(before, after, it),
+            Event::Restarted { before, after } => restart(before, after, it, copy),
             Event::Received { is_unkept: false } => format!("received {it}"),
-            Event::Received { is_unkept: true } => format!("received {it}, but put it in no field"),
+            Event::Received { is_unkept: true } => format!("received {it}, but did not store it"),
             Event::Missed => format!("missed {it} in a dropped message"),
             Event::Acknowledged { in_memory, on_disk } => {
                 let memory = in_memory
@@ -245,7 +249,7 @@ impl Event {
     }
 }
 
-fn change(before: &Holdings, after: &Holdings, it: &str) -> String {
+fn change(before: &Holdings, after: &Holdings, it: &str, copy: &str) -> String {
     let removed = places_where(before, after, |_, new| new == 0);
     let added = places_where(before, after, |old, _| old == 0);
     let fewer = places_where(before, after, |old, new| 0 < new && new < old);
@@ -259,19 +263,19 @@ fn change(before: &Holdings, after: &Holdings, it: &str) -> String {
         (None, Some(to)) => Some(format!("put {it} into {to}")),
         (None, None) => None,
     };
-    let fewer = fewer.map(|from| format!("removed a copy of {it} from {from}"));
-    let more = more.map(|to| format!("added a copy of {it} to {to}"));
+    let fewer = fewer.map(|from| format!("removed {copy} from {from}"));
+    let more = more.map(|to| format!("added {copy} to {to}"));
     Vec::from_iter([main, fewer, more].into_iter().flatten()).join("; ")
 }
 
-fn restart(before: &Holdings, after: &Holdings, it: &str) -> String {
+fn restart(before: &Holdings, after: &Holdings, it: &str, copy: &str) -> String {
     let lost = places_where(before, after, |_, new| new == 0);
     match places_where(before, after, |old, _| old == 0) {
         _ if before == after => "restarted".to_owned(),
         _ if after.is_empty() => format!("restarted without {it}"),
         Some(back) if lost.is_none() => format!("restarted with {it} back in {back}"),
         _ if lost.is_some() => format!("restarted with {it} only in {}", all_places(after)),
-        _ => format!("restarted, and {}", change(before, after, it)),
+        _ => format!("restarted, and {}", change(before, after, it, copy)),
     }
 }
 

@@ -18,6 +18,8 @@ use crate::explanation::trail::Trail;
 pub(crate) const MAX_ROWS: usize = 25;
 /// Beyond this number of rows, turns that changed nothing are left out.
 const FEW_ROWS: usize = 12;
+/// Maximum number of restarts, and of changes before a wrong answer, that have a row in any run.
+const MAX_LAST: usize = 3;
 
 /// What kind of failure the turns must explain.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,7 +47,56 @@ enum Rank {
     Routine,
 }
 
-/// Chooses among all turns up to the failure. With `trails`, only the functions that these do not show get a row.
+/// Chooses only the [key turns](key_turns), for a run that is long or has a good trail.
+pub(crate) fn choose_few(all: &[Turn], focus: &Focus, failure: Failure, trails: &[Trail]) -> Turns {
+    let answer = wrong_answer(all, focus, failure);
+    let rows = key_turns(all, answer, trails).into_iter().map(|index| {
+        let mut turn = all[index].clone();
+        // Heartbeats would bury the changes.
+        turn.sent.retain(|sent| sent.operation.is_some());
+        turn
+    });
+    Turns {
+        rows: rows.collect(),
+        has_answer: answer.is_some(),
+        ..Turns::default()
+    }
+}
+
+/// Returns the index of the turn that answered the failing operation.
+fn wrong_answer(all: &[Turn], focus: &Focus, failure: Failure) -> Option<usize> {
+    let failing = *focus.operations.first()?;
+    let answers = |turn: &Turn| turn.sent.iter().any(|sent| sent.operation == Some(failing));
+    let answer = all.iter().rposition(answers)?;
+    (failure == Failure::Other && all[answer].function.is_some()).then_some(answer)
+}
+
+/// Returns the indices of the turns that have a row in any run: the last restarts that no trail shows, the wrong answer,
+/// and the last changes of its node. Each node has only one restart, and each function one change.
+fn key_turns(all: &[Turn], answer: Option<usize>, trails: &[Trail]) -> BTreeSet<usize> {
+    let earlier = || all[..answer.unwrap_or(all.len())].iter().enumerate().rev();
+    let is_in_trail = |turn: &Turn| {
+        let rows = trails.iter().flat_map(Trail::main_rows);
+        let mut shown = rows.flat_map(|row| row.turns());
+        shown.any(|shown| (shown.time, &shown.node) == (turn.time, &turn.node))
+    };
+
+    let mut nodes = HashSet::new();
+    let restarts = earlier().filter(|(_, turn)| {
+        turn.input == Input::Restart && nodes.insert(&turn.node) && !is_in_trail(turn)
+    });
+    let mut functions = HashSet::new();
+    let changes = earlier().filter(|(_, turn)| {
+        answer.is_some_and(|answer| all[answer].node == turn.node)
+            && turn.time >= 0
+            && !turn.changes.is_empty()
+            && functions.insert(location(turn))
+    });
+    let turns = restarts.take(MAX_LAST).chain(changes.take(MAX_LAST));
+    turns.map(|(index, _)| index).chain(answer).collect()
+}
+
+/// Chooses among all turns of a small run. With `trails`, only the functions that these do not show get a row.
 pub(crate) fn choose(
     all: &[Turn],
     focus: &Focus,
@@ -91,7 +142,9 @@ pub(crate) fn choose(
         }
     }
     let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
-    let kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
+    let mut kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
+    let answer = wrong_answer(all, focus, failure);
+    kept.extend(key_turns(all, answer, trails));
 
     let left_out = candidates
         .iter()
@@ -110,6 +163,7 @@ pub(crate) fn choose(
             Vec::new()
         },
         is_whole: has_all_changes && failure != Failure::Turn && shows_cited(&rows, focus),
+        has_answer: answer.is_some(),
         rows,
     }
 }

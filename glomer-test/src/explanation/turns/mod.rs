@@ -24,6 +24,8 @@ pub struct Turns {
     pub lacks_states: bool,
     /// Whether the rows have all changes with their messages, so that a diagram would only repeat them.
     pub is_whole: bool,
+    /// Whether the rows have the turn that gave a wrong answer.
+    pub has_answer: bool,
 }
 
 /// What one function did at one moment.

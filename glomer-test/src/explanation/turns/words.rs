@@ -16,9 +16,9 @@ impl Turns {
     /// Returns the heading of the rows.
     pub fn heading(&self) -> &'static str {
         if self.is_whole {
-            "The turns up to the failure"
+            "What the nodes did"
         } else {
-            "Some turns up to the failure"
+            "Some of what the nodes did"
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{
     Excerpt, Prominence, ReasonExt, Subject, counted, error_in_words, listed, shortened,
@@ -22,7 +23,7 @@ use crate::case::millis;
 use crate::checks::Symptom;
 use crate::checks::answers::Answers;
 use crate::explanation::experiments::{RestartChanges, Stall};
-use crate::explanation::facts::{CopiedRequest, Fact, Request, StaleRead, Suspect};
+use crate::explanation::facts::{CopiedRequest, Fact, Overwrite, Request, StaleRead, Suspect};
 use crate::explanation::index::content::content;
 use crate::explanation::index::traffic::{Message, kind_of};
 use crate::explanation::text::seconds;
@@ -50,7 +51,13 @@ pub(in crate::explanation) fn with_fact(
     let handler = |message: &Message<'_>| stall.handlers.get(&message.sent.id);
     let text = match fact {
         Fact::StaleRead(read) => stale_read(read),
+        Fact::FreshReads => {
+            "Without stale reads, the run passes. A node reads the latest state if it first writes a new \
+            value to any key."
+                .to_owned()
+        }
         Fact::CopiedRequest(copy) => copied_request(copy),
+        Fact::Overwrite(found) => overwrite(found),
         Fact::FinalCrash(time, epilogue) => format!(
             "At {}, all nodes {} right after an acknowledged write.",
             seconds(*time),
@@ -127,13 +134,13 @@ pub(in crate::explanation) fn with_fact(
             text.extend(function.map(|function| format!(" See {function}.")));
             text
         }
-        Fact::LackedWrite { lacks, write: (begun, ended), writer } => {
+        Fact::LackedWrite { write: (begun, ended), writer } => {
             let (verb, time) = match ended.kind {
                 OpType::Ok => ("acknowledged", ended.time),
                 _ => ("was sent", begun.time),
             };
             let writer = writer.as_deref().unwrap_or("A node");
-            format!("{writer} {verb} {lacks} at {}.", seconds(time))
+            format!("{writer} {verb} that write at {}.", seconds(time))
         }
         Fact::LastWrites(_) => "The reads do not show which write is missing; these were the last ones.".to_owned(),
         Fact::Path(path) => {
@@ -141,7 +148,7 @@ pub(in crate::explanation) fn with_fact(
             return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
         }
         Fact::NoPeerMessage => "The nodes sent each other no message.".to_owned(),
-        Fact::LogAfterWrite(node, lines) => format!("After a write, {node} logged {}.", all_quoted(lines)),
+        Fact::LogAfterWrite(node, lines) => format!("During the write, {node} logged lines like {}.", all_quoted(lines)),
         Fact::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
         Fact::UnusualLines(node, lines) => format!(
             "Apart from routine lines, the standard error of {node} ends with {}.",
@@ -152,9 +159,9 @@ pub(in crate::explanation) fn with_fact(
             format!("Also stuck: {}.", Vec::from_iter(others).join(", "))
         }
         Fact::States(states, nodes) => {
-let lines = states::lines(states, *nodes).into_iter();
-return lines.fold(reason, |reason, line| reason.conclude(&line).ranked(prominence));
-}
+            let lines = states::lines(states, *nodes).into_iter();
+            return lines.fold(reason, |reason, line| reason.conclude(&line).ranked(prominence));
+        }
 
         Fact::CutOff(failover) => {
             let how = if failover.is_one_way {
@@ -362,7 +369,7 @@ fn stale_read(read: &StaleRead) -> String {
         .map(|value| Excerpt(value).to_string());
     format!(
         "seq-kv returned an old value to {} at {}: {} for key {}, which had {} by then. seq-kv allows \
-         stale reads; a node that first writes a new value to any key reads the latest state.",
+         stale reads.",
         read.node,
         seconds(read.time),
         returned.as_deref().unwrap_or("no value"),
@@ -371,7 +378,20 @@ fn stale_read(read: &StaleRead) -> String {
     )
 }
 
-/// The node may cope with copies, so the text names no certain cause.
+fn overwrite(Overwrite { earlier, write }: &Overwrite) -> String {
+    let node = &write.replied.dest;
+    let [key, new, old] = [write.request.field("key"), write.stored(), earlier.stored()]
+        .map(|value| Excerpt(value.unwrap_or(&Edn::Nil)).to_string());
+    format!(
+        "At {}, {node} wrote {new} to key {key} of {}, which had {old} by then. {} had stored that value at \
+         {}, and {node} had not read it.",
+        seconds(write.replied.time),
+        write.replied.src,
+        earlier.replied.dest,
+        seconds(earlier.replied.time)
+    )
+}
+
 fn copied_request(CopiedRequest { first, second }: &CopiedRequest) -> String {
     let node = &first.replied.dest;
     let service = &first.replied.src;
@@ -383,7 +403,7 @@ fn copied_request(CopiedRequest { first, second }: &CopiedRequest) -> String {
     };
     format!(
         "The network delivered a {} of key {} from {node} to {service} twice, at {} and at {}. \
-         {service} {effect}. This may be the cause.",
+         {service} {effect}.",
         first.request.kind,
         Excerpt(&key),
         seconds(first.replied.time),

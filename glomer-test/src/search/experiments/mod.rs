@@ -31,11 +31,10 @@ pub(super) fn with_experiments(tested: Tested, budget: &mut Budget<'_>) -> Teste
     let routine_errors = or_default(routine_errors(&tested, budget), &mut error);
     let (stall, replayed) = or_default(stall(&tested, budget), &mut error).unzip();
     let experiments = Experiments {
-        causes,
         routine_errors,
         trails: or_default(trails(&tested, budget), &mut error),
         stall: stall.unwrap_or_default(),
-        ..Experiments::default()
+        ..causes
     };
 
     // The turns need the trails, and the messages of the confirmed causes.

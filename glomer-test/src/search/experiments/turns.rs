@@ -1,4 +1,4 @@
-//! Replays a small run that no trail explains, to see its [`Turns`].
+//! Replays a failed run, to see its [`Turns`].
 
 use std::io;
 
@@ -13,7 +13,7 @@ use crate::explanation::collect::{cited, incident};
 use crate::explanation::draft::Focus;
 use crate::explanation::index::{Index, MAX_EVENTS};
 use crate::explanation::trail::{Sight, Trail};
-use crate::explanation::turns::choose::{Failure, MAX_ROWS, choose};
+use crate::explanation::turns::choose::{Failure, MAX_ROWS, choose, choose_few};
 use crate::explanation::turns::{Turns, read};
 use crate::results::tested::Tested;
 use crate::search::budget::Budget;
@@ -27,26 +27,37 @@ pub(super) fn turns(
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<Turns>> {
     let run = &tested.run;
-    let mut trails = &tested.results.why.trails[..];
-    let is_large = run.schedule.operations.len() > MAX_ROWS || run.journal.count() > MAX_EVENTS;
-    // The error of a handler that always fails has its source location.
-    let is_explained = run.explains_itself()
-        || trails.first().is_some_and(Trail::reaches_witnesses)
-        || tested.detailed_problem().is_some()
-        || tested.shows_only_errors() && !tested.is_worth_keeping();
-    let Some((failure, reason)) = tested.failure().zip(tested.decisive_reason()) else {
+    let Some((finding, reason)) = tested.failure().zip(tested.decisive_reason()) else {
         return Ok(None);
     };
-    if is_large || is_explained {
+    // The error of a handler that always fails has its source location.
+    let is_explained = run.explains_itself()
+        || tested.detailed_problem().is_some()
+        || tested.shows_only_errors() && !tested.is_worth_keeping();
+    if is_explained || run.journal.count() > MAX_EVENTS {
+        return Ok(None);
+    }
+
+    let failed_turn = incident::explained_by(run, reason);
+    let failure = match finding.first_symptom() {
+        _ if failed_turn.is_some() => Failure::Turn,
+        Some(stuck) if stuck.lacks.is_none() => Failure::Stuck,
+        None if !reason.is_of_convergence() && run.unsettled.is_none() => Failure::Other,
+        _ => Failure::MissingWrite,
+    };
+    let mut trails = &tested.results.why.trails[..];
+    let is_large = run.schedule.operations.len() > MAX_ROWS;
+    let needs_few = is_large || trails.first().is_some_and(Trail::reaches_witnesses);
+    let has_key_turns = failure == Failure::Other || !is_large && has_restart(run);
+    if needs_few && !(has_key_turns && trails.iter().any(|trail| trail.has_states)) {
         return Ok(None);
     }
 
     let focus = Focus::new(reason);
-    let failed_turn = incident::explained_by(run, reason);
     let mut operations = run
         .entries()
         .filter(|op| reason.operations().contains(&op.index));
-    let end = match &failed_turn {
+    let failed = match &failed_turn {
         Some(turn) => turn.time,
         // A reason that cites only the missing write is about all later reads.
         None if reason.is_of_convergence()
@@ -56,6 +67,13 @@ pub(super) fn turns(
         }
         None => *cited::times(&focus, run).end(),
     };
+    // A checker that misses something has no later operation to cite.
+    let end = if needs_few || failed_turn.is_some() {
+        failed
+    } else {
+        failed.max(run.epilogue.cut.unwrap_or(i64::MAX))
+    };
+
     let follow = Follow {
         markers: Markers::default(),
         unmarked: Vec::new(),
@@ -67,29 +85,33 @@ pub(super) fn turns(
         Some(replayed) => Some(replayed),
         None => replay(tested, &follow, budget)?,
     };
-    let sightings = replayed.map(|replay| replay.journal.sightings);
-    // After a gap, a function would get the changes of others.
-    let Some(mut sightings) =
-        sightings.filter(|seen| seen.exact_until.is_none_or(|time| time > end))
-    else {
+    let Some(mut sightings) = replayed.map(|replay| replay.journal.sightings) else {
         return Ok(None);
     };
+    // After a gap, a function would get the changes of others.
+    let end = sightings.exact_until.map_or(end, |gap| end.min(gap - 1));
+    if end < failed {
+        return Ok(None);
+    }
 
     sightings.all.retain(|sighting| sighting.time <= end);
     let index = Index::new(run, &tested.plan, None);
     let all = read::turns(&sightings.all, &run.schedule.nodes, index.traffic());
-    let failure = match failure.first_symptom() {
-        _ if failed_turn.is_some() => Failure::Turn,
-        Some(stuck) if stuck.lacks.is_none() => Failure::Stuck,
-        None if !reason.is_of_convergence() && run.unsettled.is_none() => Failure::Other,
-        _ => Failure::MissingWrite,
-    };
     if trails
         .first()
         .is_some_and(|trail| trail.sight == Sight::Messages)
     {
         trails = &[];
     }
-    let turns = choose(&all, &focus, failure, trails, &index);
+    let turns = if needs_few {
+        choose_few(&all, &focus, failure, trails)
+    } else {
+        choose(&all, &focus, failure, trails, &index)
+    };
     Ok((!turns.is_empty()).then_some(turns))
+}
+
+fn has_restart(run: &Run) -> bool {
+    let mut faults = run.journal.faults().iter();
+    faults.any(|fault| run.schedule.nodes.iter().any(|node| fault.killed(node)))
 }

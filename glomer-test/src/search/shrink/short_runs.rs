@@ -3,11 +3,10 @@
 use std::fmt;
 use std::time::Duration;
 
-use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use serde::{Deserialize, Serialize};
 
-use crate::case::{Case, Concurrency, seconds};
+use crate::case::{Case, Concurrency};
 use crate::results::tested::Tested;
 
 /// Long enough for a few elections, even with Maelstrom's timeouts.
@@ -21,17 +20,11 @@ const FEW_NODES: usize = 3;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     seed: u64,
-    nodes: usize,
-    length: Duration,
 }
 
 impl Origin {
     pub(super) fn new(plan: &Plan) -> Origin {
-        Origin {
-            seed: plan.seed,
-            nodes: plan.setting.nodes.len(),
-            length: plan.time_limit,
-        }
+        Origin { seed: plan.seed }
     }
 }
 
@@ -39,10 +32,8 @@ impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "It comes from another run (seed {}, {}, {} s), so it may show another bug of the same kind.",
-            self.seed,
-            counted(self.nodes, "node"),
-            seconds(self.length)
+            "Shown: a smaller, similar failure, with seed {}.",
+            self.seed
         )
     }
 }

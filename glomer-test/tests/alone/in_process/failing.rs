@@ -152,7 +152,7 @@ fn the_explanation_follows_the_lost_message() {
     // In the smallest run, the test also finds the message that would have saved it.
     let saving = shortest.pop().unwrap();
     assert!(
-        saving.ends_with(" to n0 delivered, the run is valid."),
+        saving.starts_with("If the done #") && saving.ends_with(" arrives, the run passes."),
         "{saving}"
     );
     let whole = tests.refused().unwrap().reasons().next().unwrap().lines();
@@ -208,19 +208,17 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
     assert!(explained.contains(lost), "{text}");
     assert!(explained.contains(" (dropped)"), "{text}");
     assert!(!explained.contains(" beat"), "{text}");
-    // The explanation comes last.
     let (_, last) = explained.rsplit_once("\nWhy: job ").unwrap();
-    let last: Vec<&str> = last.lines().take_while(|line| !line.is_empty()).collect();
-    assert!(last[2].ends_with(" delivered, the run is valid."), "{text}");
+    let last: Vec<&str> = last.lines().collect();
+    assert!(last[2].ends_with(" arrives, the run passes."), "{text}");
     assert!(!explained.contains("GLOMER_WHAT_IF"), "{text}");
     assert!(!text.contains("stack backtrace"), "{text}");
 
     // Run the printed command with a `cargo` that runs this program instead of building it.
-    let repeat = last
-        .last()
-        .unwrap()
-        .strip_prefix("To repeat this run: ")
-        .unwrap();
+    let mut commands = last
+        .iter()
+        .filter_map(|line| line.strip_prefix("To repeat this run: "));
+    let repeat = commands.next().unwrap();
     let dir = tempfile::tempdir().unwrap();
     let cargo = dir.path().join("cargo");
     let program = std::env::current_exe().unwrap();

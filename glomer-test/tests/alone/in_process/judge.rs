@@ -76,7 +76,7 @@ fn an_invariant_holds_between_two_timers_of_the_same_moment() {
         ": Door { is_open: true }\n",
         "○",
         " breaks an invariant\n",
-        "\nThe seed drew: latency ",
+        "\nSettings: latency ",
     ];
     assert_has(&text, &parts);
     assert!(
@@ -415,15 +415,7 @@ fn a_failure_fits_one_screen() {
         ),
     ] {
         let text = failure(tests);
-        assert_has(
-            &text,
-            &[
-                part,
-                "\nWhy: ",
-                "\nThe seed drew: ",
-                "\nTo repeat this run: ",
-            ],
-        );
+        assert_has(&text, &[part, "\nWhy: ", "\nTo repeat this run: "]);
         let end = &text[text.rfind("\nWhy").unwrap() + 1..];
         assert!(rows(end) <= 24 && !text.contains(":valid?"), "{text}");
     }

@@ -226,7 +226,7 @@ fn a_failure_names_the_smallest_seed_and_a_command_that_repeats_it() {
     for part in [
         "lin-kv is invalid with seed 0, the smallest seed that fails: ",
         " invalid",
-        " clients, 1 write per key, turn latency up to 2 ms\n",
+        "\nSmallest run: ",
         "To repeat this run: GLOMER_SEED=0 cargo test -p glomer-test \
          in_process::a_failure_names_the_smallest_seed_and_a_command_that_repeats_it",
     ] {
@@ -527,7 +527,6 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
         " → 1 operation, 1 fault",
         " s  partition until ",
         " (dropped)",
-        "\nThe seed drew: ",
     ] {
         assert!(text.contains(part), "{part} is not in {text}");
     }

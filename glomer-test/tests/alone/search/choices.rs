@@ -52,9 +52,9 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
     let smallest = Schedule::from_json(&json).unwrap();
     assert_eq!(smallest.size(), "1 operation, 0 faults, lies = true");
     let text = failure(tests);
-    let drew = text.lines().find(|line| line.starts_with("The seed drew"));
+    let size = text.lines().find(|line| line.starts_with("Smallest run: "));
     assert!(
-        drew.is_some_and(|line| line.contains(", batch = ") && line.ends_with(", lies = true")),
+        size.is_some_and(|line| line.contains(", batch = ") && line.contains(", lies = true → ")),
         "{text}"
     );
 

@@ -103,5 +103,5 @@ fn the_message_that_would_save_a_run_is_named_by_its_kind() {
                 assert!(heartbeats <= appends || !turn.state.has_echoed);
             });
     let text: String = failure(test.run::<Library>());
-    assert!(text.contains("With the Append #"), "{text}");
+    assert!(text.contains("If the Append #"), "{text}");
 }

@@ -339,7 +339,7 @@ impl Challenge {
             ..args.given(self, program)
         };
         Some(format!(
-            "One run with faults shows little, since each run has others. To try more:\n  {}",
+            "Each seed has different faults, so one run proves little. To try more:\n  {}",
             command_line(self.name, &case, &args.options.kept)
         ))
     }

@@ -1,5 +1,6 @@
 //! The result of a challenge, for the store, for `--json` and for a terminal.
 
+use glomer_checkers_core::internal::capital;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::results::Ending;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,7 @@ pub(super) struct ChallengeRun {
     pub(super) outcome: ChallengeResult,
     /// The text of the last run, unless it is valid.
     pub(super) failure: Option<String>,
-    /// The warnings that the user has not seen yet.
+    /// The warnings for the terminal.
     pub(super) warnings: Vec<String>,
     pub(super) ending: Ending,
     /// The seed of the last run.
@@ -32,9 +33,6 @@ pub(super) struct ChallengeResult {
     /// Messages between nodes, and between nodes and services, per operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) messages_per_operation: Option<f64>,
-    /// Those whose messages that figure counts, in words.
-    #[serde(skip)]
-    pub(super) servers: &'static str,
     /// Number of runs. The last one has these results.
     #[serde(default = "one")]
     pub(super) runs: u64,
@@ -119,17 +117,19 @@ impl ChallengeResult {
             }
             verdict => format!("{} is {verdict}.", self.challenge),
         });
-        lines.extend(self.passed().map(|passed| format!("  {passed}")));
-        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
         lines.extend(
-            self.targets
-                .iter()
-                .filter_map(|target| Some(format!("  {}", target.in_words()?))),
+            self.passed()
+                .map(|passed| format!("  {}", capital(&passed))),
         );
+        lines.extend(self.done.then(|| format!("  {}", self.evidence)));
+        // If missed targets are the failure, *Why* has them.
+        let targets = self.targets.iter();
+        let targets = targets.filter(|target| target.met || !self.only_misses_targets());
+        lines.extend(targets.filter_map(|target| Some(format!("  {}", target.in_words()?))));
         if let Some(evidence) = &self.under_partitions
             && self.done
         {
-            lines.push(format!("  under partitions, {evidence}"));
+            lines.push(format!("  Under partitions, {evidence}"));
         }
         lines.extend(self.cost().map(|cost| format!("  {cost}")));
         lines.push(failure.unwrap_or_else(|| {
@@ -157,12 +157,8 @@ impl ChallengeResult {
     /// figure by which to compare solutions.
     fn cost(&self) -> Option<String> {
         let each = self.messages_per_operation?;
-        (self.done && self.targets.is_empty() && each > 0.0).then(|| {
-            format!(
-                "messages between {} for an operation {each:.2} (no target)",
-                self.servers
-            )
-        })
+        (self.done && self.targets.is_empty() && each > 0.0)
+            .then(|| format!("Messages per operation: {each:.2}"))
     }
 
     /// Says how many runs passed, if there were several.

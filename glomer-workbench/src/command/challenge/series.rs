@@ -11,7 +11,6 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
 use glomer_test::internal::case::rules::ErrorRule;
 use glomer_test::internal::case::{Case, ClockKind};
-use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::tested::Tested;
@@ -24,13 +23,12 @@ use super::extra_runs::shortened;
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
 use super::seeds::{ends_split, next_split};
 use super::table::{Challenge, Sequel};
-use super::targets::Target;
+use super::targets::{Target, misses};
 use crate::command::options::Output;
-use crate::command::terminal::brief::servers;
 use crate::command::terminal::layout::{fitted, print};
 use crate::command::test::fit;
 use crate::command::test::job::{Job, Logs};
-use crate::command::test::output::{later_warnings, live_warnings, warn_of_unrepeatable};
+use crate::command::test::output::warn_of_unrepeatable;
 use crate::command::test::saving::Saver;
 use crate::command::test::seeds::any_seed;
 use crate::drivers::NodeKind;
@@ -170,7 +168,7 @@ impl Series<'_> {
             if !last.has_states {
                 last.tested = repetition::check(runs.saver.job, last.tested, last.thread, true);
             }
-            let missed = self.missed_targets(&last.tested);
+            let missed = misses(self.targets(), &last.tested);
             if !missed.is_empty() {
                 last.tested = last
                     .tested
@@ -251,12 +249,8 @@ impl Series<'_> {
     }
 
     pub(super) fn misses_target(&self, tested: &Tested) -> bool {
-        !self.missed_targets(tested).is_empty()
-    }
-
-    fn missed_targets(&self, tested: &Tested) -> Vec<FailedCheck> {
-        let targets = self.targets().iter();
-        targets.filter_map(|target| target.miss(tested)).collect()
+        let mut targets = self.targets().iter();
+        targets.any(|target| !target.result(tested).met)
     }
 
     /// `verdict` is that of the last run without its targets.
@@ -291,7 +285,6 @@ impl Series<'_> {
             verdict,
             targets: self.challenge.targets.iter().map(measure).collect(),
             messages_per_operation: last.results.messages_per_operation,
-            servers: servers(last),
             runs: summary.total(),
             evidence: summary.evidence(),
             under_partitions: None,
@@ -306,7 +299,7 @@ impl Series<'_> {
             warnings: if done {
                 outcome.warnings.clone()
             } else {
-                later_warnings(last).cloned().collect()
+                last.own_warnings().to_vec()
             },
             outcome,
             failure: saver.failure,
@@ -388,9 +381,6 @@ impl Observer for Runs<'_> {
         let job = self.saver.job;
         self.runs += 1;
         if job.is_parallel(tested.seed) {
-            for warning in live_warnings(tested) {
-                job.progress.warn(warning);
-            }
             job.progress.set_activity(format!("{} runs", self.runs));
         }
 

@@ -1,16 +1,27 @@
 //! The targets of challenges: their figures, and the words for a miss.
 
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
 use glomer_checkers_core::history::OpType;
-use glomer_checkers_core::internal::{counted, set_full};
-use glomer_engine::internal::drivers::run::Timing;
+use glomer_checkers_core::internal::{capital, counted, set_full, shortened};
+use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::engine::journal::{EventKind, involves_client};
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::unserved::unserved;
+use glomer_test::internal::explanation::index::{hops, kind_of};
 use glomer_test::internal::results::tested::Tested;
 use serde::{Deserialize, Serialize};
 
+/// Maximum number of characters of the list of message types.
+const MAX_LIST: usize = 200;
+
 /// A figure that must stay below a limit.
 pub(super) struct Target {
+    /// The name in the results, which programs rely on.
     what: &'static str,
+    /// The name in a terminal.
+    label: &'static str,
     figure: fn(&Tested) -> Option<f64>,
     /// Returns the sentences that say what the figure of a run means.
     explain: fn(&Tested, &TargetResult) -> String,
@@ -24,6 +35,8 @@ pub(super) struct Target {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct TargetResult {
     what: String,
+    #[serde(skip)]
+    label: &'static str,
     /// The figure; `None` if the run has none, for example without operations.
     figure: Option<f64>,
     below: f64,
@@ -34,6 +47,7 @@ pub(super) struct TargetResult {
 pub(super) const fn messages(below: f64) -> Target {
     Target {
         what: "messages between nodes for an operation",
+        label: "messages per operation",
         figure: scaled_messages,
         explain: |tested, _| explain_messages(tested),
         below,
@@ -45,6 +59,7 @@ pub(super) const fn messages(below: f64) -> Target {
 pub(super) const fn median(below: f64) -> Target {
     Target {
         what: "median latency",
+        label: "median latency",
         figure: |tested| latency(tested, 0.5),
         explain: explain_latency,
         below,
@@ -56,6 +71,7 @@ pub(super) const fn median(below: f64) -> Target {
 pub(super) const fn maximum(below: f64) -> Target {
     Target {
         what: "maximum latency",
+        label: "maximum latency",
         figure: |tested| latency(tested, 1.0),
         explain: explain_latency,
         below,
@@ -66,6 +82,7 @@ pub(super) const fn maximum(below: f64) -> Target {
 
 pub(super) const REPLICATION: Target = Target {
     what: "nodes that a probe's write never reaches",
+    label: "nodes without the test write",
     figure: |tested| {
         let epilogue = &tested.run.epilogue;
         (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
@@ -96,7 +113,7 @@ fn scaled_messages(tested: &Tested) -> Option<f64> {
 
 fn explain_messages(tested: &Tested) -> String {
     let sent = counted(tested.run.journal.servers().sent as usize, "message");
-    let mut text = format!("The nodes sent each other {sent}, including replies.");
+    let mut text = format!("The nodes sent each other {sent}{}.", by_type(&tested.run));
     let (acknowledged, all) = writes(tested);
     if acknowledged < all {
         text += &format!(
@@ -104,6 +121,51 @@ fn explain_messages(tested: &Tested) -> String {
         );
     }
     text
+}
+
+/// Counts the messages between nodes in the main phase by their type, if the run has recorded all.
+fn by_type(run: &Run) -> String {
+    let sent = run
+        .journal
+        .all()
+        .filter(|event| event.kind == EventKind::Send && !involves_client(&event.src, &event.dest));
+    let total = run.journal.servers().sent as usize;
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for event in sent.take(total) {
+        *counts.entry(kind_of(&event)).or_default() += 1;
+    }
+    if total == 0 || counts.values().sum::<usize>() < total {
+        return String::new();
+    }
+
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, count)| Reverse(*count));
+    let counts = counts
+        .iter()
+        .map(|(kind, count)| format!("{count} `{kind}`"));
+    format!(
+        ": {}",
+        shortened(&Vec::from_iter(counts).join(", "), MAX_LIST)
+    )
+}
+
+/// Describes the path of the value with the highest latency, if messages show it.
+fn slowest_value(tested: &Tested) -> Option<String> {
+    let value = tested
+        .figure("worst-stale")?
+        .as_seq()?
+        .first()?
+        .get("element")?;
+    let path = hops(&tested.run, &tested.plan, value)?;
+    let ((origin, start), later) = path.split_first()?;
+    let later = later
+        .iter()
+        .map(|(node, time)| format!(" → {node} ({} ms)", (time - start) / 1_000_000));
+    Some(format!(
+        "The slowest value, {value}, took {} to its last node: {origin}{}.",
+        counted(path.len() - 1, "hop"),
+        String::from_iter(later)
+    ))
 }
 
 fn failed_reads(tested: &Tested) -> usize {
@@ -122,6 +184,7 @@ fn latency(tested: &Tested, quantile: f64) -> Option<f64> {
 
 fn explain_latency(tested: &Tested, result: &TargetResult) -> String {
     let mut text = "The latency of a value is the time until every read has it.".to_owned();
+    text.extend(slowest_value(tested).map(|path| format!("\n{path}")));
     if let count @ 1.. = failed_reads(tested) {
         let reads = counted(count, "read");
         text += &format!("\n{reads} failed without a fault, and may hide late values.");
@@ -156,54 +219,77 @@ impl Target {
     pub(super) fn with_figure(&self, figure: Option<f64>) -> TargetResult {
         TargetResult {
             what: self.what.to_owned(),
+            label: self.label,
             figure,
             below: self.below,
             unit: self.unit.to_owned(),
             met: figure.is_some_and(|figure| figure < self.below),
         }
     }
+}
 
-    /// Returns the reason why a run fails, if it misses the target.
-    pub(super) fn miss(&self, tested: &Tested) -> Option<FailedCheck> {
-        let result = self.result(tested);
-        (!result.met).then(|| FailedCheck {
-            text: format!(
-                "a target is missed: {} {}, which must be {}\n{}",
-                self.what,
-                result.shown_figure(),
-                result.goal(),
-                (self.explain)(tested, &result)
-            ),
-            place: None,
-        })
+/// Returns a reason for each target that a run misses. Evidence that two of them share appears once.
+pub(super) fn misses(targets: &[Target], tested: &Tested) -> Vec<FailedCheck> {
+    let mut said = BTreeSet::new();
+    let mut misses = Vec::new();
+    for target in targets {
+        let result = target.result(tested);
+        if result.met {
+            continue;
+        }
+
+        let found = match result.shown_figure() {
+            Some(figure) => format!("not {figure}"),
+            None => "and was not measured".to_owned(),
+        };
+        let mut text = format!(
+            "a target is missed: {} must be {}, {found}",
+            target.label,
+            result.goal()
+        );
+        for line in (target.explain)(tested, &result).lines() {
+            if said.insert(line.to_owned()) {
+                text += &format!("\n{line}");
+            }
+        }
+        misses.push(FailedCheck { text, place: None });
     }
+    misses
 }
 
 impl TargetResult {
     /// Returns `None` if the run has no figure: what was not measured was not missed.
     pub(super) fn in_words(&self) -> Option<String> {
-        self.figure?;
+        let figure = self.shown_figure()?;
+        if self.met && self.is_count() {
+            return Some("Every node received the test write".to_owned());
+        }
         let word = if self.met { "met:" } else { "missed: must be" };
         Some(format!(
-            "{} {} ({word} {})",
-            self.what,
-            self.shown_figure(),
+            "{}: {figure} ({word} {})",
+            capital(self.label),
             self.goal()
         ))
     }
 
+    /// Only the number of nodes without a write has the limit 1.
+    fn is_count(&self) -> bool {
+        self.below == 1.0
+    }
+
     fn goal(&self) -> String {
-        // Only a count has the limit 1.
-        if self.below == 1.0 {
+        if self.is_count() {
             return "0".to_owned();
         }
         format!("below {}{}", self.below, self.unit)
     }
 
-    fn shown_figure(&self) -> String {
-        self.figure.map_or("not measured".to_owned(), |figure| {
-            format!("{}{}", (figure * 100.0).round() / 100.0, self.unit)
-        })
+    fn shown_figure(&self) -> Option<String> {
+        Some(format!(
+            "{}{}",
+            (self.figure? * 100.0).round() / 100.0,
+            self.unit
+        ))
     }
 }
 
@@ -225,6 +311,7 @@ mod tests {
             lateness.record_n(100_000, late_messages).unwrap();
             let result = TargetResult {
                 what: String::new(),
+                label: "",
                 figure: Some(figure),
                 below: 600.0,
                 unit: String::new(),

@@ -70,7 +70,7 @@ impl Paint {
 }
 
 /// Names those whose messages the figure of the servers counts.
-pub(crate) fn servers(tested: &Tested) -> &'static str {
+fn servers(tested: &Tested) -> &'static str {
     let mut events = tested.run.journal.events().iter();
     if events.any(|event| is_service(&event.dest)) {
         "nodes and services"
@@ -102,7 +102,7 @@ pub(crate) fn brief(tested: &Tested) -> String {
     let width = width.unwrap_or(0).max("messages".len());
     for (name, [ok, failed, unknown]) in &functions {
         let _ = write!(text, "  {name:width$}  {ok:>6} ok");
-        for (count, outcome) in [(failed, "failed"), (unknown, "unknown")] {
+        for (count, outcome) in [(failed, "failed"), (unknown, "without a result")] {
             if *count > 0 {
                 let _ = write!(text, ", {count} {outcome}");
             }
@@ -116,7 +116,7 @@ pub(crate) fn brief(tested: &Tested) -> String {
     if tested.run.journal.total() > 0 {
         let _ = writeln!(
             text,
-            "  {:width$}  {sent:>6} between {}, {each:.2} an operation",
+            "  {:width$}  {sent:>6} between {}, {each:.2} per operation",
             "messages",
             servers(tested)
         );

@@ -76,9 +76,10 @@ pub(super) fn show(
     {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
-    if !tested.case.drawn.is_empty() {
+    // A failure names the settings of the run that it shows.
+    if !tested.case.drawn.is_empty() && (ending == Ending::Valid || options.json) {
         progress.print(&fitted(format!(
-            "drawn for this seed: {}",
+            "Settings: {}",
             tested.case.drawn.join(", ")
         )));
     }

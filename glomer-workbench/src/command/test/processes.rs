@@ -124,9 +124,7 @@ impl Nodes for Job<'_> {
     }
 
     fn announce(&self, tested: &Tested) {
-        if let Some(failure) = tested.announcement() {
-            self.progress.print(&fitted(failure));
-        }
+        self.progress.print(&fitted(tested.announcement()));
     }
 
     fn announce_confirmation(&self, first: &Tested) {

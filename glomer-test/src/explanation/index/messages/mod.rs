@@ -1,6 +1,7 @@
 //! Finds the messages that carried a value, and what happened to them.
 
 mod describe;
+pub(super) mod hops;
 
 use std::borrow::Cow;
 use std::collections::HashMap;
