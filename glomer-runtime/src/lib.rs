@@ -44,9 +44,8 @@
 //! - [`sim`] runs a whole cluster of the same nodes in virtual time, with faults, inside `cargo
 //!   test`.
 //! - [`Node`] is a node without I/O, which both of them drive. [`driver`] is for custom drivers.
-//! - [`guide`] lists the pages of the documentation.
-//!
-#![doc = include_str!("rules.md")]
+//! - [`guide`] lists the pages of the manual. Start with `docs/how-to/handlers.md`, which has the rules of
+//!   handlers, each with an example.
 //!
 //! # How the runtime handles a line
 //!

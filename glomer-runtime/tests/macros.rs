@@ -1,4 +1,8 @@
-//! Runs the examples in the documentation of `glomer-macros`, which cannot depend on the runtime.
+//! Runs the examples in the guide to handlers, and in the documentation of `glomer-macros`, which cannot
+//! depend on the runtime.
+
+#[doc = include_str!("../../docs/how-to/handlers.md")]
+pub mod guide {}
 
 #[doc = include_str!("../../glomer-macros/src/handler.md")]
 pub mod handler {}

@@ -207,7 +207,10 @@ fn code_in_the_docs_is_part_of_a_program() {
         .collect();
     let mut count = 0;
     let mut missing = String::new();
-    for (page, text) in pages() {
+    // `glomer-runtime/tests` compiles the guide itself, as doctests.
+    let mut pages = pages();
+    pages.retain(|(page, _)| !page.ends_with("how-to/handlers.md"));
+    for (page, text) in pages {
         for block in text.split("```rust\n").skip(1) {
             let code = block.split("```").next().unwrap();
             count += 1;
