@@ -134,7 +134,11 @@ impl<S> Shared<S> {
     ///
     /// If called within another `with` or `read` of the same state.
     #[track_caller]
-    pub fn with<R>(&self, f: impl FnOnce(&mut S) -> R) -> R {
+    pub fn with<R>(
+        &self,
+        // The compiler quotes the next line, with its comment, if the closure is `async`.
+        f: impl FnOnce(&mut S) -> R, // cannot be `async`: copy values out, and `.await` after `with`
+    ) -> R {
         // Wakes the others also after a panic, since the closure may have changed the state before
         // it.
         let _wakes = self.0.changes().change();
@@ -154,7 +158,11 @@ impl<S> Shared<S> {
     ///
     /// If called within a [`with`](Self::with) of the same state.
     #[track_caller]
-    pub fn read<R>(&self, f: impl FnOnce(&S) -> R) -> R {
+    pub fn read<R>(
+        &self,
+        // The compiler quotes the next line, with its comment, if the closure is `async`.
+        f: impl FnOnce(&S) -> R, // cannot be `async`: copy values out, and `.await` after `read`
+    ) -> R {
         let state = match &*self.0 {
             Inner::Whole(state, _) => state,
             Inner::Part(owner) => {

@@ -1,10 +1,14 @@
 //! Kafka-style logs, challenge 5: each key has a log, in which each message keeps one offset.
 //!
 //! The test has one node, as challenge 5a does. For 5b, change it to `.nodes(2)`. The nodes must then
-//! agree on offsets, for example with `cx.lin_kv().cas_or_create(key, from, to).await`.
+//! agree on offsets, for example through the service lin-kv. The handlers are `async`, so that they can
+//! wait for it:
 //!
-//! The handlers are `async`, so that they can wait for that service. `state.with(|state| …)` borrows
-//! the state.
+//! ```ignore
+//! let next = state.with(|state| state.next); // Borrow the state. This closure cannot `.await`.
+//! cx.lin_kv().cas_or_create(&key, next, next + 1).await?; // Call the service.
+//! cx.spawn_with(state, async move |state, cx| { /* … */ }); // Continue after the reply.
+//! ```
 
 // Remove this line once the handlers use their parameters.
 #![allow(unused_variables)]

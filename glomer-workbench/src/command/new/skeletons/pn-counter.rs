@@ -3,6 +3,14 @@
 //! To send a message to other nodes, write a handler for it. `#[handler("merge")] fn merge(…)`
 //! defines the struct `Merge`, which `cx.send(peer, Merge { … })` sends. `cx.peers()` names the other
 //! nodes. `#[every("100ms")] fn tick(state: &mut State, cx: &Context)` runs periodically.
+//!
+//! To wait for a service or another node, make a handler an `async fn` with `state: &Shared<State>`:
+//!
+//! ```ignore
+//! let total = state.with(|state| state.total); // Borrow the state. This closure cannot `.await`.
+//! cx.seq_kv().write(cx.node_id(), total).await?; // Call a service, in a handler that returns a `Result`.
+//! cx.spawn_with(state, async move |state, cx| { /* … */ }); // Continue after the reply.
+//! ```
 
 // Remove this line once the handlers use their parameters.
 #![allow(unused_variables)]
