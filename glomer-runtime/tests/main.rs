@@ -8,6 +8,7 @@ mod disk;
 mod dynamic_errors;
 mod early_timers;
 mod file_store;
+mod floats;
 mod fragments;
 mod handlers;
 mod journal;

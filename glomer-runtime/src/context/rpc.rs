@@ -9,8 +9,7 @@ use std::rc::Rc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use crate::core::{Core, TraceEvent};
-use crate::log::Level;
+use crate::core::{Core, TraceEvent, Warning};
 use crate::message::decode::decode_reply;
 use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
@@ -99,9 +98,9 @@ impl<M: Message<Reply: ReadReply>> Rpc<M> {
             if size_of::<M::Reply>() > 0
                 && let Ok(contents) = decode_reply::<M>(&reply.body())
             {
-                if self.core.rpcs.note_unlisted_reply(kind) {
-                    self.core.log(Level::Warn, || format!("accepted a {text}"));
-                }
+                self.core.warn_once(Warning::UnlistedReply, kind, || {
+                    format!("accepted a {text}")
+                });
                 return Ok(contents);
             }
         }

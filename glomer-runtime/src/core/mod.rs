@@ -27,7 +27,6 @@ mod unsealed;
 
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, Ref, RefCell};
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::rc::Rc;
 use std::time::Duration;
@@ -47,6 +46,7 @@ use self::life::Life;
 pub(crate) use self::origin::{Origin, OriginKind};
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
 use self::records::Records;
+pub(crate) use self::records::Warning;
 pub(crate) use self::request::RequestHeader;
 use self::rpcs::Rpcs;
 pub(crate) use self::scopes::{Actor, Scope, Scopes, WHOLE};
@@ -58,6 +58,7 @@ use self::trace::Trace;
 pub use self::trace::TraceEvent;
 pub(crate) use self::unsealed::FunctionLines;
 use crate::log::{Level, Record, UnhandledError, self_waking};
+use crate::message::floats::FloatCheck;
 use crate::message::write::{self, Header, Src};
 use crate::message::{Error, Message, tag};
 use crate::panic;
@@ -101,8 +102,6 @@ pub(crate) struct Core {
     pub(crate) lacks_disk: Cell<bool>,
     pub(crate) log_level: Cell<Level>,
     records: Records,
-    /// The types of messages whose header has replaced a value of the user.
-    warned_of_replaced: RefCell<BTreeSet<String>>,
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
@@ -136,7 +135,6 @@ impl Core {
             lacks_disk: Cell::default(),
             log_level: Cell::default(),
             records: Records::default(),
-            warned_of_replaced: RefCell::default(),
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
@@ -166,6 +164,30 @@ impl Core {
         if level <= self.log_level.get() {
             self.records.push(Record::new(level, text()));
         }
+    }
+
+    /// Logs a warning, unless messages of this type have caused it before.
+    pub(crate) fn warn_once(&self, warning: Warning, kind: &str, text: impl FnOnce() -> String) {
+        if self
+            .records
+            .warned
+            .borrow_mut()
+            .insert((warning, kind.to_owned()))
+        {
+            self.log(Level::Warn, text);
+        }
+    }
+
+    /// Warns if a float in a message has become `null`. The message's type is the concatenation of `kind`.
+    pub(crate) fn warn_of_float(&self, lost: Option<f64>, kind: [&str; 2]) {
+        let Some(number) = lost else { return };
+        let kind = kind.concat();
+        self.warn_once(Warning::LostFloat, &kind, || {
+            format!(
+                "the message `{kind}` has `null` in place of the number {number}, which JSON cannot hold; \
+                 send a finite number, an `Option`, or the number's `to_bits()`"
+            )
+        });
     }
 
     /// Logs the text of a handler at any level but `off`.
@@ -290,7 +312,16 @@ impl Core {
         };
         let me = self.node_id();
         let mut line = Vec::new();
-        write::message(&mut line, &Src::new(me), me, header, None, message)?;
+        let floats = FloatCheck::default();
+        write::message(
+            &mut line,
+            &Src::new(me),
+            me,
+            header,
+            None,
+            &floats.wrap(message),
+        )?;
+        self.warn_of_float(floats.lost(), [kind, ""]);
         let due = self.now.get().saturating_add(delay);
         Ok(self.timers.set(due, TimerAction::Handle(line)))
     }
@@ -310,12 +341,16 @@ impl Core {
             None => &Src::new(self.node_id()),
         };
         let waits = self.holds.get() && matches!(header, Header::Message { .. });
+        let floats = FloatCheck::default();
+        let fields = &floats.wrap(fields);
         let write = |lines: &mut Vec<u8>| write::message(lines, src, dest, header, only, fields);
         if waits {
-            return self.hold_or_send(dest, |output| output.message(dest, kind, write));
+            self.hold_or_send(dest, |output| output.message(dest, kind, write))?;
+        } else {
+            self.output.borrow_mut().message(dest, kind, write)?;
+            self.trace.add(|| TraceEvent::Sent);
         }
-        self.output.borrow_mut().message(dest, kind, write)?;
-        self.trace.add(|| TraceEvent::Sent);
+        self.warn_of_float(floats.lost(), kind);
         Ok(())
     }
 

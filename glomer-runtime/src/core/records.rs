@@ -1,13 +1,21 @@
 //! The log records that wait for the driver.
 
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use crate::log::{Level, Record};
 
 /// The limit of waiting records, in bytes. Beyond it, the node drops the oldest ones: a driver may
 /// never take the log.
 const MAX_BYTES: usize = 4 * 1024 * 1024;
+
+/// A problem of which a node warns once for each type of message.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Warning {
+    LostFloat,
+    ReplacedField,
+    UnlistedReply,
+}
 
 /// The log records that wait for the driver.
 #[derive(Default)]
@@ -16,6 +24,7 @@ pub(super) struct Records {
     size: Cell<usize>,
     /// The number of dropped records since the driver last took the log.
     dropped: Cell<u64>,
+    pub(super) warned: RefCell<BTreeSet<(Warning, String)>>,
 }
 
 impl Records {

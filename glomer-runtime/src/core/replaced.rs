@@ -2,8 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Core, RequestHeader};
-use crate::log::Level;
+use super::{Core, RequestHeader, Warning};
 use crate::message::write::OwnHeader;
 
 impl Core {
@@ -24,9 +23,8 @@ impl Core {
         };
         if let Some((name, _)) = own.iter().find(is_lost)
             && !self.is_forwarded(own, request)
-            && self.warned_of_replaced.borrow_mut().insert(kind.to_owned())
         {
-            self.log(Level::Warn, || {
+            self.warn_once(Warning::ReplacedField, kind, || {
                 let function = request.function.get();
                 let sender = function.map_or("a task".to_owned(), ToString::to_string);
                 format!(

@@ -1,7 +1,7 @@
 //! The requests that a node sent and that have no reply yet.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -14,8 +14,6 @@ use crate::message::read::KeptReply;
 pub(crate) struct Rpcs {
     pending: RefCell<BTreeMap<u64, PendingRpc>>,
     next_msg_id: Cell<u64>,
-    /// The types of requests for which the node has accepted a reply of an unlisted type.
-    unlisted_replies: RefCell<BTreeSet<String>>,
 }
 
 struct PendingRpc {
@@ -76,13 +74,6 @@ impl Rpcs {
             },
             None => panic!("an RPC was polled after it had completed"),
         }
-    }
-
-    /// Notes a reply of an unlisted type. Returns true for the first one to this type of request.
-    pub(crate) fn note_unlisted_reply(&self, request: &str) -> bool {
-        self.unlisted_replies
-            .borrow_mut()
-            .insert(request.to_owned())
     }
 
     /// Forgets an RPC whose future was dropped.

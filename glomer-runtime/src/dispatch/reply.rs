@@ -107,6 +107,7 @@ impl Core {
         };
         self.write(&request.src, ["error", ""], header, None, &body)
             .expect("an error body is JSON");
+        self.warn_of_float(body.fields.lost_float, ["error", ""]);
     }
 
     /// Notes that the `init` handler has ended, with this error if it failed.

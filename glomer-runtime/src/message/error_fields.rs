@@ -8,33 +8,47 @@ use serde_json::value::RawValue;
 
 use super::decode::decode_fields;
 use super::error::Error;
+use super::floats::FloatCheck;
 use super::read::{RawBody, Shown, cause, is_header};
 use super::write::unit_variant;
 
 /// The values stay JSON text, because a `Value` would round integers of more than 64 bits.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct ErrorFields(BTreeMap<String, Box<RawValue>>);
+#[serde(transparent)]
+pub(crate) struct ErrorFields {
+    values: BTreeMap<String, Box<RawValue>>,
+    /// A float that has become `null`. The node warns of it when it sends the error.
+    #[serde(skip)]
+    pub(crate) lost_float: Option<f64>,
+}
 
 fn is_reserved(name: &str) -> bool {
     is_header(name) || matches!(name, "code" | "text" | "definite")
 }
 
 impl ErrorFields {
-    pub(super) const NONE: Self = Self(BTreeMap::new());
+    pub(super) const NONE: Self = Self {
+        values: BTreeMap::new(),
+        lost_float: None,
+    };
 
     pub(super) fn new(fields: &impl Serialize) -> Result<Self, String> {
-        let mut json = serde_json::to_string(fields).map_err(|error| cause(&error))?;
+        let floats = FloatCheck::default();
+        let json = serde_json::to_string(&floats.wrap(fields));
+        let mut json = json.map_err(|error| cause(&error))?;
         if json.starts_with('"') {
             json = unit_variant(fields).unwrap_or(json);
         }
-        let fields = serde_json::from_str(&json).map(Self).map_err(|_| {
+
+        let values: BTreeMap<String, _> = serde_json::from_str(&json).map_err(|_| {
             "it does not serialize as a JSON object; use a struct, a map, or an enum without `#[serde(untagged)]`"
         })?;
-        match fields.0.keys().find(|name| is_reserved(name)) {
+        let lost_float = floats.lost();
+        match values.keys().find(|name| is_reserved(name)) {
             Some(name) => Err(format!(
                 "the runtime writes the field `{name}` itself; rename it"
             )),
-            None => Ok(fields),
+            None => Ok(Self { values, lost_float }),
         }
     }
 
@@ -46,11 +60,14 @@ impl ErrorFields {
             let value = RawValue::from_string(field.value.to_owned());
             (field.name.to_string(), value.expect("a field is JSON"))
         });
-        Self(entries.collect())
+        Self {
+            values: entries.collect(),
+            lost_float: None,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.values.is_empty()
     }
 
     pub(super) fn decode<T: DeserializeOwned>(&self) -> Result<T, String> {
@@ -64,7 +81,7 @@ impl ErrorFields {
     }
 
     fn entries(&self) -> impl Iterator<Item = (&String, &str)> {
-        self.0.iter().map(|(name, value)| (name, value.get()))
+        self.values.iter().map(|(name, value)| (name, value.get()))
     }
 }
 

@@ -7,6 +7,7 @@ mod error;
 mod error_chain;
 pub(crate) mod error_fields;
 mod fields;
+pub(crate) mod floats;
 mod foreign;
 mod init;
 mod name;
