@@ -1,15 +1,13 @@
 //! The items that the other crates of Glomer use. They are not part of the API, and may change in any
 //! version.
 
-pub use crate::core::TraceEvent;
+pub use crate::hooks::{
+    FiredTimer, FollowedStep, FollowedTurn, Holdings, SourceFunction, StateBudget, TraceEvent,
+    WHOLE_STATE, log_to_running_node, message_key, occurrences,
+};
 pub use crate::line_limit::room_for_fields;
 pub use crate::log::self_waking::is_self_waking;
 pub use crate::message::error_fields::with_fields_of_body;
-pub use crate::node::follow::{
-    FollowedStep, FollowedTurn, SourceFunction, WHOLE_STATE, message_key,
-};
-pub use crate::node::holdings::{Holdings, occurrences};
-pub use crate::node::{FiredTimer, StateBudget, log_to_running_node};
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;
 pub use crate::sim::check::{quoted, state_budget};

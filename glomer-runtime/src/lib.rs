@@ -92,6 +92,7 @@ mod disk;
 mod dispatch;
 pub mod driver;
 pub mod guide;
+mod hooks;
 #[doc(hidden)]
 pub mod internal;
 mod line_limit;
@@ -141,15 +142,16 @@ pub mod __private {
     pub use crate::__reads as reads;
     pub use crate::HasPart;
     pub use crate::context::task::{ReturnsUnit, StateOrShared, StateTask};
+    pub use crate::hooks::{AnyText, Show};
     pub use crate::message::tag::Reads;
     pub use crate::message::{
         AnyResult, Body, ErrorType, Field, FieldOf, Fields, Message, ReadBody, ReadReply, Reply,
         field,
     };
     pub use crate::registry::{
-        AnyText, AnyType, Call, Every, GenericType, Handler, Location, NoParts, OtherParameter,
-        Parameter, Part, PartField, Period, Registration, Senders, Show, Table, Tick, Type,
-        log_failure, send_reply, send_result,
+        AnyType, Call, Every, GenericType, Handler, Location, NoParts, OtherParameter, Parameter,
+        Part, PartField, Period, Registration, Senders, Table, Tick, Type, log_failure, send_reply,
+        send_result,
     };
     pub use crate::{__as_reply as as_reply, __as_state as as_state, __as_text as as_text};
     pub use inventory::submit;

@@ -4,7 +4,6 @@ mod part;
 mod quorum;
 mod retry;
 mod rpc;
-mod search;
 mod shared;
 pub(crate) mod task;
 mod timer;

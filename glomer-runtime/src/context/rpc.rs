@@ -9,7 +9,8 @@ use std::rc::Rc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use crate::core::{Core, TraceEvent, Warning};
+use crate::core::{Core, Warning};
+use crate::hooks::TraceEvent;
 use crate::message::decode::decode_reply;
 use crate::message::read::KeptReply;
 use crate::message::{Error, Message, ReadReply};
@@ -116,7 +117,7 @@ impl<M: Message<Reply: ReadReply>> Future for Rpc<M> {
             .msg_id
             .expect("an RPC is not polled after it completed");
         let reply = task::ready!(self.core.rpcs.poll(msg_id, cx.waker()));
-        self.core.trace.add(|| TraceEvent::Consumed(msg_id));
+        self.core.hooks.trace(|| TraceEvent::Consumed(msg_id));
         self.msg_id = None;
         Poll::Ready(reply.and_then(|reply| self.decode(&reply)))
     }

@@ -3,8 +3,6 @@
 //! [`Context`](crate::Context) gives handlers parts of it, and [`Node`](crate::Node) drives it.
 //! Nothing here does I/O or reads a clock.
 
-mod cases;
-mod choices;
 mod claims;
 mod contents;
 mod fatal;
@@ -22,7 +20,6 @@ mod service_keys;
 mod storage;
 mod tasks;
 mod timers;
-mod trace;
 mod unsealed;
 
 use std::borrow::Cow;
@@ -33,9 +30,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-pub(crate) use self::cases::Cases;
-pub(crate) use self::choices::Choices;
-pub use self::choices::{Chooser, Chosen};
 pub(crate) use self::claims::{Access, Claims, Clash, NameKind};
 use self::contents::Before;
 pub use self::contents::{Contents, Write};
@@ -54,9 +48,8 @@ use self::service_keys::ServiceKeys;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::tasks::{Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
-use self::trace::Trace;
-pub use self::trace::TraceEvent;
 pub(crate) use self::unsealed::FunctionLines;
+use crate::hooks::{Hooks, TraceEvent};
 use crate::log::{Level, Record, UnhandledError, self_waking};
 use crate::message::floats::FloatCheck;
 use crate::message::write::{self, Header, Src};
@@ -105,11 +98,7 @@ pub(crate) struct Core {
     pub(crate) rpcs: Rpcs,
     pub(crate) timers: Timers,
     pub(crate) tasks: Tasks,
-    pub(crate) trace: Trace,
-    /// Empty outside of tests.
-    pub(crate) cases: OnceCell<Rc<Cases>>,
-    /// Empty outside of tests.
-    pub(crate) choices: OnceCell<Rc<Choices>>,
+    pub(crate) hooks: Hooks,
 }
 
 impl Core {
@@ -138,9 +127,7 @@ impl Core {
             rpcs: Rpcs::default(),
             timers: Timers::default(),
             tasks: Tasks::default(),
-            trace: Trace::default(),
-            cases: OnceCell::new(),
-            choices: OnceCell::new(),
+            hooks: Hooks::default(),
         });
         core.reseed(seed);
         core
@@ -348,7 +335,7 @@ impl Core {
             self.hold_or_send(dest, |output| output.message(dest, kind, write))?;
         } else {
             self.output.borrow_mut().message(dest, kind, write)?;
-            self.trace.add(|| TraceEvent::Sent);
+            self.hooks.trace(|| TraceEvent::Sent);
         }
         self.warn_of_float(floats.lost(), kind);
         Ok(())
@@ -371,8 +358,8 @@ impl Core {
         drop(undo);
         self.timers.begin_step();
         self.tasks.begin_step();
-        self.trace
-            .add(|| TraceEvent::Step(self.tasks.spawned() as usize));
+        self.hooks
+            .trace(|| TraceEvent::Step(self.tasks.spawned() as usize));
     }
 
     /// Undoes what the step, which has panicked, did outside of the state: its tasks, messages and
@@ -382,7 +369,7 @@ impl Core {
         if let Err(report) = self.catch(|| drop(self.tasks.abort_step())) {
             self.log(Level::Error, || format!("a destructor {report}"));
         }
-        self.trace.add(|| TraceEvent::Undone);
+        self.hooks.trace(|| TraceEvent::Undone);
         self.timers.abort_step();
         self.output.borrow_mut().abort_step();
         self.held.borrow_mut().abort_step();
@@ -453,7 +440,7 @@ impl Core {
     ) -> serde_json::Result<u64> {
         let msg_id = self.rpcs.next_msg_id();
         self.send(request, dest, kind, message, Some(msg_id))?;
-        self.trace.add(|| TraceEvent::Called(msg_id));
+        self.hooks.trace(|| TraceEvent::Called(msg_id));
         let deadline = self.now.get().saturating_add(timeout);
         self.rpcs.add(dest, deadline, &self.timers);
         Ok(msg_id)

@@ -1,6 +1,7 @@
 //! Replies that a node receives: each completes its RPC, and the node ignores unknown ones.
 
-use crate::core::{Core, TraceEvent};
+use crate::core::Core;
+use crate::hooks::TraceEvent;
 use crate::log::Level;
 use crate::message::decode::decode_error;
 use crate::message::read::{Envelope, KeptReply, RawBody};
@@ -23,8 +24,8 @@ pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     let msg_id = body.in_reply_to.and_then(|digits| digits.parse().ok());
     let awaited =
         msg_id.filter(|msg_id| core.rpcs.complete(*msg_id, Some(src), reply, &core.timers));
-    core.trace
-        .add(|| awaited.map_or(TraceEvent::Ignored, TraceEvent::Completed));
+    core.hooks
+        .trace(|| awaited.map_or(TraceEvent::Ignored, TraceEvent::Completed));
     if awaited.is_none() {
         core.log(Level::Debug, || {
             format!("ignored `{kind}` from {src}: no RPC waits for it")

@@ -4,9 +4,9 @@ use std::task::Poll;
 use std::time::Duration;
 use std::vec;
 
-use super::trigger::Trigger;
 use super::{MAX_POLLS, Node};
-use crate::core::{TimerAction, TimerKey, TraceEvent};
+use crate::core::{TimerAction, TimerKey};
+use crate::hooks::{TraceEvent, Trigger};
 use crate::message::{Error, read};
 
 /// The timers that a node has yet to run in this turn.
@@ -66,9 +66,7 @@ impl<S: 'static> Node<S> {
             return None;
         }
         let action = self.core.timers.take(key)?;
-        if let Some(recorded) = &self.recorded_timers {
-            self.core.trace.add(|| TraceEvent::Timer(recorded.len()));
-        }
+        self.core.hooks.begin_timer();
         let trigger = match action {
             TimerAction::RunEvery(index) => {
                 self.run_every(index, key.0);
@@ -99,7 +97,7 @@ impl<S: 'static> Node<S> {
             }
         };
         self.run_tasks(&mut due.polls);
-        trigger.inspect(|trigger| self.record_timer(trigger))
+        trigger.inspect(|trigger| self.note_timer(trigger))
     }
 
     pub(super) fn run_tasks(&mut self, polls: &mut usize) {
@@ -113,8 +111,8 @@ impl<S: 'static> Node<S> {
             *polls -= 1;
             self.core.begin_step();
             self.core
-                .trace
-                .add(|| TraceEvent::Poll(running.number() as usize));
+                .hooks
+                .trace(|| TraceEvent::Poll(running.number() as usize));
             let is_init = self.core.life.init_task.get() == Some(running.number());
             let origin = running.task.origin;
             let step = || {

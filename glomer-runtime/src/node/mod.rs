@@ -1,38 +1,25 @@
 //! A node without I/O: lines and the time go in, messages and the next deadline come out.
 
 mod due;
-pub(crate) mod follow;
-pub(crate) mod holdings;
 mod init;
 mod periodic;
 mod role;
-mod running;
-mod search;
-mod states;
 mod step;
-mod trigger;
 
 pub(crate) use self::due::DueTimers;
 pub(crate) use self::role::Role;
-pub use self::running::log_to_running_node;
-pub use self::states::StateBudget;
-pub(crate) use self::states::StateChanges;
-pub use self::trigger::FiredTimer;
-pub(crate) use self::trigger::Trigger;
 
 use std::any::Any;
-use std::cell::RefCell;
 use std::fmt;
 use std::marker::PhantomData;
 use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
-use self::follow::Following;
 use self::periodic::Schedule;
 use self::role::ChooseRole;
 use crate::context::{Context, Shared};
-use crate::core::{Contents, Core, Output, Storage, TraceEvent};
+use crate::core::{Contents, Core, Output, Storage};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
@@ -110,18 +97,18 @@ pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the
 /// assert!(line.ends_with(br#""type":"add_ok","in_reply_to":2,"sum":5}}"#));
 /// ```
 pub struct Node<S: 'static> {
-    registry: Registry,
+    pub(crate) registry: Registry,
     make: MakeState,
     /// Chooses the state type, if that depends on `init`.
     choose_role: Option<ChooseRole>,
     /// The whole state, and then its parts. Empty before `init`.
-    states: Vec<Box<dyn AnyShared>>,
+    pub(crate) states: Vec<Box<dyn AnyShared>>,
     /// The line of the last `init`, for the `init` handlers that have not run yet.
     init_line: String,
     state_type: PhantomData<fn(S) -> S>,
     /// The time of the current turn.
     turn: Duration,
-    core: Rc<Core>,
+    pub(crate) core: Rc<Core>,
     context: Context,
     /// The progress of each periodic function.
     schedules: Vec<Schedule>,
@@ -129,10 +116,6 @@ pub struct Node<S: 'static> {
     room: Room,
     /// The shared names of all nodes, which the node uses if `init` has the same ones.
     names: Option<Rc<[String]>>,
-    /// The timers that ran; `None` unless the driver asked for them.
-    recorded_timers: Option<Vec<FiredTimer>>,
-    /// `None` unless the driver follows markers.
-    following: Option<Box<RefCell<Following>>>,
 }
 
 type MakeState = Box<dyn FnMut(&Init) -> Box<dyn AnyShared>>;
@@ -249,8 +232,6 @@ impl<S: 'static> Node<S> {
             lines: 0,
             room: Room::default(),
             names: None,
-            recorded_timers: None,
-            following: None,
         }
     }
 
@@ -448,8 +429,7 @@ impl<S: 'static> Node<S> {
             return;
         }
         self.lines += 1;
-        self.core.trace.add(|| TraceEvent::Line(self.lines));
-        self.note_line(Some(line));
+        self.core.hooks.begin_line(self.lines, line);
         let mut envelope = self.room.enter();
         match envelope.read(line) {
             Ok(()) => {
@@ -469,7 +449,7 @@ impl<S: 'static> Node<S> {
         self.room.leave(envelope);
         let mut polls = MAX_POLLS;
         self.run_tasks(&mut polls);
-        self.note_line(None);
+        self.core.hooks.end_line();
     }
 
     /// Like [`end`](Self::end), with an explicit time.

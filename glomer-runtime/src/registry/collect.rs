@@ -8,9 +8,9 @@ use std::rc::Rc;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, Project, React, Registration, Table};
-use super::shown::Shown;
 use crate::context::Context;
 use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
+use crate::hooks::Shown;
 use crate::message::{Init, Message};
 
 /// Returns all registered functions in the order of the source code. The order of the linker

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use super::call::{Call, Tick};
 use super::function::{Every, Handler, Period, Senders};
-use super::shown::{Show, Shown, text};
 use crate::context::{Context, Shared};
 use crate::core::Origin;
+use crate::hooks::{Show, Shown};
 use crate::message::read::RawBody;
 use crate::message::{Error, Init, Message};
 
@@ -182,5 +182,5 @@ pub(super) fn typed<S: 'static>(state: &dyn Any) -> &Shared<S> {
 }
 
 fn shown<S: 'static>(state: &dyn Any, show: Show<S>, limit: usize) -> Shown {
-    typed(state).read(|state| text(&|text| show(state, text), limit))
+    typed(state).read(|state| Shown::new(&|text| show(state, text), limit))
 }

@@ -4,8 +4,8 @@ use std::fmt;
 use std::time::Duration;
 
 use super::call::{Call, Tick};
-use super::shown::Show;
 use crate::core::{Origin, OriginKind};
+use crate::hooks::Show;
 
 /// The position of a function in the source code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

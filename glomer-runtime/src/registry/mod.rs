@@ -8,7 +8,6 @@ mod erased;
 mod function;
 mod parameter;
 mod registration;
-mod shown;
 
 pub use self::alias::{AnyType, Type};
 pub use self::call::{Call, Tick, log_failure, send_reply, send_result};
@@ -18,4 +17,3 @@ pub(crate) use self::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 pub use self::function::{Every, Handler, Location, Period, Senders};
 pub use self::parameter::{OtherParameter, Parameter};
 pub use self::registration::{GenericType, NoParts, Part, PartField, Registration, Table};
-pub use self::shown::{AnyText, Show};

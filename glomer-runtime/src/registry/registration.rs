@@ -5,8 +5,8 @@ use std::fmt;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, AnyShow, StateType, typed};
 use super::function::{Every, Handler, Location};
-use super::shown::Show;
 use crate::context::{Context, Shared};
+use crate::hooks::Show;
 
 /// One annotated function, for any state type.
 pub struct Registration {

@@ -3,7 +3,7 @@
 use super::changes::WHAT_IF_VARIABLE;
 use super::idle_faults::Effects;
 use super::search::find_first;
-use crate::node::StateBudget;
+use crate::hooks::StateBudget;
 use crate::panic;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};

@@ -8,7 +8,7 @@ use super::history::Operation;
 use super::invariant::Violation;
 use super::journal::Journal;
 use super::outages::Outage;
-use crate::node::FiredTimer;
+use crate::hooks::FiredTimer;
 
 /// A cluster whose test fails.
 #[derive(Debug)]

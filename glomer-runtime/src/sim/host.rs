@@ -5,11 +5,14 @@ use super::crash::{Crash, CrashCause};
 use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::Latency;
 use super::program::Program;
-use crate::core::{Cases, Choices, Chooser, Chosen, Contents, Output, TraceEvent};
+use crate::core::{Contents, Output};
+use crate::hooks::{
+    Cases, Choices, Chooser, Chosen, FiredTimer, FollowedTurn, Hooks, StateBudget, StateChanges,
+    TraceEvent, Trigger,
+};
 use crate::line_limit;
 use crate::log::{Level, Record};
-use crate::node::follow::FollowedTurn;
-use crate::node::{AnyNode, DueTimers, FiredTimer, OVER, StateBudget, StateChanges, Trigger};
+use crate::node::{AnyNode, DueTimers, OVER};
 use crate::registry::{StartError, StateType};
 use crate::rng::Rng;
 use crate::watch::{Watch, during};
@@ -249,15 +252,14 @@ impl Host {
         started.set_log_level(self.log_level);
         started.set_max_line(self.max_line);
         started.share_names(Rc::clone(&self.names));
-        started.note_cases(&self.cases);
-        started.use_choices(&self.choices);
+        started.core.hooks.join_search(&self.cases, &self.choices);
         if member.program.forgets {
             started.use_memory_for_disk();
         } else {
             started.set_disk(member.disk.contents().clone());
         }
         if self.state_budget.is_some() {
-            started.record_timers();
+            started.core.hooks.record_timers();
         }
         member.states = self.state_budget.map(StateChanges::new);
         member.node = Some(started);
@@ -596,6 +598,10 @@ impl Host {
         self.members[node].node.as_ref().map(AnyNode::state_type)
     }
 
+    fn hooks(&self, node: usize) -> Option<&Hooks> {
+        Some(&self.members[node].node.as_ref()?.core.hooks)
+    }
+
     /// Describes a trigger of a node, unless the node is down.
     pub(super) fn describe(&self, node: usize, trigger: &Trigger) -> Option<String> {
         Some(self.members[node].node.as_ref()?.describe(trigger))
@@ -733,29 +739,27 @@ impl HostExt for Host {
     }
 
     fn trace(&mut self, node: usize) {
-        if let Some(running) = &self.members[node].node {
-            running.turn_trace_on();
+        if let Some(hooks) = self.hooks(node) {
+            hooks.turn_trace_on();
         }
     }
 
     fn take_trace(&mut self, node: usize) -> Vec<TraceEvent> {
-        let running = self.members[node].node.as_ref();
-        running.map(AnyNode::take_trace).unwrap_or_default()
+        self.hooks(node).map(Hooks::take_trace).unwrap_or_default()
     }
 
     fn follow(&mut self, node: usize, markers: &[u64]) {
-        if let Some(running) = &mut self.members[node].node {
+        if let Some(running) = &self.members[node].node {
             running.follow(markers);
         }
     }
 
     fn take_followed(&mut self, node: usize) -> Option<FollowedTurn> {
-        self.members[node].node.as_mut()?.take_followed()
+        self.hooks(node)?.take_followed()
     }
 
     fn take_timers(&mut self, node: usize) -> Vec<FiredTimer> {
-        let running = self.members[node].node.as_mut();
-        running.map(AnyNode::take_timers).unwrap_or_default()
+        self.hooks(node).map(Hooks::take_timers).unwrap_or_default()
     }
 
     fn state_excerpts(&self, first: &[usize]) -> Vec<(String, String)> {

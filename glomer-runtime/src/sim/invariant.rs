@@ -6,7 +6,7 @@ use std::fmt;
 use std::time::Duration;
 
 use super::host::{Host, Observer};
-use crate::node::Trigger;
+use crate::hooks::Trigger;
 use crate::registry::StateType;
 use crate::sim::host::HostExt;
 

@@ -286,7 +286,7 @@ mod traffic;
 pub(crate) mod warning;
 pub(crate) mod world;
 
-pub use crate::core::Chosen;
+pub use crate::hooks::Chosen;
 pub use crate::services::simulated as service;
 pub use builder::Builder;
 pub use changes::{ChangedFate, MessageChange};
@@ -317,7 +317,7 @@ pub use self::{
     passage::{Address, Passage},
 };
 #[doc(hidden)]
-pub use crate::core::Chooser;
+pub use crate::hooks::Chooser;
 
 use std::time::Duration;
 

@@ -4,8 +4,6 @@
 //! [`guide::clock`](crate::guide::clock) describes the protocol.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -13,11 +11,9 @@ use serde::{Deserialize, Serialize};
 use super::input::{Input, Line};
 use super::stderr::Stderr;
 use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
-use crate::core::{Cases, Choices, Chooser, Chosen};
+use crate::hooks::{Chooser, TurnReport, TurnReporter};
 use crate::log::excerpt;
 use crate::node::AnyNode;
-use crate::node::follow::FollowedTurn;
-use crate::node::{FiredTimer, StateBudget, StateChanges};
 
 /// The sender of turns.
 const CLOCK: &str = "clock";
@@ -101,24 +97,8 @@ struct DoneBody<'a> {
     kind: &'static str,
     in_reply_to: u64,
     next: Option<u64>,
-    /// The state, if the clock asked for it and it has changed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    state: Option<&'a str>,
-    /// The timers that ran in the turn, if the clock asked for the state.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    timers: Vec<String>,
-    /// Likewise, the `msg_id` of each request that timed out.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    timeouts: Vec<u64>,
-    /// The cases that the turn named, each with whether it was reached.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    sometimes: BTreeMap<&'static str, bool>,
-    /// The options that the node asked for first in this turn.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    chosen: BTreeMap<String, Chosen>,
-    /// What the node saw of the markers that the clock named for this turn.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    followed: Option<FollowedTurn>,
+    #[serde(flatten)]
+    report: TurnReport<'a>,
 }
 
 /// Runs the node turn by turn until the input ends.
@@ -130,20 +110,12 @@ pub(super) fn serve(
     greeting: &Greeting,
 ) -> Result<(), BoxError> {
     node.reseed(greeting.seed);
-    let cases: Rc<Cases> = Rc::default();
-    node.note_cases(&cases);
-    let choices = Rc::new(Choices::new(greeting.chooser.clone()));
-    node.use_choices(&choices);
-    let mut reported = BTreeSet::new();
+    let mut reporter = TurnReporter::new(node, greeting.chooser.clone(), greeting.state);
     input.watch(&greeting.name);
     // All nodes have started before the first turn.
     node.release();
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
-    let mut states = greeting.state.then(|| StateChanges::new(StateBudget::FULL));
-    if greeting.state {
-        node.record_timers();
-    }
     loop {
         let line = match input.next_line() {
             Some(Line::Whole(line)) => line,
@@ -182,16 +154,6 @@ pub(super) fn serve(
             break;
         }
         stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
-        let mut chosen = choices.made();
-        chosen.retain(|name, _| reported.insert(name.clone()));
-        let mut timers = Vec::new();
-        let mut timeouts = Vec::new();
-        for timer in node.take_timers() {
-            match timer {
-                FiredTimer::Timeout(msg_id) => timeouts.push(msg_id),
-                FiredTimer::Other(what) => timers.push(what),
-            }
-        }
         let done = Done {
             src: &greeting.name,
             dest: CLOCK,
@@ -203,12 +165,7 @@ pub(super) fn serve(
                     .deadline()
                     .map(|due| due.saturating_add(greeting.origin))
                     .and_then(|due| due.as_nanos().try_into().ok()),
-                state: states.as_mut().and_then(|states| states.change(node)),
-                timers,
-                timeouts,
-                sometimes: cases.take(),
-                chosen,
-                followed: node.take_followed(),
+                report: reporter.report(node),
             },
         };
         serde_json::to_writer(&mut lines, &done)?;

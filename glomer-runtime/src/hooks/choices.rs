@@ -2,10 +2,58 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::fmt::Debug;
 
 use serde::{Deserialize, Serialize};
 
+use crate::context::Context;
 use crate::rng::Rng;
+
+impl Context {
+    /// Returns the value of an option that each seed of a search draws. Outside of a search, returns the
+    /// first value.
+    ///
+    /// An option has one value for the whole cluster and run, even across restarts. A failure names the
+    /// values, as `Debug` prints them. The schedule keeps them, and shrinking tries the first value.
+    ///
+    /// ```
+    /// use glomer_runtime::prelude::*;
+    ///
+    /// #[derive(Default)]
+    /// struct Config {
+    ///     pre_vote: bool,
+    ///     batch: usize,
+    /// }
+    ///
+    /// #[handler("init")]
+    /// fn init(config: &mut Config, cx: &Context) {
+    ///     config.pre_vote = cx.choose("pre_vote", [false, true]);
+    ///     config.batch = cx.choose("batch", [64, 1, 3]);
+    /// }
+    /// # assert_eq!(Context::mock("n1", ["n1"]).choose("batch", [64, 1, 3]), 64);
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If `values` is empty, or lacks the value that the option already has in this run: from the test,
+    /// the schedule or another call.
+    #[track_caller]
+    pub fn choose<T: Debug>(&self, name: &str, values: impl IntoIterator<Item = T>) -> T {
+        let mut values: Vec<T> = values.into_iter().collect();
+        assert!(
+            !values.is_empty(),
+            "the option `{name}` has no values; give at least one"
+        );
+        let chosen = self.core.hooks.choices.get().map_or(Ok(0), |choices| {
+            let texts: Vec<String> = values.iter().map(|value| format!("{value:?}")).collect();
+            choices.choose(name, &texts)
+        });
+        match chosen {
+            Ok(index) => values.swap_remove(index),
+            Err(error) => panic!("{error}"),
+        }
+    }
+}
 
 /// The source of the values of [`Context::choose`](crate::Context::choose) in a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +100,7 @@ impl Choices {
     }
 
     /// Returns the index of an option's value among these, or why the run's value is not among them.
-    pub(crate) fn choose(&self, name: &str, values: &[String]) -> Result<usize, String> {
+    fn choose(&self, name: &str, values: &[String]) -> Result<usize, String> {
         let mut made = self.made.borrow_mut();
         let earlier = made.get(name).map(|chosen| &chosen.value);
         let found: Result<usize, String> = match (self.chooser.values.get(name).or(earlier), self.chooser.seed) {

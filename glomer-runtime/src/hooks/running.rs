@@ -4,8 +4,8 @@ use std::cell::RefCell;
 use std::fmt::Display;
 use std::rc::{Rc, Weak};
 
-use super::Node;
 use crate::core::Core;
+use crate::node::Node;
 
 thread_local! {
     static RUNNING: RefCell<Weak<Core>> = const { RefCell::new(Weak::new()) };

@@ -1,6 +1,6 @@
 //! Follows the state of a node from turn to turn, for the film of a run.
 
-use super::AnyNode;
+use crate::node::AnyNode;
 
 /// The limits of text from the states of a node, in bytes. So a node does not show a large state after
 /// every turn, which would make the run many times slower.

@@ -1,10 +1,11 @@
 //! What makes a node run in a turn: messages and timers. Explanations and diagrams name them.
 
+use std::cell::RefCell;
 use std::fmt;
 
-use super::Node;
-use crate::core::TraceEvent;
+use super::{Hooks, TraceEvent};
 use crate::message::read;
+use crate::node::Node;
 
 /// The maximum length of a body in the description of a trigger, in characters.
 const BODY: usize = 120;
@@ -46,35 +47,34 @@ pub(crate) enum Trigger {
     Sleep,
 }
 
-impl<S: 'static> Node<S> {
+impl Hooks {
     /// Makes the node keep a description of each timer that runs, for [`take_timers`](Self::take_timers).
-    pub(crate) fn record_timers(&mut self) {
-        self.recorded_timers.get_or_insert_default();
+    pub(crate) fn record_timers(&self) {
+        self.timers.get_or_init(RefCell::default);
     }
 
     /// Takes the timers that ran since the last call.
-    pub(crate) fn take_timers(&mut self) -> Vec<FiredTimer> {
-        let recorded = self.recorded_timers.as_mut();
-        recorded.map(std::mem::take).unwrap_or_default()
+    pub(crate) fn take_timers(&self) -> Vec<FiredTimer> {
+        self.timers.get().map(RefCell::take).unwrap_or_default()
     }
 
-    pub(crate) fn turn_trace_on(&self) {
-        self.core.trace.turn_on();
+    pub(crate) fn begin_timer(&self) {
+        if let Some(timers) = self.timers.get() {
+            self.trace(|| TraceEvent::Timer(timers.borrow().len()));
+        }
     }
+}
 
-    pub(crate) fn take_trace(&self) -> Vec<TraceEvent> {
-        self.core.trace.take()
-    }
-
-    pub(super) fn record_timer(&mut self, trigger: &Trigger) {
-        if let Some(mut recorded) = self.recorded_timers.take() {
-            if recorded.len() < MAX_TIMERS {
-                recorded.push(match trigger {
-                    Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id),
-                    other => FiredTimer::Other(self.describe(other)),
-                });
-            }
-            self.recorded_timers = Some(recorded);
+impl<S: 'static> Node<S> {
+    /// Notes a timer that has run.
+    pub(crate) fn note_timer(&self, trigger: &Trigger) {
+        if let Some(timers) = self.core.hooks.timers.get()
+            && timers.borrow().len() < MAX_TIMERS
+        {
+            timers.borrow_mut().push(match trigger {
+                Trigger::Timeout(msg_id) => FiredTimer::Timeout(*msg_id),
+                other => FiredTimer::Other(self.describe(other)),
+            });
         }
     }
 

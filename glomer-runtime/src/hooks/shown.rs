@@ -1,6 +1,6 @@
 //! Shows the state of a node as text, if its type allows it.
 //!
-//! An attribute cannot see the traits of a type. As for [aliases](super::alias), the compiler finds
+//! An attribute cannot see the traits of a type. As for aliases (`registry/alias.rs`), the compiler finds
 //! out: [`Type`] has an inherent constant for a type that can be shown in a certain way. The
 //! constants of [`AnyText`] apply to all others.
 
@@ -9,8 +9,8 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use super::alias::Type;
 use crate::panic;
+use crate::registry::Type;
 
 /// Writes a state as text.
 pub type Show<S> = fn(&S, &mut dyn Write) -> io::Result<()>;
@@ -56,27 +56,29 @@ pub(crate) struct Shown {
     pub(crate) is_truncated: bool,
 }
 
-/// Returns a state as text. After `limit` bytes, the text ends with `…`.
-pub(super) fn text(show: &dyn Fn(&mut dyn Write) -> io::Result<()>, limit: usize) -> Shown {
-    let mut text = Text {
-        limit,
-        ..Text::default()
-    };
-    let shown = panic::catch(|| show(&mut text));
-    let mut said = text.start();
-    let is_truncated = !matches!(shown, Ok(Ok(())));
-    match shown {
-        Ok(Ok(())) => {}
-        Ok(Err(_)) if text.is_truncated => said.push('…'),
-        Ok(Err(error)) => said += &format!("… ({error})"),
-        Err(report) => {
-            let report = report.lines().next().unwrap_or_default();
-            said += &format!("… ({report})");
+impl Shown {
+    /// Returns a state as text. After `limit` bytes, the text ends with `…`.
+    pub(crate) fn new(show: &dyn Fn(&mut dyn Write) -> io::Result<()>, limit: usize) -> Shown {
+        let mut text = Text {
+            limit,
+            ..Text::default()
+        };
+        let shown = panic::catch(|| show(&mut text));
+        let mut said = text.start();
+        let is_truncated = !matches!(shown, Ok(Ok(())));
+        match shown {
+            Ok(Ok(())) => {}
+            Ok(Err(_)) if text.is_truncated => said.push('…'),
+            Ok(Err(error)) => said += &format!("… ({error})"),
+            Err(report) => {
+                let report = report.lines().next().unwrap_or_default();
+                said += &format!("… ({report})");
+            }
         }
-    }
-    Shown {
-        text: said,
-        is_truncated,
+        Shown {
+            text: said,
+            is_truncated,
+        }
     }
 }
 

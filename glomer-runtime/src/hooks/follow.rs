@@ -3,15 +3,12 @@
 //! A marker is an unmistakable number that a replay sends in place of a client's value. Only that replay runs
 //! this code. So it must create no standard hash table, which would shift the seeded keys of the node's tables.
 
-use std::cell::RefCell;
-
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
-use super::Node;
-use super::holdings::{Holdings, occurrences};
+use super::{Holdings, Hooks, TraceEvent, occurrences};
 use crate::core::{Contents, Origin, OriginKind, Write};
-use crate::message::is_client;
+use crate::message::{is_client, read};
+use crate::node::Node;
 
 /// The length after which a state is truncated.
 const MAX_STATE_BYTES: usize = 1 << 20;
@@ -89,40 +86,53 @@ pub(super) struct Following {
     shown: Option<String>,
 }
 
+impl Hooks {
+    /// Notes the line that causes the next steps. Lines count from 1.
+    #[inline]
+    pub(crate) fn begin_line(&self, number: u64, line: &[u8]) {
+        self.trace(|| TraceEvent::Line(number));
+        if let Some(following) = &mut *self.following.borrow_mut() {
+            following.message = message_id(line);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn end_line(&self) {
+        if let Some(following) = &mut *self.following.borrow_mut() {
+            following.message = None;
+        }
+    }
+
+    /// Takes what the node has seen since the last call, if it follows markers.
+    pub(crate) fn take_followed(&self) -> Option<FollowedTurn> {
+        Some(std::mem::take(
+            &mut self.following.borrow_mut().as_mut()?.turn,
+        ))
+    }
+}
+
 impl<S: 'static> Node<S> {
     /// Starts or continues to follow markers. Without markers, stops.
-    pub(crate) fn follow(&mut self, markers: &[u64]) {
+    pub(crate) fn follow(&self, markers: &[u64]) {
+        let mut current = self.core.hooks.following.borrow_mut();
         if markers.is_empty() {
-            self.following = None;
-        } else if self.following.is_none() {
+            *current = None;
+        } else if current.is_none() {
             let mut following = Following {
                 markers: markers.iter().map(u64::to_string).collect(),
                 shown: markers.contains(&WHOLE_STATE).then(String::new),
                 ..Following::default()
             };
             following.turn.before = self.look(&mut following).0;
-            self.following = Some(Box::new(RefCell::new(following)));
-        }
-    }
-
-    /// Takes what the node has seen since the last call, if it follows markers.
-    pub(crate) fn take_followed(&mut self) -> Option<FollowedTurn> {
-        Some(std::mem::take(&mut self.following.as_mut()?.get_mut().turn))
-    }
-
-    /// Notes the line that causes the next steps.
-    #[inline]
-    pub(super) fn note_line(&mut self, line: Option<&[u8]>) {
-        if let Some(following) = &mut self.following {
-            following.get_mut().message = line.and_then(message_id);
+            *current = Some(Box::new(following));
         }
     }
 
     /// Notes the step that has just ended.
     #[inline]
-    pub(super) fn note_step(&self, origin: impl FnOnce() -> Option<Origin>) {
-        if let Some(following) = &self.following {
-            self.add_step(&mut following.borrow_mut(), origin());
+    pub(crate) fn note_step(&self, origin: impl FnOnce() -> Option<Origin>) {
+        if let Some(following) = &mut *self.core.hooks.following.borrow_mut() {
+            self.add_step(following, origin());
         }
     }
 
@@ -191,17 +201,7 @@ fn copies_on(disk: &Contents, marker: &str) -> usize {
 }
 
 fn body(line: &[u8]) -> Option<&str> {
-    #[derive(Deserialize)]
-    struct WithBody<'a> {
-        #[serde(borrow)]
-        body: &'a RawValue,
-    }
-    Some(
-        serde_json::from_slice::<WithBody<'_>>(line)
-            .ok()?
-            .body
-            .get(),
-    )
+    read::body_text(str::from_utf8(line).ok()?).ok()
 }
 
 fn message_id(line: &[u8]) -> Option<u64> {

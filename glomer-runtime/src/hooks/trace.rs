@@ -1,6 +1,8 @@
 //! What a node does within its turns, from which a test derives the cause of each message.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::RefCell;
+
+use super::Hooks;
 
 /// An event within a node.
 #[derive(Clone, Copy, Debug)]
@@ -27,23 +29,20 @@ pub enum TraceEvent {
     Called(u64),
 }
 
-/// The events that wait for the driver. Only the run that explains a failed test turns the trace on.
-#[derive(Default)]
-pub(crate) struct Trace(OnceCell<RefCell<Vec<TraceEvent>>>);
-
-impl Trace {
-    pub(crate) fn turn_on(&self) {
-        self.0.get_or_init(RefCell::default);
+impl Hooks {
+    /// Makes the node keep its events. Only the run that explains a failed test needs them.
+    pub(crate) fn turn_trace_on(&self) {
+        self.events.get_or_init(RefCell::default);
     }
 
     #[inline]
-    pub(crate) fn add(&self, event: impl FnOnce() -> TraceEvent) {
-        if let Some(events) = self.0.get() {
+    pub(crate) fn trace(&self, event: impl FnOnce() -> TraceEvent) {
+        if let Some(events) = self.events.get() {
             events.borrow_mut().push(event());
         }
     }
 
-    pub(crate) fn take(&self) -> Vec<TraceEvent> {
-        self.0.get().map(RefCell::take).unwrap_or_default()
+    pub(crate) fn take_trace(&self) -> Vec<TraceEvent> {
+        self.events.get().map(RefCell::take).unwrap_or_default()
     }
 }
