@@ -41,7 +41,7 @@ pub fn room_for_fields(cx: &Context, kind: &'static str) -> usize {
     const ENVELOPE: &str = r#"{"id":18446744073709551615,"src":"","dest":"","body":{"type":"",}}"#;
 
     let peer = cx.peers().max_by_key(|peer| peer.len());
-    let (Some(max_line), Some(peer)) = (cx.core.max_line.get(), peer) else {
+    let (Some(max_line), Some(peer)) = (cx.core.outbox.max_line(), peer) else {
         return usize::MAX;
     };
     let name = peer.len().max(cx.node_id().len());

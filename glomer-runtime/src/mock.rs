@@ -12,12 +12,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{self, Poll, Wake, Waker};
 use std::time::Duration;
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
 
 use crate::context::Context;
-use crate::core::{Contents, Core, Identity, Storage, TimerAction};
+use crate::core::{Core, Identity, TimerAction};
 use crate::message::decode::{decode, decode_error};
 use crate::message::read::{self, Envelope, RawBody};
 use crate::message::write::{self, Header, Src};
@@ -58,11 +57,8 @@ impl Context {
         let core = Core::new(0, Rc::default());
         let node_ids = node_ids.into_iter().map(Into::into).collect();
         let identity = Identity::new(node_id.into(), node_ids);
-        assert!(
-            core.identity.set(identity).is_ok(),
-            "a new core has no identity"
-        );
-        *core.storage.borrow_mut() = Storage::Memory(Contents::default());
+        core.life.start(identity, 0);
+        core.storage.use_memory();
         let services = simulated::defaults().into_iter();
         let mock = Mock {
             context: Context::new(core),
@@ -178,7 +174,7 @@ impl Mock {
     /// Returns all messages that the handler sent, in order. Messages of the node [to
     /// itself](Context::after) appear when they are due.
     pub fn sent(&self) -> Vec<Sent> {
-        let output = self.core.output.borrow();
+        let output = self.core.outbox.output();
         let messages = output.messages().map(|message| {
             let line = serde_json::from_slice::<serde_json::Value>(message.line);
             Sent {
@@ -258,7 +254,7 @@ impl Mock {
         let end = self.now().saturating_add(duration);
         for _ in 0..MAX_STEPS {
             if !self.step() && !self.pass(end) {
-                return self.core.now.set(end);
+                return self.core.advance(end);
             }
         }
         panic!("a task runs without end, at {:?}", self.now());
@@ -292,24 +288,21 @@ impl Mock {
         let next = self.core.deadline();
         // A sleep of `Duration::MAX` never ends.
         let next = next.filter(|due| *due <= end && *due < Duration::MAX);
-        next.inspect(|due| self.core.now.set(*due)).is_some()
+        next.inspect(|due| self.core.advance(*due)).is_some()
     }
 
     /// Adds a message of the node to itself to the sent messages.
     fn keep(&self, line: &[u8]) {
         let envelope = read::read(line).expect("the runtime writes messages");
         let kind = envelope.body.kind.as_deref().unwrap_or_default();
-        let mut output = self.core.output.borrow_mut();
-        let kept = output.message(self.node_id(), [kind, ""], |lines| {
-            lines.extend_from_slice(line);
-            Ok::<(), std::convert::Infallible>(())
-        });
-        let Ok(()) = kept;
+        self.core
+            .outbox
+            .add_line(self.node_id(), kind, line.trim_ascii_end());
     }
 
     /// Replies to all new requests. Returns false if there were none.
     fn answer_requests(&self) -> bool {
-        let output = self.core.output.borrow();
+        let output = self.core.outbox.output();
         let new = output.messages().skip(self.seen.get());
         let new: Vec<_> = new
             .map(|message| (message.dest.to_owned(), message.line.to_owned()))
@@ -347,17 +340,12 @@ impl Mock {
         if let Some((_, answer)) = known {
             return Some(answer(&request.body));
         }
-        #[derive(Deserialize)]
-        struct Line<'a> {
-            #[serde(borrow)]
-            body: &'a RawValue,
-        }
         let mut services = self.services.borrow_mut();
         let service = services.get_mut(dest)?;
-        let Line { body } = serde_json::from_str(request.line).expect("the line is JSON");
+        let body = read::body_text(request.line).expect("the line is JSON");
         // The same random choices for each request.
         let mut rng = Rng::seeded(0);
-        let body = service.answer(self.now(), self.node_id(), body.get(), &mut rng)?;
+        let body = service.answer(self.now(), self.node_id(), body, &mut rng)?;
         let line = format!(r#"{{"src":"","dest":"","body":{body}}}"#);
         let answer = read::read(line.as_bytes()).expect("services reply with bodies");
         match answer.body.kind.as_deref() {

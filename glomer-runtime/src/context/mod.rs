@@ -102,14 +102,14 @@ impl Context {
 
     /// Returns the id of this node, such as `n1`.
     pub fn node_id(&self) -> &str {
-        self.core.node_id()
+        self.core.life.node_id()
     }
 
     /// Returns the ids of all nodes of the cluster, including this one.
     pub fn node_ids(&self) -> &[String] {
         self.core
-            .identity
-            .get()
+            .life
+            .identity()
             .map_or(&[], |identity| &identity.node_ids)
     }
 
@@ -154,7 +154,7 @@ impl Context {
     /// **After a restart, the clock starts over**, even in the simulator. So do not store it on the disk, or
     /// send it to another node. Store a duration, and start the wait again in `init`.
     pub fn now(&self) -> Duration {
-        self.core.now.get()
+        self.core.now()
     }
 
     /// Returns the node's random number generator. In the simulator, it is seeded.
@@ -165,7 +165,7 @@ impl Context {
     /// assert!(delay < 100);
     /// ```
     pub fn rng(&self) -> &Rng {
-        &self.core.rng
+        self.core.rng()
     }
 
     /// Sends a message that expects no reply.
@@ -266,7 +266,7 @@ impl Context {
             .core
             .wire_type(self.actor.scope, self.node_id(), M::TYPE);
         match self.core.send_later(&self.request, delay, &kind, &message) {
-            Ok(key) => Timer::new(self.core.timers.released.clone(), key),
+            Ok(key) => Timer::new(self.core.timers.released(), key),
             Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
         }
     }
@@ -294,7 +294,7 @@ impl Context {
     /// assert_eq!((node, &*record.text), ("n0", "n0 stands in term 7"));
     /// ```
     pub fn log(&self, text: impl fmt::Display) {
-        self.core.say(&text);
+        self.core.log.say(&text);
     }
 
     /// Makes the node end when a handler panics, from now on. Call it in the `init` handler.
@@ -319,7 +319,7 @@ impl Context {
     /// }
     /// ```
     pub fn end_on_panic(&self) {
-        self.core.life.ends_on_panic.set(true);
+        self.core.life.end_on_panic();
     }
 
     /// Like [`end_on_panic`](Self::end_on_panic), but only for the rest of the current step: this call
@@ -330,7 +330,7 @@ impl Context {
     #[track_caller]
     pub fn end_if_step_panics(&self) {
         let call = std::panic::Location::caller();
-        self.core.fatal.set(Some(Fatal::Asked(call)));
+        self.core.life.end_if_step_panics(Fatal::Asked(call));
     }
 
     /// Sends a request at once, and returns a future of the reply.

@@ -57,7 +57,7 @@ impl Context {
     #[inline]
     #[track_caller]
     pub fn of<P>(&self, part: &P) -> &Context {
-        let scopes = &self.core.scopes;
+        let scopes = self.core.scopes();
         if !scopes.has_parts() {
             return self;
         }

@@ -45,7 +45,7 @@ impl<M> Rpc<M> {
         Self {
             kind,
             reply_types: M::REPLY_TYPES,
-            started: core.now.get(),
+            started: core.now(),
             core,
             msg_id: Some(msg_id),
             message: PhantomData,
@@ -99,9 +99,10 @@ impl<M: Message<Reply: ReadReply>> Rpc<M> {
             if size_of::<M::Reply>() > 0
                 && let Ok(contents) = decode_reply::<M>(&reply.body())
             {
-                self.core.warn_once(Warning::UnlistedReply, kind, || {
-                    format!("accepted a {text}")
-                });
+                let warning = format_args!("accepted a {text}");
+                self.core
+                    .log
+                    .warn_once(Warning::UnlistedReply, kind, warning);
                 return Ok(contents);
             }
         }

@@ -133,7 +133,7 @@ impl Context {
     }
 
     fn shared_state<S: 'static>(&self) -> Shared<S> {
-        let Some(scope) = self.core.scopes.0.get(self.actor.scope) else {
+        let Some(scope) = self.core.scopes().0.get(self.actor.scope) else {
             panic!(
                 "a mock has no state for a task of `spawn_with`; call the task's function with a \
                  `Shared::new(state)`, or run the node in a `sim::Cluster`"

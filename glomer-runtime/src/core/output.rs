@@ -288,13 +288,17 @@ impl Output {
     /// Adds messages of another output.
     pub(crate) fn push_messages(&mut self, batch: Batch<'_>) {
         for message in batch.messages() {
-            let written = self.message(message.dest, [message.kind, ""], |lines| {
-                lines.extend_from_slice(message.line);
-                lines.push(b'\n');
-                Ok::<(), std::convert::Infallible>(())
-            });
-            let Ok(()) = written;
+            self.push_line(message.dest, message.kind, message.line);
         }
+    }
+
+    /// Adds a message whose line is written already, without its line feed.
+    pub(super) fn push_line(&mut self, dest: &str, kind: &str, line: &[u8]) {
+        let Ok(()) = self.message(dest, [kind, ""], |lines| {
+            lines.extend_from_slice(line);
+            lines.push(b'\n');
+            Ok::<(), std::convert::Infallible>(())
+        });
     }
 
     /// Adds the writes of one step of another output.

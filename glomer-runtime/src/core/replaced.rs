@@ -24,14 +24,12 @@ impl Core {
         if let Some((name, _)) = own.iter().find(is_lost)
             && !self.is_forwarded(own, request)
         {
-            self.warn_once(Warning::ReplacedField, kind, || {
-                let function = request.function.get();
-                let sender = function.map_or("a task".to_owned(), ToString::to_string);
-                format!(
-                    "{sender} sends `{kind}` with its own value in `{name}`, which is lost, because the runtime \
-                     writes that field itself; give it another name, such as with `#[serde(rename = \"…\")]`"
-                )
-            });
+            let function = request.function.get().unwrap_or(&"a task");
+            let text = format_args!(
+                "{function} sends `{kind}` with its own value in `{name}`, which is lost, because the runtime \
+                 writes that field itself; give it another name, such as with `#[serde(rename = \"…\")]`"
+            );
+            self.log.warn_once(Warning::ReplacedField, kind, text);
         }
     }
 

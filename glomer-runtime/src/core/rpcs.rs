@@ -9,7 +9,7 @@ use super::timers::{TimerAction, TimerKey, Timers};
 use crate::message::Error;
 use crate::message::read::KeptReply;
 
-/// The pending RPCs of a node, by their `msg_id`.
+/// The pending RPCs of a node, by their `msg_id`. Each RPC that still waits has one timer, for its timeout.
 #[derive(Default)]
 pub(crate) struct Rpcs {
     pending: RefCell<BTreeMap<u64, PendingRpc>>,
@@ -129,7 +129,7 @@ impl Rpcs {
     }
 
     /// Fails all RPCs, because the input has ended.
-    pub(super) fn end(&self, timers: &Timers) {
+    pub(crate) fn end(&self, timers: &Timers) {
         let pending: Vec<u64> = self.pending.borrow().keys().copied().collect();
         for msg_id in pending {
             let error = Error::timeout("the input ended before the reply came");

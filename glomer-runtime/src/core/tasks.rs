@@ -27,6 +27,7 @@ impl Task {
     }
 }
 
+/// The futures of a node. Their numbers rise, so those of the current step are the last ones.
 #[derive(Default)]
 pub(crate) struct Tasks {
     waiting: RefCell<Waiting>,

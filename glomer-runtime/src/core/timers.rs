@@ -24,7 +24,7 @@ pub(crate) enum TimerAction {
     ReleaseServices,
 }
 
-/// The timers of a node.
+/// The timers of a node. Each runs at most once, in the order of its key, and never after it was cancelled.
 #[derive(Default)]
 pub(crate) struct Timers {
     pending: RefCell<BTreeMap<TimerKey, TimerAction>>,
@@ -33,10 +33,15 @@ pub(crate) struct Timers {
     next_number: Cell<u64>,
     /// The number of the first timer of the current step.
     step_start: Cell<u64>,
-    pub(crate) released: Arc<ReleasedTimers>,
+    released: Arc<ReleasedTimers>,
 }
 
 impl Timers {
+    /// Returns where the handle of a timer says that it was dropped.
+    pub(crate) fn released(&self) -> Arc<ReleasedTimers> {
+        Arc::clone(&self.released)
+    }
+
     pub(crate) fn set(&self, deadline: Duration, action: TimerAction) -> TimerKey {
         let key = (deadline, self.next_number.get());
         self.next_number.set(key.1 + 1);

@@ -22,7 +22,7 @@ impl Context {
     /// to use memory. [`run`](crate::run) then stops the node with an error that says what to do.
     #[track_caller]
     pub fn disk(&self) -> Disk<'_> {
-        self.core.ask_for_disk();
+        self.core.storage.require();
         Disk {
             core: &self.core,
             actor: self.actor,
@@ -160,7 +160,7 @@ impl Disk<'_> {
     pub fn remove(&self, key: &str) {
         let key = &self.name_to_write(NameKind::Key, key);
         self.core.write_to_disk(&Write::Remove { key });
-        self.core.claims.borrow_mut().release(key);
+        self.core.storage.claims().release(key);
     }
 
     /// Returns the value of a key, or `None` if the key does not exist.
@@ -298,8 +298,11 @@ impl Disk<'_> {
         entries.collect()
     }
 
-    fn contents(&self) -> Ref<'_, Contents> {
-        self.core.disk_contents()
+    pub(super) fn contents(&self) -> Ref<'_, Contents> {
+        self.core
+            .storage
+            .contents()
+            .expect("`Context::disk` has checked that the node has a disk")
     }
 }
 

@@ -5,12 +5,11 @@ use std::panic::Location;
 
 use super::handle::Disk;
 use crate::core::{Access, Clash, Fatal, NameKind, WHOLE};
-use crate::log::Level;
 
 impl Disk<'_> {
     /// Returns the name with its prefix.
     pub(super) fn name<'n>(&self, name: &'n str) -> Cow<'n, str> {
-        match self.core.scopes.prefix(self.actor.scope) {
+        match self.core.scopes().prefix(self.actor.scope) {
             "" => Cow::Borrowed(name),
             prefix => Cow::Owned([prefix, name].concat()),
         }
@@ -20,10 +19,13 @@ impl Disk<'_> {
     #[track_caller]
     pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
-        if self.core.scopes.has_parts() {
+        if self.core.scopes().has_parts() {
             // A refused write counts, too: the part may have changed its memory already.
-            let fatal = Fatal::from_write(&self.core.scopes, self.actor, Location::caller());
-            self.core.fatal.update(|earlier| earlier.or(fatal));
+            if let Some(fatal) =
+                Fatal::from_write(self.core.scopes(), self.actor, Location::caller())
+            {
+                self.core.life.end_if_step_panics(fatal);
+            }
             self.claim(kind, &name, true);
         }
         name
@@ -35,16 +37,16 @@ impl Disk<'_> {
     pub(super) fn name_to_read<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
         let core = self.core;
-        if core.life.is_ready.get() {
+        if core.life.is_ready() {
             return name;
         }
         if self.actor.scope != WHOLE {
             self.claim(kind, &name, false);
         }
-        if core.scopes.has_prefixes() {
-            let mut claims = core.claims.borrow_mut();
-            let contents = core.disk_contents();
-            claims.note_load(&core.scopes, &contents, (kind, &name), self.actor.scope);
+        if core.scopes().has_prefixes() {
+            let mut claims = core.storage.claims();
+            let contents = self.contents();
+            claims.note_load(core.scopes(), &contents, (kind, &name), self.actor.scope);
         }
         name
     }
@@ -53,16 +55,16 @@ impl Disk<'_> {
     pub(super) fn keys_to_read(&self, start: &str) -> Vec<String> {
         let core = self.core;
         let scope = self.actor.scope;
-        let prefix = core.scopes.prefix(scope);
+        let prefix = core.scopes().prefix(scope);
         let start = self.name(start);
-        let keys: Vec<_> = core
-            .disk_contents()
+        let keys: Vec<_> = self
+            .contents()
             .keys_starting_with(&start)
-            .filter(|key| core.scopes.prefix_of_name(key) == prefix)
+            .filter(|key| core.scopes().prefix_of_name(key) == prefix)
             .map(|key| key[prefix.len()..].to_owned())
             .collect();
-        if keys.is_empty() && !prefix.is_empty() && !core.life.is_ready.get() {
-            core.claims.borrow_mut().note_no_keys(scope, &start);
+        if keys.is_empty() && !prefix.is_empty() && !core.life.is_ready() {
+            core.storage.claims().note_no_keys(scope, &start);
         }
         keys
     }
@@ -75,15 +77,15 @@ impl Disk<'_> {
             copy_of: self.actor.copy_of,
             call: Location::caller(),
             is_write,
-            is_during_init: !core.life.is_ready.get(),
+            is_during_init: !core.life.is_ready(),
         };
         let clash = core
-            .claims
-            .borrow_mut()
-            .note(&core.scopes, (kind, name), access);
+            .storage
+            .claims()
+            .note(core.scopes(), (kind, name), access);
         match clash {
             Some(Clash::Certain(text)) => panic!("{text}"),
-            Some(Clash::Possible(text)) => core.log(Level::Warn, || text),
+            Some(Clash::Possible(text)) => core.log.warn(text),
             None => {}
         }
     }

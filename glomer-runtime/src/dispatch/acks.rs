@@ -27,7 +27,7 @@ pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     core.hooks
         .trace(|| awaited.map_or(TraceEvent::Ignored, TraceEvent::Completed));
     if awaited.is_none() {
-        core.log(Level::Debug, || {
+        core.log.add(Level::Debug, || {
             format!("ignored `{kind}` from {src}: no RPC waits for it")
         });
     }

@@ -25,8 +25,8 @@ pub(crate) fn target<'a>(
     if kind == Init::TYPE {
         return Ok(Target::Init);
     }
-    if !core.life.is_ready.get() {
-        let why = match core.identity.get() {
+    if !core.life.is_ready() {
+        let why = match core.life.identity() {
             None => "this node does not know its name yet",
             Some(_) => "this node is not ready: its `init` has not succeeded",
         };

@@ -47,14 +47,14 @@ impl Core {
                 let Some(msg_id) = request.msg_id() else {
                     return Ok(());
                 };
-                let kind = match self.scopes.prefix(request.scope.get()) {
+                let kind = match self.scopes().prefix(request.scope.get()) {
                     prefix if prefix.is_empty() || M::TYPE == Init::TYPE => Cow::Borrowed(M::TYPE),
                     prefix => Cow::Owned([prefix, M::TYPE].concat()),
                 };
                 let header = Header::Ok {
                     kind: &kind,
                     in_reply_to: msg_id,
-                    holds: M::TYPE == Init::TYPE && self.tells_that_it_holds.get(),
+                    holds: M::TYPE == Init::TYPE && self.outbox.tells_that_it_holds(),
                 };
                 let written =
                     self.write(&request.src, [&kind, "_ok"], header, M::REPLY_FIELD, &reply);
@@ -62,7 +62,7 @@ impl Core {
                     return Ok(());
                 };
                 let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
-                self.log(Level::Error, || &text);
+                self.log.error(&text);
                 Error::crash(text)
             }
             Err(error) => error,
@@ -75,15 +75,13 @@ impl Core {
     pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
         let src: &str = &request.src;
         let Some(msg_id) = request.msg_id() else {
-            return self.log_unhandled(request, Some(src), error);
+            return self.log.unhandled(request, Some(src), error);
         };
         // Nodes expect their RPCs to fail now and then, so the sender would hide this bug.
-        if error.code() == Error::MALFORMED_REQUEST
-            && self.identity.get().is_some_and(|me| me.is_node(src))
-        {
-            self.log_unhandled(request, Some(src), error);
+        if error.code() == Error::MALFORMED_REQUEST && self.life.is_node(src) {
+            self.log.unhandled(request, Some(src), error);
         }
-        self.log(Level::Debug, || {
+        self.log.add(Level::Debug, || {
             format!("replied to {} with {error}", request.src)
         });
         #[derive(Serialize)]
@@ -112,7 +110,7 @@ impl Core {
 
     /// Notes that the `init` handler has ended, with this error if it failed.
     pub(crate) fn init_ended(&self, error: Option<Error>) {
-        let joined = self.life.joined.take();
+        let joined = self.life.take_joined();
         if error.is_none() {
             self.become_ready();
         }

@@ -144,7 +144,7 @@ impl<S: 'static> Node<S> {
         if state.is_some() {
             following.shown.clone_from(&state);
         }
-        let output = self.core.output.borrow();
+        let output = self.core.outbox.output();
         let replies = output.step_messages().filter(|sent| is_client(sent.dest));
         let mut sent = Vec::new();
         if following.shown.is_some() {
@@ -167,7 +167,7 @@ impl<S: 'static> Node<S> {
     /// Returns the holdings if they have changed, and the text of the state.
     fn look(&self, following: &mut Following) -> (Option<Vec<Holdings>>, Option<String>) {
         // A node that is still reading its disk has not lost what it lacks.
-        if !self.core.life.is_ready.get() {
+        if !self.core.life.is_ready() {
             return (None, None);
         }
         let state = self.states.first();

@@ -26,6 +26,6 @@ impl<S: 'static> Node<S> {
 pub fn log_to_running_node(line: &dyn Display) {
     // A destructor may log at the end of its thread.
     if let Ok(Some(core)) = RUNNING.try_with(|running| running.borrow().upgrade()) {
-        core.say(line);
+        core.log.say(line);
     }
 }

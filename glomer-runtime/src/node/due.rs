@@ -25,10 +25,10 @@ impl DueTimers {
 impl<S: 'static> Node<S> {
     /// Sets the time, and returns the timers that must run before a line, if there are any.
     pub(crate) fn overdue_timers(&mut self, now: Duration) -> Option<DueTimers> {
-        if now <= self.core.now.get() {
+        if now <= self.core.now() {
             return None;
         }
-        self.advance(now);
+        self.core.advance(now);
         let overdue = self.core.timers.overdue(now);
         if overdue.is_empty() {
             return None;
@@ -38,7 +38,7 @@ impl<S: 'static> Node<S> {
 
     /// Sets the time, and returns the timers that are due. Returns `None` if the node has ended.
     pub(crate) fn due_timers(&mut self, now: Duration) -> Option<DueTimers> {
-        self.advance(now);
+        self.core.advance(now);
         self.begin_timers(self.core.timers.due(now))
     }
 
@@ -70,13 +70,9 @@ impl<S: 'static> Node<S> {
         let trigger = match action {
             TimerAction::RunEvery(index) => {
                 self.run_every(index, key.0);
-                self.core
-                    .life
-                    .is_ready
-                    .get()
-                    .then_some(Trigger::Every(index))
+                self.core.life.is_ready().then_some(Trigger::Every(index))
             }
-            early @ TimerAction::Handle(_) if !self.core.life.is_ready.get() => {
+            early @ TimerAction::Handle(_) if !self.core.life.is_ready() => {
                 self.core.timers.postpone(key, early);
                 None
             }
@@ -113,7 +109,7 @@ impl<S: 'static> Node<S> {
             self.core
                 .hooks
                 .trace(|| TraceEvent::Poll(running.number() as usize));
-            let is_init = self.core.life.init_task.get() == Some(running.number());
+            let is_init = self.core.life.init_task() == Some(running.number());
             let origin = running.task.origin;
             let step = || {
                 let progress = running.poll();

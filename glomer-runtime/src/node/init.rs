@@ -14,13 +14,13 @@ impl<S: 'static> Node<S> {
             Ok(init) => init,
             Err(error) => return self.core.reply_with_error(request, &error),
         };
-        if let Some(identity) = self.core.identity.get() {
+        if let Some(identity) = self.core.life.identity() {
             if identity.node_id == init.node_id {
                 // The network may deliver `init` twice, and each request gets a reply.
-                return if self.core.life.is_ready.get() {
+                return if self.core.life.is_ready() {
                     self.core.reply::<Init>(request, Ok(()));
-                } else if self.core.is_init_running() {
-                    self.core.life.joined.borrow_mut().push(request.clone());
+                } else if self.is_init_running() {
+                    self.core.life.join_init(request.clone());
                 } else {
                     self.run_init_handlers(envelope);
                 };
@@ -39,7 +39,8 @@ impl<S: 'static> Node<S> {
             Ok(state) => state,
             Err(report) => {
                 self.core
-                    .log(Level::Error, || format!("creating the state {report}"));
+                    .log
+                    .error(format_args!("creating the state {report}"));
                 let error = Error::crash("the node could not create its state");
                 return self.core.reply_with_error(request, &error);
             }
@@ -47,15 +48,20 @@ impl<S: 'static> Node<S> {
         let known = self.names.take_if(|names| **names == *init.node_ids);
         let node_ids = known.unwrap_or_else(|| init.node_ids.into());
         let identity = Identity::new(init.node_id, node_ids);
-        // Only this line sets the identity, and it was unset above.
-        let _ = self.core.identity.set(identity);
-        self.core.mark_init_received();
-        self.core.log(Level::Info, || {
-            format!("node {} starts", self.core.node_id())
+        self.core.life.start(identity, self.registry.inits.len());
+        self.core.outbox.note_init(self.core.now());
+        self.core.log.add(Level::Info, || {
+            format!("node {} starts", self.core.life.node_id())
         });
         self.start_fixed_periods();
         self.states = self.registry.split(state);
         self.run_init_handlers(envelope);
+    }
+
+    /// Returns whether an `init` handler still waits.
+    fn is_init_running(&self) -> bool {
+        let task = self.core.life.init_task();
+        task.is_some_and(|task| self.core.tasks.has(task))
     }
 
     /// Runs the `init` handlers that have not succeeded yet, until one fails or waits. Replies to
@@ -63,20 +69,20 @@ impl<S: 'static> Node<S> {
     fn run_init_handlers(&mut self, envelope: &Envelope<'_>) {
         let inits = &self.registry.inits;
         let life = &self.core.life;
-        let Some(last) = inits.len().checked_sub(1) else {
+        if inits.is_empty() {
             self.core.reply::<Init>(&self.context.request, Ok(()));
             return self.after_init();
-        };
+        }
         envelope.line.clone_into(&mut self.init_line);
         loop {
-            let init = &inits[last - life.later_inits.get()];
+            let init = &inits[life.current_init()];
             self.context.enter(init.scope);
             let context = &self.context;
             self.run_step(init.function, Some(&context.request), || {
                 let state = &*self.states[init.scope];
                 init.function.call(context, state, &envelope.body);
             });
-            if !life.is_next_init_due.take() {
+            if !life.take_next_init_due() {
                 return self.after_init();
             }
         }
@@ -85,7 +91,7 @@ impl<S: 'static> Node<S> {
     /// Continues after an `init` handler that waited has returned.
     pub(super) fn continue_init(&mut self) {
         let line = std::mem::take(&mut self.init_line);
-        if self.core.life.is_next_init_due.take()
+        if self.core.life.take_next_init_due()
             && let Ok(envelope) = read::read(line.as_bytes())
         {
             self.dispatch(&envelope);

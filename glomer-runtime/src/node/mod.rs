@@ -19,7 +19,7 @@ use std::time::Duration;
 use self::periodic::Schedule;
 use self::role::ChooseRole;
 use crate::context::{Context, Shared};
-use crate::core::{Contents, Core, Output, Storage};
+use crate::core::{Contents, Core, Output};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
@@ -214,10 +214,8 @@ impl<S: 'static> Node<S> {
     fn from_registry(seed: u64, registry: Registry, make: MakeState) -> Self {
         let core = Core::new(seed, registry.scopes.clone());
         if let Some(warning) = registry.explain_generic() {
-            core.log(Level::Warn, || warning);
+            core.log.warn(warning);
         }
-        let later_inits = registry.inits.len().saturating_sub(1);
-        core.life.later_inits.set(later_inits);
         Self {
             schedules: registry.every.iter().map(Schedule::new).collect(),
             registry,
@@ -242,23 +240,23 @@ impl<S: 'static> Node<S> {
     /// Without a disk, a handler that calls [`Context::disk`] panics. So a driver that does not
     /// support disks loses no data silently.
     pub fn set_disk(&mut self, contents: Contents) {
-        *self.core.storage.borrow_mut() = Storage::Durable(contents);
+        self.core.storage.use_disk(contents);
     }
 
     /// Lets the node use memory as its disk. The data is lost when the node ends.
     pub fn use_memory_for_disk(&mut self) {
-        *self.core.storage.borrow_mut() = Storage::Memory(Contents::default());
+        self.core.storage.use_memory();
     }
 
     /// Tells the node the longest line that reaches its peers, in bytes.
     #[doc(hidden)]
     pub fn set_max_line(&mut self, bytes: usize) {
-        self.core.max_line.set(Some(bytes));
+        self.core.outbox.set_max_line(bytes);
     }
 
     /// Sets the log level. Default: [`Level::Warn`].
     pub fn set_log_level(&mut self, level: Level) {
-        self.core.log_level.set(level);
+        self.core.log.set_level(level);
     }
 
     /// Sets the waker of the driver. The node calls it when another thread wakes one of the node's
@@ -316,7 +314,7 @@ impl<S: 'static> Node<S> {
     /// assert_eq!(kinds(&mut node), ["greet"]);
     /// ```
     pub fn hold_messages(&mut self) {
-        self.core.holds.set(true);
+        self.core.outbox.hold();
     }
 }
 
@@ -378,15 +376,16 @@ impl<S: 'static> Node<S> {
     pub fn refuse(&mut self, start: &[u8], why: impl fmt::Display) {
         self.lines += 1;
         let number = self.lines;
-        self.core.log(Level::Error, || {
-            format!("line {number} refused: {why}: {}", excerpt(start))
-        });
+        self.core.log.error(format_args!(
+            "line {number} refused: {why}: {}",
+            excerpt(start)
+        ));
     }
 
     /// Makes the node send all [held messages](Self::hold_messages), and hold none from now on,
     /// because all nodes have started.
     pub fn release(&mut self) {
-        self.core.release();
+        self.core.outbox.release();
     }
 
     /// Ends the input. All pending RPCs fail. Requests whose handlers still wait after that get
@@ -395,9 +394,9 @@ impl<S: 'static> Node<S> {
         if self.is_over() {
             return;
         }
-        self.advance(now);
-        self.core.release();
-        self.core.end();
+        self.core.advance(now);
+        self.core.outbox.release();
+        self.core.rpcs.end(&self.core.timers);
         // Enough polls for every task to see the error and reply.
         let mut polls = MAX_POLLS + 4 * self.core.tasks.len();
         while polls > 0 && self.core.tasks.begin_round() {
@@ -433,17 +432,18 @@ impl<S: 'static> Node<S> {
         let mut envelope = self.room.enter();
         match envelope.read(line) {
             Ok(()) => {
-                if self.core.holds.get() && self.shows_that_all_started(&envelope) {
-                    self.core.release();
+                if self.core.outbox.is_holding() && self.shows_that_all_started(&envelope) {
+                    self.core.outbox.release();
                 }
                 self.dispatch(&envelope);
             }
             Err(_) if line.trim_ascii().is_empty() => {}
             Err(defect) => {
                 let number = self.lines;
-                self.core.log(Level::Warn, || {
-                    format!("line {number} ignored: {defect}: {}", excerpt(line))
-                });
+                self.core.log.warn(format_args!(
+                    "line {number} ignored: {defect}: {}",
+                    excerpt(line)
+                ));
             }
         }
         self.room.leave(envelope);
@@ -469,10 +469,6 @@ impl<S: 'static> Node<S> {
         self.end();
         fed
     }
-
-    fn advance(&mut self, now: Duration) {
-        self.core.now.set(self.core.now.get().max(now));
-    }
 }
 
 /// # Polling after a turn
@@ -480,27 +476,28 @@ impl<S: 'static> Node<S> {
     /// Takes the actions that the driver must do, such as sending messages.
     #[must_use = "dropping the output loses messages and writes"]
     pub fn take_output(&mut self) -> Output {
-        std::mem::take(&mut *self.core.output.borrow_mut())
+        let mut output = Output::default();
+        self.swap_output(&mut output);
+        output
     }
 
     /// Like [`take_output`](Self::take_output), but reuses the memory of `output`, whose old
     /// contents it drops.
     #[doc(hidden)]
     pub fn swap_output(&mut self, output: &mut Output) {
-        output.clear();
-        std::mem::swap(&mut *self.core.output.borrow_mut(), output);
+        self.core.outbox.swap(output);
     }
 
     /// Returns the length of the waiting output, in bytes. A driver that passes many lines at once
     /// should check it from time to time.
     pub fn output_len(&self) -> usize {
-        self.core.output.borrow().len()
+        self.core.outbox.output().len()
     }
 
     /// Takes the new log records. The node keeps up to 4 MiB of them, and drops the oldest beyond
     /// that.
     pub fn take_log(&mut self) -> Vec<Record> {
-        self.core.take_log()
+        self.core.log.take()
     }
 
     /// Returns when to run the next [turn](Self::begin) if no input comes.
@@ -519,13 +516,13 @@ impl<S: 'static> Node<S> {
     /// undid a write of a [part](macro@crate::Parts). The driver
     /// does what the output says, and ends the node.
     pub fn is_over(&self) -> bool {
-        self.core.life.is_over.get()
+        self.core.life.is_over()
     }
 
     /// Returns whether a handler used the disk of a node that has none. The driver should then stop
     /// the node with an error.
     pub fn lacks_disk(&self) -> bool {
-        self.core.lacks_disk.get()
+        self.core.storage.was_missed()
     }
 }
 
@@ -584,7 +581,7 @@ impl<S: 'static> Node<S> {
     /// Passes the contents of the disk to `look`, including writes that are still in the output.
     /// Returns `None` if the node has no disk.
     pub fn disk<R>(&self, look: impl FnOnce(&Contents) -> R) -> Option<R> {
-        self.core.storage.borrow().contents().map(look)
+        self.core.storage.contents().as_deref().map(look)
     }
 
     /// Returns whether only periodic functions are pending: no handler waits, and no
@@ -610,22 +607,14 @@ impl<S: 'static> Node<S> {
         }
         let strays = self.registry.strays();
         for other in strays.filter(|other| !other.is_stateless()) {
-            self.core.log(Level::Warn, || {
-                format!(
-                    "{other}, but this node has the state type `{}`",
-                    self.registry.state.name
-                )
-            });
+            self.core.log.warn(format_args!(
+                "{other}, but this node has the state type `{}`",
+                self.registry.state.name
+            ));
         }
         for warning in self.stateless_functions(false) {
-            self.core.log(Level::Warn, || warning);
+            self.core.log.warn(warning);
         }
-    }
-
-    /// Logs a warning of the driver, unless the log level hides it.
-    #[cfg(feature = "disk")]
-    pub(crate) fn warn(&self, text: &str) {
-        self.core.log(Level::Warn, || text);
     }
 
     /// Returns a warning for each function without a state parameter, which this node never runs.
@@ -649,14 +638,9 @@ impl<S: 'static> Node<S> {
         self.registry.state
     }
 
-    /// Takes the names of the keys and logs whose writes the last panic undid.
-    pub(crate) fn take_undone_writes(&self) -> Vec<String> {
-        self.core.life.undone.take()
-    }
-
     /// Returns whether the waiting output has writes.
     pub(crate) fn has_writes(&self) -> bool {
-        self.core.output.borrow().has_writes()
+        self.core.outbox.output().has_writes()
     }
 
     /// Makes the node add `"holds_messages": true` to its reply to `init`. This says that it would
@@ -664,7 +648,7 @@ impl<S: 'static> Node<S> {
     /// early messages.
     #[doc(hidden)]
     pub fn tell_that_it_holds(&mut self) {
-        self.core.tells_that_it_holds.set(true);
+        self.core.outbox.tell_that_it_holds();
     }
 
     /// Lets the node share the names of all nodes instead of copying them, if `init` has the same

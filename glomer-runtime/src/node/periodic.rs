@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::Node;
 use crate::core::TimerAction;
-use crate::log::Level;
 use crate::registry::{AnyEvery, Bound};
 
 /// Replaces a computed period that is zero, with which virtual time would stand still, or whose
@@ -36,7 +35,7 @@ impl<S: 'static> Node<S> {
     pub(super) fn start_fixed_periods(&self) {
         for (index, every) in self.registry.every.iter().enumerate() {
             if let Some(period) = every.function.fixed_period() {
-                self.schedule(index, self.core.now.get(), period);
+                self.schedule(index, self.core.now(), period);
             }
         }
     }
@@ -45,8 +44,8 @@ impl<S: 'static> Node<S> {
     /// their periods.
     pub(super) fn start_computed_periods(&mut self) {
         for index in 0..self.schedules.len() {
-            if self.core.life.is_ready.get() && self.schedules[index].longest.is_zero() {
-                self.schedule_computed(index, self.core.now.get());
+            if self.core.life.is_ready() && self.schedules[index].longest.is_zero() {
+                self.schedule_computed(index, self.core.now());
             }
         }
     }
@@ -58,10 +57,10 @@ impl<S: 'static> Node<S> {
         if let Some(period) = function.fixed_period() {
             self.schedule(index, due, period);
         }
-        if !self.core.life.is_ready.get() {
+        if !self.core.life.is_ready() {
             return;
         }
-        self.context.set_request(self.core.node_id(), None, 0);
+        self.context.set_request(self.core.life.node_id(), None, 0);
         self.context.enter(scope);
         self.run_step(function, None, || {
             let last_run = &self.schedules[index].last_run;
@@ -93,17 +92,15 @@ impl<S: 'static> Node<S> {
         if period.is_zero() && jitter.is_zero() {
             period = FALLBACK_PERIOD;
             if !std::mem::replace(&mut schedule.has_warned, true) {
-                self.core.log(Level::Warn, || {
-                    format!(
-                        "the period of {function} is zero, so the node uses {period:?}: set the \
-                         period when the state is created, or in `init`"
-                    )
-                });
+                self.core.log.warn(format_args!(
+                    "the period of {function} is zero, so the node uses {period:?}: set the \
+                     period when the state is created, or in `init`"
+                ));
             }
         }
         schedule.longest = period.saturating_add(jitter);
         if !jitter.is_zero() {
-            period = period.saturating_add(jitter.mul_f64(self.core.rng.unit()));
+            period = period.saturating_add(jitter.mul_f64(self.core.rng().unit()));
         }
         self.schedule(index, due, period);
     }
@@ -111,7 +108,7 @@ impl<S: 'static> Node<S> {
     /// Sets the timer of the run after the one at `due`. Keeps the rhythm, but does not catch up on
     /// missed runs.
     fn schedule(&self, index: usize, due: Duration, period: Duration) {
-        let now = self.core.now.get();
+        let now = self.core.now();
         let is_late = due.saturating_add(period) <= now;
         let since = if is_late { now } else { due };
         let next = since.saturating_add(period);

@@ -4,7 +4,6 @@ use std::mem::swap;
 use std::rc::Rc;
 
 use super::{AnyNode, AnyState, Node};
-use crate::log::Level;
 use crate::message::{Error, Init};
 use crate::registry::{Registry, StateType};
 
@@ -47,8 +46,9 @@ impl<S: 'static> Node<S> {
             forgets,
             warnings,
         } = chosen.inspect_err(|error| {
-            let text = || format!("this node has no program: {}", error.text());
-            self.core.log(Level::Error, text);
+            self.core
+                .log
+                .error(format_args!("this node has no program: {}", error.text()));
         })?;
         swap(&mut self.registry, &mut node.registry);
         swap(&mut self.make, &mut node.make);
@@ -56,14 +56,13 @@ impl<S: 'static> Node<S> {
         // Before `init`, only the node's own context shares the core.
         self.context.core = Rc::clone(&node.core);
         let core = Rc::get_mut(&mut self.core).expect("no handler has run");
-        core.scopes = Rc::clone(&self.registry.scopes);
-        core.life.later_inits.set(node.core.life.later_inits.get());
+        core.set_scopes(Rc::clone(&self.registry.scopes));
         self.context.core = Rc::clone(&self.core);
         if forgets {
             self.use_memory_for_disk();
         }
         for warning in warnings.into_iter().chain(self.registry.explain_generic()) {
-            self.core.log(Level::Warn, || warning);
+            self.core.log.warn(warning);
         }
         Ok(())
     }

@@ -5,7 +5,6 @@ use std::fmt::Display;
 use super::Node;
 use crate::core::RequestHeader;
 use crate::dispatch::{self, Target};
-use crate::log::Level;
 use crate::message::read::Envelope;
 use crate::message::{Error, Init, Message};
 
@@ -13,12 +12,7 @@ impl<S: 'static> Node<S> {
     /// Passes a message to its handler or its RPC.
     pub(super) fn dispatch(&mut self, envelope: &Envelope<'_>) {
         let Envelope { line, src, body } = envelope;
-        if self.core.identity.get().is_none()
-            && let Some(dest) = envelope.dest()
-        {
-            // Replies to requests before `init` come from the name that the sender used.
-            self.core.called.get_or_init(|| dest);
-        }
+        self.core.life.note_dest(|| envelope.dest());
         if dispatch::is_reply(body) {
             return dispatch::take_reply(&self.core, envelope);
         }
@@ -44,7 +38,7 @@ impl<S: 'static> Node<S> {
     pub(super) fn shows_that_all_started(&self, envelope: &Envelope<'_>) -> bool {
         let Envelope { src, body, .. } = envelope;
         let is_init = body.kind.as_deref() == Some(Init::TYPE);
-        !dispatch::is_reply(body) && !is_init && *src != self.core.node_id()
+        !dispatch::is_reply(body) && !is_init && *src != self.core.life.node_id()
     }
 
     /// Runs code of the user. If the code panics, undoes its effects and fails `request`.
@@ -67,9 +61,7 @@ impl<S: 'static> Node<S> {
         report: &str,
         request: Option<&RequestHeader>,
     ) {
-        self.core.undo_step();
-        self.core.log(Level::Error, || format!("{what} {report}"));
-        self.core.end_if_fatal();
+        self.core.undo_step(what, report);
         if let Some(request) = request.filter(|request| request.msg_id().is_some()) {
             let error = Error::crash(format!("{what} panicked"));
             self.core.reply_with_error(request, &error);

@@ -95,7 +95,8 @@ pub fn log_failure<Way>(context: &Context, result: Result<(), impl ErrorType<Way
     if let Err(error) = result {
         context
             .core
-            .log_unhandled(&context.request, None, &error.into_error());
+            .log
+            .unhandled(&context.request, None, &error.into_error());
     }
 }
 
@@ -179,7 +180,7 @@ impl<S, M, T: 'static> Typed<'_, S, M, T> {
             origin: call.function.origin(),
         });
         if call.is_init {
-            call.core.life.init_task.set(Some(number));
+            call.core.life.set_init_task(number);
         }
     }
 }

@@ -233,7 +233,7 @@ impl Registry {
 
     /// Runs the `on_change` functions if the node is ready and its state may have changed.
     pub(crate) fn react(&self, context: &Context, states: &[Box<dyn AnyShared>]) {
-        let is_ready = context.core.life.is_ready.get();
+        let is_ready = context.core.life.is_ready();
         if self.has_reactions() && is_ready && states[0].take_change() {
             // The step may be that of a task, so there is no current message.
             let mut owner_context = Context::new(context.core.clone());

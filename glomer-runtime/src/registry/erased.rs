@@ -102,9 +102,8 @@ impl<S> AnyHandler for Handler<S> {
 
 fn check_sender(context: &Context, from: Senders, message: &str) -> Result<(), Error> {
     let sender = context.sender();
-    let identity = context.core.identity.get();
     let allowed = match from {
-        Senders::Nodes if !identity.is_some_and(|identity| identity.is_node(sender)) => "nodes",
+        Senders::Nodes if !context.core.life.is_node(sender) => "nodes",
         Senders::Itself if sender != context.node_id() => "the node itself",
         _ => return Ok(()),
     };

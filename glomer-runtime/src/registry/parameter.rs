@@ -21,7 +21,7 @@ impl<'a> Parameter<'a, Context> {
     #[track_caller]
     pub fn of_shared<P>(self, part: &Shared<P>) -> &'a Context {
         // A method may be called within a `with`. Only a prefix is worth a panic there.
-        if part.is_borrowed() && !self.0.core.scopes.has_prefixes() {
+        if part.is_borrowed() && !self.0.core.scopes().has_prefixes() {
             return self.0;
         }
         part.read(|part| self.0.of(part))

@@ -12,7 +12,6 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use crate::context::{Context, Rpc};
-use crate::log::Level;
 use crate::message::{Error, Message};
 
 /// A client of a key-value store. See [`Context::seq_kv`], [`Context::lin_kv`] and
@@ -161,16 +160,8 @@ impl Kv {
 
     /// Warns if another part of the node has written this key.
     fn note_write(&self, key: &impl Serialize) {
-        let core = &self.context.core;
-        let scope = self.context.actor.scope;
-        if core.scopes.has_parts()
-            && let Ok(key) = serde_json::to_string(key)
-        {
-            let mut keys = core.service_keys.borrow_mut();
-            if let Some(warning) = keys.note(&core.scopes, scope, self.service, &key) {
-                core.log(Level::Warn, || warning);
-            }
-        }
+        let Context { core, actor, .. } = &self.context;
+        core.note_service_write(actor.scope, self.service, key);
     }
 
     /// Reads the value of a key.

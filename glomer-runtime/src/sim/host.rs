@@ -287,7 +287,7 @@ impl Host {
             crash.lose_writes(&waiting);
             crash.lose_messages(&waiting);
             if cause == CrashCause::Panic {
-                crash.lost.extend(ended.take_undone_writes());
+                crash.lost.extend(ended.core.storage.take_undone());
             }
             member.crash = Some(crash);
         }

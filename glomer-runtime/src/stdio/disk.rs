@@ -27,7 +27,7 @@ impl NodeDisk {
         if let Some(path) = folder {
             let (store, contents) = Store::open(Directory::open(path)?)?;
             if let Some(warning) = store.warning() {
-                node.warn(warning);
+                node.core.log.warn(warning);
             }
             node.set_disk(contents);
             return Ok(NodeDisk { store: Some(store) });
