@@ -22,8 +22,7 @@ use serde_json::Value;
 
 use crate::message::decode::decode_reply;
 use crate::message::read::{RawBody, body_text};
-use crate::message::tag;
-use crate::message::write::{self, Header, Src};
+use crate::message::write::{self, Src};
 use crate::message::{Error, Message};
 
 /// Returns the body of a request as a JSON value, without a `msg_id`.
@@ -56,13 +55,7 @@ pub fn request<M: Message + Serialize>(message: &M) -> Result<Value, Error> {
 /// If the message does not serialize as an object.
 pub fn body<M: Message + Serialize>(message: &M) -> Result<String, Error> {
     let mut line = Vec::new();
-    let header = Header::Message {
-        kind: M::TYPE,
-        msg_id: None,
-        check_tag: &|| tag::check(message, M::TYPE),
-        on_replace: &|_| {},
-    };
-    write::message(&mut line, &Src::new(""), "", header, None, message)
+    write::message(&mut line, &Src::new(""), "", M::TYPE, None, message)
         .map_err(|error| wrong::<M>(&error))?;
     let line = String::from_utf8(line)?;
     Ok(body_text(&line)?.to_owned())

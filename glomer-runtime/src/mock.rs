@@ -17,9 +17,10 @@ use serde::de::DeserializeOwned;
 
 use crate::context::Context;
 use crate::core::{Core, Identity, TimerAction};
+use crate::dispatch::ok_header;
 use crate::message::decode::{decode, decode_error};
 use crate::message::read::{self, Envelope, RawBody};
-use crate::message::write::{self, Header, Src};
+use crate::message::write::{self, Src};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 use crate::services::simulated::{self, Service};
@@ -196,13 +197,16 @@ impl Mock {
     {
         let answer = move |request: &RawBody<'_>| {
             let reply = answer(decode(request)?)?;
-            let header = Header::Ok {
-                kind: M::TYPE,
-                in_reply_to: request.msg_id.unwrap_or("null"),
-                holds: false,
-            };
+            let header = ok_header(M::TYPE, request.msg_id.unwrap_or("null"));
             let mut line = Vec::new();
-            write::message(&mut line, &Src::new(""), "", header, M::REPLY_FIELD, &reply)?;
+            write::reply(
+                &mut line,
+                &Src::new(""),
+                "",
+                &header,
+                M::REPLY_FIELD,
+                &reply,
+            )?;
             Ok(String::from_utf8(line)?)
         };
         let mut peers = self.peers.borrow_mut();

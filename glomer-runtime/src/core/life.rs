@@ -1,11 +1,13 @@
 //! The life of a node: from `init` to its end.
 
+use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use super::fatal::Fatal;
 use super::identity::Identity;
 use super::request::RequestHeader;
+use crate::message::write::Src;
 
 /// How far a node has come. It only moves forward: the node learns its identity, runs its `init` handlers, and
 /// becomes ready. After a panic, it may be over.
@@ -40,6 +42,14 @@ impl Life {
         match self.identity() {
             Some(identity) => &identity.node_id,
             None => self.called.get().map_or("", String::as_str),
+        }
+    }
+
+    /// Returns how each message of this node begins.
+    pub(super) fn src(&self) -> Cow<'_, Src> {
+        match self.identity() {
+            Some(identity) => Cow::Borrowed(&identity.src),
+            None => Cow::Owned(Src::new(self.node_id())),
         }
     }
 

@@ -7,11 +7,10 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::held::{HeldMessages, MAX_HELD_BYTES};
-use super::{Core, Output, RequestHeader, TimerAction, TimerKey, Warning, Write};
+use super::{Core, Output, RequestHeader, TimerAction, TimerKey, Write};
 use crate::hooks::TraceEvent;
-use crate::message::floats::FloatCheck;
-use crate::message::write::{self, Header, Src};
-use crate::message::{Message, tag};
+use crate::message::Message;
+use crate::message::write::{self, ReplyHeader};
 
 /// What a node has sent and written, until the driver takes it.
 ///
@@ -130,14 +129,19 @@ impl Core {
         message: &(impl Message + Serialize),
         msg_id: Option<u64>,
     ) -> serde_json::Result<()> {
-        let check_tag = &|| tag::check(message, kind);
-        let header = Header::Message {
-            kind,
-            msg_id,
-            check_tag,
-            on_replace: &|own| self.warn_of_replaced(own, request, kind, msg_id),
+        let src = self.life.src();
+        let write = |output: &mut Output| {
+            output.message(dest, [kind, ""], |lines| {
+                write::message(lines, &src, dest, kind, msg_id, message)
+            })
         };
-        self.write(dest, [kind, ""], header, None, message)
+        let losses = if self.outbox.is_holding() {
+            self.hold_or_send(dest, write)?
+        } else {
+            self.send_now(write)?
+        };
+        self.warn_of_losses(&losses, request, kind, msg_id);
+        Ok(())
     }
 
     /// Delivers a message to the node itself after `delay`.
@@ -148,63 +152,42 @@ impl Core {
         kind: &str,
         message: &(impl Message + Serialize),
     ) -> serde_json::Result<TimerKey> {
-        let check_tag = &|| tag::check(message, kind);
-        let header = Header::Message {
-            kind,
-            msg_id: None,
-            check_tag,
-            on_replace: &|own| self.warn_of_replaced(own, request, kind, None),
-        };
         let me = self.life.node_id();
         let mut line = Vec::new();
-        let floats = FloatCheck::default();
-        write::message(
-            &mut line,
-            &Src::new(me),
-            me,
-            header,
-            None,
-            &floats.wrap(message),
-        )?;
-        self.warn_of_float(floats.lost(), [kind, ""]);
+        let losses = write::message(&mut line, &self.life.src(), me, kind, None, message)?;
+        self.warn_of_losses(&losses, request, kind, None);
+
         let due = self.now.get().saturating_add(delay);
         Ok(self.timers.set(due, TimerAction::Handle(line)))
     }
 
-    /// Appends a message to the output, or nothing if it cannot be serialized. Its type is the
-    /// concatenation of `kind`.
-    pub(crate) fn write<T: Serialize>(
+    /// Appends a reply to the output, as [`write::reply`] does. A node never holds a reply.
+    pub(crate) fn send_reply(
         &self,
         dest: &str,
-        kind: [&str; 2],
-        header: Header<'_>,
+        header: &ReplyHeader<'_>,
         only: Option<&'static str>,
-        fields: &T,
+        value: &impl Serialize,
     ) -> serde_json::Result<()> {
-        let src = match self.life.identity() {
-            Some(identity) => &identity.src,
-            None => &Src::new(self.life.node_id()),
-        };
-        let waits = self.outbox.is_holding() && matches!(header, Header::Message { .. });
-        let floats = FloatCheck::default();
-        let fields = &floats.wrap(fields);
-        let write = |lines: &mut Vec<u8>| write::message(lines, src, dest, header, only, fields);
-        if waits {
-            self.hold_or_send(dest, |output| output.message(dest, kind, write))?;
-        } else {
-            self.outbox.output.borrow_mut().message(dest, kind, write)?;
-            self.hooks.trace(|| TraceEvent::Sent);
-        }
-        self.warn_of_float(floats.lost(), kind);
+        let src = self.life.src();
+        let write = |lines: &mut Vec<u8>| write::reply(lines, &src, dest, header, only, value);
+        let lost_float = self.send_now(|output| output.message(dest, header.kind, write))?;
+        self.warn_of_float(lost_float, header.kind);
         Ok(())
     }
 
+    fn send_now<T, E>(&self, write: impl FnOnce(&mut Output) -> Result<T, E>) -> Result<T, E> {
+        let written = write(&mut self.outbox.output.borrow_mut())?;
+        self.hooks.trace(|| TraceEvent::Sent);
+        Ok(written)
+    }
+
     /// Adds a message through `write`: to the output, or to the messages that the node holds.
-    fn hold_or_send<E>(
+    fn hold_or_send<T, E>(
         &self,
         dest: &str,
-        write: impl FnOnce(&mut Output) -> Result<(), E>,
-    ) -> Result<(), E> {
+        write: impl FnOnce(&mut Output) -> Result<T, E>,
+    ) -> Result<T, E> {
         let held = &mut *self.outbox.held.borrow_mut();
         let identity = self.life.identity();
         let queue = identity.and_then(|me| held.queue(dest, me, self.now.get(), &self.timers));
@@ -219,16 +202,5 @@ impl Core {
             ));
         }
         write(queue)
-    }
-
-    /// Warns if a float in a message has become `null`. The message's type is the concatenation of `kind`.
-    pub(crate) fn warn_of_float(&self, lost: Option<f64>, kind: [&str; 2]) {
-        let Some(number) = lost else { return };
-        let kind = kind.concat();
-        let text = format_args!(
-            "the message `{kind}` has `null` in place of the number {number}, which JSON cannot hold; \
-             send a finite number, an `Option`, or the number's `to_bits()`"
-        );
-        self.log.warn_once(Warning::LostFloat, &kind, text);
     }
 }

@@ -212,13 +212,13 @@ impl Output {
 
     /// Adds a message to `dest`. Its type is the concatenation of `kind`. `write` appends its line
     /// with a line feed; if that fails, the output stays as it was.
-    pub(crate) fn message<E>(
+    pub(crate) fn message<T, E>(
         &mut self,
         dest: &str,
         kind: [&str; 2],
-        write: impl FnOnce(&mut Vec<u8>) -> Result<(), E>,
-    ) -> Result<(), E> {
-        write(&mut self.lines)?;
+        write: impl FnOnce(&mut Vec<u8>) -> Result<T, E>,
+    ) -> Result<T, E> {
+        let written = write(&mut self.lines)?;
         self.labels.push_str(dest);
         let dest = self.labels.len();
         self.labels.extend(kind);
@@ -227,7 +227,7 @@ impl Output {
             dest,
             kind: self.labels.len(),
         });
-        Ok(())
+        Ok(written)
     }
 
     pub(crate) fn begin_step(&mut self) {

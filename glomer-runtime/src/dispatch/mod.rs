@@ -12,3 +12,4 @@ mod reply;
 
 pub(crate) use self::acks::{is_reply, take_reply};
 pub(crate) use self::by_type::{Target, target};
+pub(crate) use self::reply::ok_header;

@@ -7,20 +7,31 @@ use serde::Serialize;
 use crate::core::{Core, RequestHeader};
 use crate::log::Level;
 use crate::message::error_fields::ErrorFields;
-use crate::message::write::Header;
+use crate::message::write::ReplyHeader;
 use crate::message::{Error, Init, Message};
 
-impl Core {
-    /// Appends the reply to `request`, if its sender expects one.
-    pub(crate) fn reply<M>(&self, request: &RequestHeader, result: Result<M::Reply, Error>)
-    where
-        M: Message<Reply: Serialize>,
-    {
-        self.reply_with::<M>(request, result);
+/// Returns the header of the successful reply to a request of the type `kind`.
+pub(crate) fn ok_header<'a>(kind: &'a str, in_reply_to: &'a str) -> ReplyHeader<'a> {
+    ReplyHeader {
+        kind: [kind, "_ok"],
+        in_reply_to,
+        holds: false,
     }
+}
 
-    /// Like [`reply`](Self::reply), with any value that serializes like the reply of `M`.
-    pub(crate) fn reply_with<M: Message>(
+#[derive(Serialize)]
+struct ErrorBody<'a> {
+    code: u32,
+    text: &'a str,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    definite: bool,
+    #[serde(flatten)]
+    fields: &'a ErrorFields,
+}
+
+impl Core {
+    /// Replies to `request`, an `M`, with the result of its handler. The value serializes like the reply of `M`.
+    pub(crate) fn reply<M: Message>(
         &self,
         request: &RequestHeader,
         result: Result<impl Serialize, Error>,
@@ -29,70 +40,61 @@ impl Core {
         if M::TYPE == Init::TYPE && result.is_ok() && self.life.advance_init() {
             return;
         }
-        let result = self.write_reply::<M>(request, result);
+
+        let result = result.and_then(|value| self.reply_ok::<M>(request, &value));
+        if let Err(error) = &result {
+            self.reply_with_error(request, error);
+        }
+
         if M::TYPE == Init::TYPE {
             self.init_ended(result.err());
         }
     }
 
-    /// Appends the reply to `request`, if its sender expects one. Returns the error if the reply is
-    /// one.
-    fn write_reply<M: Message>(
+    /// Sends `<type>_ok`, if the sender of `request` expects a reply. Fails if the value cannot be a body.
+    fn reply_ok<M: Message>(
         &self,
         request: &RequestHeader,
-        result: Result<impl Serialize, Error>,
+        value: &impl Serialize,
     ) -> Result<(), Error> {
-        let error = match result {
-            Ok(reply) => {
-                let Some(msg_id) = request.msg_id() else {
-                    return Ok(());
-                };
-                let kind = match self.scopes().prefix(request.scope.get()) {
-                    prefix if prefix.is_empty() || M::TYPE == Init::TYPE => Cow::Borrowed(M::TYPE),
-                    prefix => Cow::Owned([prefix, M::TYPE].concat()),
-                };
-                let header = Header::Ok {
-                    kind: &kind,
-                    in_reply_to: msg_id,
-                    holds: M::TYPE == Init::TYPE && self.outbox.tells_that_it_holds(),
-                };
-                let written =
-                    self.write(&request.src, [&kind, "_ok"], header, M::REPLY_FIELD, &reply);
-                let Err(error) = written else {
-                    return Ok(());
-                };
-                let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
-                self.log.error(&text);
-                Error::crash(text)
-            }
-            Err(error) => error,
+        let Some(msg_id) = request.msg_id() else {
+            return Ok(());
         };
-        self.reply_with_error(request, &error);
-        Err(error)
+
+        let kind = match self.scopes().prefix(request.scope.get()) {
+            prefix if prefix.is_empty() || M::TYPE == Init::TYPE => Cow::Borrowed(M::TYPE),
+            prefix => Cow::Owned([prefix, M::TYPE].concat()),
+        };
+        let mut header = ok_header(&kind, msg_id);
+        header.holds = M::TYPE == Init::TYPE && self.outbox.tells_that_it_holds();
+
+        let sent = self.send_reply(&request.src, &header, M::REPLY_FIELD, value);
+        sent.map_err(|error| {
+            let text = format!("the reply to `{}` cannot be sent: {error}", M::TYPE);
+            self.log.error(&text);
+            Error::crash(text)
+        })
     }
 
-    /// Appends an `error` reply to `request`, if its sender expects a reply.
+    /// Sends `error`, if the sender of `request` expects a reply. Otherwise, logs the error.
     pub(crate) fn reply_with_error(&self, request: &RequestHeader, error: &Error) {
         let src: &str = &request.src;
         let Some(msg_id) = request.msg_id() else {
             return self.log.unhandled(request, Some(src), error);
         };
+
         // Nodes expect their RPCs to fail now and then, so the sender would hide this bug.
         if error.code() == Error::MALFORMED_REQUEST && self.life.is_node(src) {
             self.log.unhandled(request, Some(src), error);
         }
-        self.log.add(Level::Debug, || {
-            format!("replied to {} with {error}", request.src)
-        });
-        #[derive(Serialize)]
-        struct ErrorBody<'a> {
-            code: u32,
-            text: &'a str,
-            #[serde(skip_serializing_if = "std::ops::Not::not")]
-            definite: bool,
-            #[serde(flatten)]
-            fields: &'a ErrorFields,
-        }
+        self.log
+            .add(Level::Debug, || format!("replied to {src} with {error}"));
+
+        let header = ReplyHeader {
+            kind: ["error", ""],
+            in_reply_to: msg_id,
+            holds: false,
+        };
         let error = error.as_reply();
         let body = ErrorBody {
             code: error.code(),
@@ -100,12 +102,9 @@ impl Core {
             definite: error.is_declared_definite(),
             fields: error.raw_fields(),
         };
-        let header = Header::Error {
-            in_reply_to: msg_id,
-        };
-        self.write(&request.src, ["error", ""], header, None, &body)
-            .expect("an error body is JSON");
-        self.warn_of_float(body.fields.lost_float, ["error", ""]);
+        let sent = self.send_reply(src, &header, None, &body);
+        sent.expect("an error body is JSON");
+        self.warn_of_float(body.fields.lost_float, header.kind);
     }
 
     /// Notes that the `init` handler has ended, with this error if it failed.

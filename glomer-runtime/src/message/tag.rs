@@ -10,7 +10,7 @@ use super::types::Message;
 pub type Reads = Option<fn(&Value) -> bool>;
 
 /// Fails if the handler can read a message with its own `type`, but not with `kind`, which replaces it.
-pub(crate) fn check<M: Message + Serialize>(message: &M, kind: &str) -> serde_json::Result<()> {
+pub(super) fn check<M: Message + Serialize>(message: &M, kind: &str) -> serde_json::Result<()> {
     let Some(reads) = M::READS else {
         return Ok(());
     };

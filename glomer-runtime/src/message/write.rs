@@ -7,7 +7,9 @@ use serde::ser::{Error as _, Serialize, SerializeMap, SerializeStruct, Serialize
 use serde_json::Value;
 use serde_json::ser::Formatter;
 
+use super::floats::FloatCheck;
 use super::read::{RawBody, Shown, is_header};
+use super::{Message, tag};
 
 /// The beginning of a line, with the sender.
 #[derive(Clone)]
@@ -19,95 +21,93 @@ impl Src {
     }
 }
 
-/// The fields of a message that have names of the header.
-pub(crate) type OwnHeader = [(String, Value)];
-
-/// The header of a body.
-pub(crate) enum Header<'a> {
-    /// A message of this type, with a `msg_id` if it expects a reply.
-    Message {
-        kind: &'a str,
-        msg_id: Option<u64>,
-        /// Runs if the fields have another `type`, and may refuse the message.
-        check_tag: &'a dyn Fn() -> serde_json::Result<()>,
-        /// Runs if the header replaces fields.
-        on_replace: &'a dyn Fn(&OwnHeader),
-    },
-    /// The `<kind>_ok` reply to the request `in_reply_to`.
-    Ok {
-        kind: &'a str,
-        in_reply_to: &'a str,
-        /// Whether to say that the node holds messages until their receivers can take them.
-        holds: bool,
-    },
-    /// The `error` reply to the request `in_reply_to`.
-    Error { in_reply_to: &'a str },
+/// What a message has lost on the way to its line.
+pub(crate) struct Losses {
+    /// The first float that has become `null`.
+    pub(crate) float: Option<f64>,
+    /// The fields that the header has replaced.
+    pub(crate) fields: Vec<(String, Value)>,
 }
 
-/// Appends the line of a message. Its body has the header and the fields of `fields`, which must
-/// serialize as a struct, a map or nothing. With `only`, a reply has this one field, with `fields`
-/// as its value.
+/// Appends the line of a message, with a `msg_id` if it expects a reply. The message must serialize as a
+/// struct, a map or nothing.
 ///
 /// Appends nothing on an error, or when a `Serialize` implementation panics.
-pub(crate) fn message<T: Serialize + ?Sized>(
+pub(crate) fn message<M: Message + Serialize>(
     out: &mut Vec<u8>,
     src: &Src,
     dest: &str,
-    header: Header<'_>,
-    only: Option<&'static str>,
-    fields: &T,
-) -> serde_json::Result<()> {
-    let mut draft = Draft {
-        start: out.len(),
-        out,
-        whole: false,
-    };
-    let out = &mut *draft.out;
-    let kind = match header {
-        Header::Message { kind, .. } | Header::Ok { kind, .. } => kind,
-        Header::Error { .. } => "error",
-    };
-    out.extend_from_slice(src.0.as_bytes());
-    name(out, dest)?;
-    out.extend_from_slice(b",\"body\":{\"type\":");
-    name(out, kind)?;
-    match header {
-        Header::Message { msg_id: None, .. } => {}
-        Header::Message {
-            msg_id: Some(msg_id),
-            ..
-        } => {
-            out.extend_from_slice(b",\"msg_id\":");
-            msg_id.serialize(&mut json(out))?;
-        }
-        Header::Ok {
-            in_reply_to, holds, ..
-        } => {
-            out.pop();
-            out.extend_from_slice(b"_ok\",\"in_reply_to\":");
-            out.extend_from_slice(in_reply_to.as_bytes());
-            if holds {
-                out.extend_from_slice(b",\"holds_messages\":true");
-            }
-        }
-        Header::Error { in_reply_to } => {
-            out.extend_from_slice(b",\"in_reply_to\":");
-            out.extend_from_slice(in_reply_to.as_bytes());
-        }
+    kind: &str,
+    msg_id: Option<u64>,
+    message: &M,
+) -> serde_json::Result<Losses> {
+    let draft = Draft::begin(out, src, dest, [kind, ""])?;
+    if let Some(msg_id) = msg_id {
+        draft.out.extend_from_slice(b",\"msg_id\":");
+        msg_id.serialize(&mut json(draft.out))?;
     }
+
+    let floats = FloatCheck::default();
+    let omitted = append(draft.out, &floats.wrap(message))?;
+    let mut fields: Vec<(String, Value)> = Vec::new();
+    for (name, json) in omitted.fields {
+        fields.push((name, serde_json::from_str(&json).unwrap_or_default()));
+    }
+    if !omitted.is_raw
+        && fields
+            .iter()
+            .any(|(name, value)| name == "type" && value != kind)
+    {
+        tag::check(message, kind)?;
+    }
+
+    draft.finish();
+    let float = floats.lost();
+    Ok(Losses { float, fields })
+}
+
+/// The header of a reply.
+pub(crate) struct ReplyHeader<'a> {
+    /// The type is the concatenation of these two. The second needs no escapes.
+    pub(crate) kind: [&'a str; 2],
+    pub(crate) in_reply_to: &'a str,
+    /// Whether to say that the node holds messages until their receivers can take them.
+    pub(crate) holds: bool,
+}
+
+/// Appends the line of a reply, as [`message`] does. With `only`, the reply has this one field, which holds
+/// `value`. Returns the first float that has become `null`.
+pub(crate) fn reply(
+    out: &mut Vec<u8>,
+    src: &Src,
+    dest: &str,
+    header: &ReplyHeader<'_>,
+    only: Option<&'static str>,
+    value: &impl Serialize,
+) -> serde_json::Result<Option<f64>> {
+    let draft = Draft::begin(out, src, dest, header.kind)?;
+    let out = &mut *draft.out;
+    out.extend_from_slice(b",\"in_reply_to\":");
+    out.extend_from_slice(header.in_reply_to.as_bytes());
+    if header.holds {
+        out.extend_from_slice(b",\"holds_messages\":true");
+    }
+
+    let floats = FloatCheck::default();
+    let value = floats.wrap(value);
     match only {
         Some(field) if is_header(field) => return Err(taken(field)),
         Some(field) => {
             out.push(b',');
             name(out, field)?;
             out.push(b':');
-            fields.serialize(&mut json(out))?;
+            value.serialize(&mut json(out))?;
         }
-        None => append(out, &header, fields)?,
+        None => append(out, &value)?.check_reply(header)?,
     }
-    out.extend_from_slice(b"}}\n");
-    draft.whole = true;
-    Ok(())
+
+    draft.finish();
+    Ok(floats.lost())
 }
 
 /// Appends a short string. Copying those without escapes saves 3 % of the instructions of an echo.
@@ -148,6 +148,38 @@ struct Draft<'a> {
     whole: bool,
 }
 
+impl<'a> Draft<'a> {
+    /// Writes a line up to the type of its body, which is the concatenation of `kind`.
+    #[inline]
+    fn begin(
+        out: &'a mut Vec<u8>,
+        src: &Src,
+        dest: &str,
+        kind: [&str; 2],
+    ) -> serde_json::Result<Self> {
+        let draft = Self {
+            start: out.len(),
+            out,
+            whole: false,
+        };
+        let out = &mut *draft.out;
+        out.extend_from_slice(src.0.as_bytes());
+        name(out, dest)?;
+        out.extend_from_slice(b",\"body\":{\"type\":");
+        name(out, kind[0])?;
+        out.pop();
+        out.extend_from_slice(kind[1].as_bytes());
+        out.push(b'"');
+        Ok(draft)
+    }
+
+    #[inline]
+    fn finish(mut self) {
+        self.out.extend_from_slice(b"}}\n");
+        self.whole = true;
+    }
+}
+
 impl Drop for Draft<'_> {
     fn drop(&mut self) {
         if !self.whole {
@@ -157,42 +189,18 @@ impl Drop for Draft<'_> {
 }
 
 /// Appends fields to an open object that already has some.
-fn append<T: Serialize + ?Sized>(
-    out: &mut Vec<u8>,
-    header: &Header<'_>,
-    fields: &T,
-) -> serde_json::Result<()> {
+fn append(out: &mut Vec<u8>, fields: &impl Serialize) -> serde_json::Result<Omitted> {
     let start = out.len();
-    let mut is_raw = false;
-    let mut omitted = Omitted::new(header);
-    let output = WithoutHeader {
+    let mut omitted = Omitted::default();
+    fields.serialize(WithoutHeader {
         json: &mut json(out),
         omitted: &mut omitted,
-        is_raw: &mut is_raw,
-    };
-    fields.serialize(output)?;
-    if is_raw {
+    })?;
+    if omitted.is_raw {
         rewrite(out, start, &mut omitted)?;
     }
-    if let Some(name) = &omitted.lost
-        && !omitted.is_whole_body
-    {
-        return Err(taken(name));
-    }
-    if let Header::Message {
-        kind,
-        check_tag,
-        on_replace,
-        ..
-    } = header
-        && !omitted.own.is_empty()
-    {
-        let mut own = omitted.own.iter();
-        if !is_raw && own.any(|(name, value)| name == "type" && value != kind) {
-            check_tag()?;
-        }
-        on_replace(&omitted.own);
-    }
+
+    // The fields are an object of their own so far. Join it to the open one.
     match &out[start..] {
         b"{}" | b"null" => out.truncate(start),
         [b'{', ..] => {
@@ -201,81 +209,69 @@ fn append<T: Serialize + ?Sized>(
         }
         text => return Err(no_object(text)),
     }
-    Ok(())
+    Ok(omitted)
 }
 
 /// Returns the object that stands for a unit variant in a body, or `None` for a string.
 pub(super) fn unit_variant(value: &impl Serialize) -> Option<String> {
     let mut out = Vec::new();
-    append(&mut out, &Header::Error { in_reply_to: "" }, value).ok()?;
+    append(&mut out, value).ok()?;
     let field = str::from_utf8(out.strip_prefix(b",")?).ok()?;
     Some(format!("{{{field}}}"))
 }
 
 /// Writes the raw value from `start` on again, without its header.
 #[cold]
-fn rewrite(out: &mut Vec<u8>, start: usize, omitted: &mut Omitted<'_>) -> serde_json::Result<()> {
+fn rewrite(out: &mut Vec<u8>, start: usize, omitted: &mut Omitted) -> serde_json::Result<()> {
     let text = out.split_off(start);
     let text = str::from_utf8(&text).map_err(serde_json::Error::custom)?;
     let body = RawBody::new(text).map_err(|_| no_object(text.as_bytes()))?;
-    // A raw reply may have any header.
-    if omitted.request.is_none() {
-        for field in body
-            .fields(Shown::All)
-            .filter(|field| is_header(&field.name))
-        {
-            omitted.add(&field.name, field.value.as_bytes());
+    for field in body.fields(Shown::All) {
+        if is_header(&field.name) {
+            omitted
+                .fields
+                .push((field.name.to_string(), field.value.to_owned()));
         }
     }
     out.extend(body.headless()?);
     Ok(())
 }
 
-/// The keys of a map that have names of the header. A reply may omit them only if they are a
-/// header, not data.
-struct Omitted<'h> {
-    /// The type and the `msg_id` of the request, if the map is its reply.
-    request: Option<(&'h str, &'h str)>,
-    /// Whether the map has the type of the request or of the reply.
-    is_whole_body: bool,
-    /// The first key whose value is not in the header of the request or of the reply.
-    lost: Option<String>,
-    /// The omitted fields, unless the map is a reply.
-    own: Vec<(String, Value)>,
+/// The fields of a value that have names of the header, and are left out of its body.
+#[derive(Default)]
+struct Omitted {
+    /// The names, with the values as JSON.
+    fields: Vec<(String, String)>,
+    is_struct: bool,
+    /// Whether `serde_json` got a string to write unchanged.
+    is_raw: bool,
 }
 
-impl<'h> Omitted<'h> {
-    fn new(header: &Header<'h>) -> Self {
-        let request = match *header {
-            Header::Ok {
-                kind, in_reply_to, ..
-            } => Some((kind, in_reply_to)),
-            _ => None,
-        };
-        Self {
-            request,
-            is_whole_body: false,
-            lost: None,
-            own: Vec::new(),
-        }
+impl Omitted {
+    fn add(&mut self, name: &str, value: &(impl Serialize + ?Sized)) -> serde_json::Result<()> {
+        self.fields
+            .push((name.to_owned(), serde_json::to_string(value)?));
+        Ok(())
     }
 
-    fn add(&mut self, name: &str, json: &[u8]) {
-        let Some((kind, msg_id)) = self.request else {
-            let value = serde_json::from_slice(json).unwrap_or_default();
-            self.own.push((name.to_owned(), value));
-            return;
-        };
-        let is_repeated = if name == "type" {
-            let text: String = serde_json::from_slice(json).unwrap_or_default();
-            self.is_whole_body = matches!(text.strip_prefix(kind), Some("" | "_ok"));
-            self.is_whole_body
-        } else {
-            json == msg_id.as_bytes() || json == b"null"
-        };
-        if !is_repeated {
-            self.lost.get_or_insert_with(|| name.to_owned());
+    /// Fails if a reply would lose data. A raw value may have any header, and a struct none. A map may repeat
+    /// the header of the request or of the reply, as a body does that a handler echoes.
+    fn check_reply(&self, header: &ReplyHeader<'_>) -> serde_json::Result<()> {
+        let [request, suffix] = header.kind;
+        let is_whole_body = self.fields.iter().any(|(name, json)| {
+            let kind: String = serde_json::from_str(json).unwrap_or_default();
+            name == "type" && (kind == request || kind.strip_prefix(request) == Some(suffix))
+        });
+        if self.is_raw || (is_whole_body && !self.is_struct) {
+            return Ok(());
         }
+
+        for (name, json) in &self.fields {
+            if self.is_struct || name == "type" || (json != header.in_reply_to && json != "null") {
+                return Err(taken(name));
+            }
+        }
+        Ok(())
     }
 }
 
@@ -304,14 +300,12 @@ fn taken(name: &str) -> serde_json::Error {
 
 /// Makes `serde_json` write a value without the fields of the header, which the runtime writes
 /// itself. A body that a node passes on has such fields.
-struct WithoutHeader<'s, 'o, 'h> {
+struct WithoutHeader<'s, 'o> {
     json: &'s mut JsonWriter<'o>,
-    omitted: &'s mut Omitted<'h>,
-    /// Whether `serde_json` got a string to write unchanged.
-    is_raw: &'s mut bool,
+    omitted: &'s mut Omitted,
 }
 
-impl WithoutHeader<'_, '_, '_> {
+impl WithoutHeader<'_, '_> {
     fn check(&self, variant: &str) -> serde_json::Result<()> {
         if is_header(variant) {
             return Err(taken(variant));
@@ -328,15 +322,15 @@ macro_rules! forward {
     };
 }
 
-impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
+impl<'s, 'o> Serializer for WithoutHeader<'s, 'o> {
     type Ok = ();
     type Error = serde_json::Error;
     type SerializeSeq = <&'s mut JsonWriter<'o> as Serializer>::SerializeSeq;
     type SerializeTuple = <&'s mut JsonWriter<'o> as Serializer>::SerializeTuple;
     type SerializeTupleStruct = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleStruct;
     type SerializeTupleVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeTupleVariant;
-    type SerializeMap = Map<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
-    type SerializeStruct = Struct<'s, 'h, <&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
+    type SerializeMap = Map<'s, <&'s mut JsonWriter<'o> as Serializer>::SerializeMap>;
+    type SerializeStruct = Struct<'s, <&'s mut JsonWriter<'o> as Serializer>::SerializeStruct>;
     type SerializeStructVariant = <&'s mut JsonWriter<'o> as Serializer>::SerializeStructVariant;
 
     forward! {
@@ -435,7 +429,8 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
         name: &'static str,
         len: usize,
     ) -> serde_json::Result<Self::SerializeStruct> {
-        *self.is_raw = name.starts_with("$serde_json::private::");
+        self.omitted.is_struct = true;
+        self.omitted.is_raw = name.starts_with("$serde_json::private::");
         Ok(Struct {
             fields: self.json.serialize_struct(name, len)?,
             omitted: self.omitted,
@@ -443,12 +438,12 @@ impl<'s, 'o, 'h> Serializer for WithoutHeader<'s, 'o, 'h> {
     }
 }
 
-struct Struct<'s, 'h, C> {
+struct Struct<'s, C> {
     fields: C,
-    omitted: &'s mut Omitted<'h>,
+    omitted: &'s mut Omitted,
 }
 
-impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<'_, '_, C> {
+impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for Struct<'_, C> {
     type Ok = ();
     type Error = serde_json::Error;
 
@@ -458,15 +453,10 @@ impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for
         name: &'static str,
         value: &T,
     ) -> serde_json::Result<()> {
-        if !is_header(name) {
-            self.fields.serialize_field(name, value)
-        } else if self.omitted.request.is_some() {
-            // In a reply, a field with a name of the header is an error.
-            Err(taken(name))
-        } else {
-            self.omitted.add(name, &serde_json::to_vec(value)?);
-            Ok(())
+        if is_header(name) {
+            return self.omitted.add(name, value);
         }
+        self.fields.serialize_field(name, value)
     }
 
     fn end(self) -> serde_json::Result<()> {
@@ -474,16 +464,16 @@ impl<C: SerializeStruct<Ok = (), Error = serde_json::Error>> SerializeStruct for
     }
 }
 
-struct Map<'s, 'h, C> {
+struct Map<'s, C> {
     entries: C,
     /// The last key, as JSON.
     name: Vec<u8>,
     /// The last key, if it is a name of the header.
     left_out: Option<String>,
-    omitted: &'s mut Omitted<'h>,
+    omitted: &'s mut Omitted,
 }
 
-impl<C: SerializeMap<Ok = (), Error = serde_json::Error>> SerializeMap for Map<'_, '_, C> {
+impl<C: SerializeMap<Ok = (), Error = serde_json::Error>> SerializeMap for Map<'_, C> {
     type Ok = ();
     type Error = serde_json::Error;
 
@@ -503,8 +493,7 @@ impl<C: SerializeMap<Ok = (), Error = serde_json::Error>> SerializeMap for Map<'
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> serde_json::Result<()> {
         if let Some(name) = &self.left_out {
-            self.omitted.add(name, &serde_json::to_vec(value)?);
-            return Ok(());
+            return self.omitted.add(name, value);
         }
         self.entries.serialize_value(value)
     }

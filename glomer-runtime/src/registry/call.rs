@@ -78,7 +78,7 @@ impl<'a, S> Call<'a, S> {
 
 /// Sends the reply to the current message, an `M`.
 pub fn send_reply<M: Message>(context: &Context, reply: impl Reply) {
-    context.core.reply_with::<M>(&context.request, Ok(reply));
+    context.core.reply::<M>(&context.request, Ok(reply));
 }
 
 /// Sends the reply or the error for the current message, an `M`.
@@ -87,7 +87,7 @@ pub fn send_result<M: Message, Way>(
     result: Result<impl Reply, impl ErrorType<Way>>,
 ) {
     let result = result.map_err(ErrorType::into_error);
-    context.core.reply_with::<M>(&context.request, result);
+    context.core.reply::<M>(&context.request, result);
 }
 
 /// Logs the error of a periodic function, which has no request to reply to.

@@ -6,8 +6,7 @@ use serde::Serialize;
 
 use super::passage::Address;
 use crate::message::Message;
-use crate::message::tag;
-use crate::message::write::{self, Header, Src};
+use crate::message::write::{self, Src};
 
 /// A client, and the request that it waits for.
 pub(super) struct Caller {
@@ -48,14 +47,9 @@ impl Caller {
         self.next_msg_id += 1;
         self.waiting = Some((self.next_msg_id, operation));
         let mut line = Vec::new();
-        let header = Header::Message {
-            kind: M::TYPE,
-            msg_id: Some(self.next_msg_id),
-            check_tag: &|| tag::check(message, M::TYPE),
-            on_replace: &|_| {},
-        };
+        let msg_id = Some(self.next_msg_id);
         let src = Src::new(&self.name);
-        if let Err(error) = write::message(&mut line, &src, node, header, None, message) {
+        if let Err(error) = write::message(&mut line, &src, node, M::TYPE, msg_id, message) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
         (line, Rc::clone(&self.name))
