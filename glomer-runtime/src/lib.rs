@@ -71,7 +71,9 @@
 //! | job | in `glomer-runtime/src` |
 //! | --- | --- |
 //! | The attributes register typed functions, through `inventory`. | `registry/` |
+//! | A line arrives at `Node::receive`, and `Node::dispatch` shows the whole design. | `dispatch/mod.rs` |
 //! | The runtime dispatches on the `type` of the body. | `dispatch/by_type.rs` |
+//! | It passes the fields of the body as arguments. | `dispatch/call.rs` |
 //! | It replies with `<type>_ok` by itself. | `dispatch/reply.rs` |
 //! | It ignores unknown acknowledgements. | `dispatch/acks.rs` |
 //!
@@ -142,6 +144,7 @@ pub mod __private {
     pub use crate::__reads as reads;
     pub use crate::HasPart;
     pub use crate::context::task::{ReturnsUnit, StateOrShared, StateTask};
+    pub use crate::dispatch::{Call, Tick, log_failure, send_reply, send_result};
     pub use crate::hooks::{AnyText, Show};
     pub use crate::message::tag::Reads;
     pub use crate::message::{
@@ -149,9 +152,8 @@ pub mod __private {
         field,
     };
     pub use crate::registry::{
-        AnyType, Call, Every, GenericType, Handler, Location, NoParts, OtherParameter, Parameter,
-        Part, PartField, Period, Registration, Senders, Table, Tick, Type, log_failure, send_reply,
-        send_result,
+        AnyType, Every, GenericType, Handler, Location, NoParts, OtherParameter, Parameter, Part,
+        PartField, Period, Registration, Senders, Table, Type,
     };
     pub use crate::{__as_reply as as_reply, __as_state as as_state, __as_text as as_text};
     pub use inventory::submit;

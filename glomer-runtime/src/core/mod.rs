@@ -45,7 +45,7 @@ use self::rpcs::Rpcs;
 pub(crate) use self::scopes::{Actor, Scope, Scopes, WHOLE};
 use self::service_keys::ServiceKeys;
 use self::storage::Storage;
-pub(crate) use self::tasks::{Task, Tasks};
+pub(crate) use self::tasks::{MAX_WAITING, Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 pub(crate) use self::unsealed::FunctionLines;
 use crate::hooks::{Hooks, TraceEvent};
@@ -53,14 +53,6 @@ use crate::log::self_waking;
 use crate::message::Message;
 use crate::panic;
 use crate::rng::Rng;
-
-/// The limit of handlers that wait. The node refuses further requests with error 11, so that a
-/// flood of requests cannot take all memory.
-pub(crate) const MAX_WAITING: usize = 65_536;
-
-/// The limit of the requests that waiting handlers handle, in bytes. The node refuses further
-/// requests with error 11.
-pub(crate) const MAX_WAITING_BYTES: usize = 64 * 1024 * 1024;
 
 /// The state of a node apart from that of its handlers.
 ///

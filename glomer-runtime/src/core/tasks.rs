@@ -12,6 +12,15 @@ use std::task::{self, Poll, Wake, Waker};
 use super::origin::Origin;
 use super::request::RequestHeader;
 use crate::log::self_waking::SELF_WAKES;
+use crate::message::Error;
+
+/// The limit of handlers that wait. The node refuses further requests with error 11, so that a
+/// flood of requests cannot take all memory.
+pub(crate) const MAX_WAITING: usize = 65_536;
+
+/// The limit of the requests that waiting handlers handle, in bytes. The node refuses further
+/// requests with error 11.
+const MAX_WAITING_BYTES: usize = 64 * 1024 * 1024;
 
 /// A running future: a handler that waits, or a spawned task.
 pub(crate) struct Task {
@@ -142,9 +151,16 @@ impl Tasks {
         self.waiting.borrow().tasks.len()
     }
 
-    /// Returns the total length of the requests of waiting handlers, in bytes.
-    pub(crate) fn size(&self) -> usize {
-        self.waiting.borrow().size
+    /// Fails if the node must refuse a further request that would wait.
+    pub(crate) fn check_room(&self) -> Result<(), Error> {
+        let count = self.len();
+        let bytes = self.waiting.borrow().size;
+        if count < MAX_WAITING && bytes < MAX_WAITING_BYTES {
+            return Ok(());
+        }
+        Err(Error::temporarily_unavailable(format!(
+            "{count} handlers are already waiting, with {bytes} bytes of requests"
+        )))
     }
 
     /// Returns whether a task has not completed.

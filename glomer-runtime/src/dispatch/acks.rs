@@ -8,13 +8,13 @@ use crate::message::read::{Envelope, KeptReply, RawBody};
 
 /// Recognizes replies also by their type, since some peers reply to messages that expect no reply.
 #[inline]
-pub(crate) fn is_reply(body: &RawBody<'_>) -> bool {
+pub(super) fn is_reply(body: &RawBody<'_>) -> bool {
     let is_reply_type = |kind: &str| kind == "error" || kind.ends_with("_ok");
     body.in_reply_to.is_some() || body.kind.as_deref().is_some_and(is_reply_type)
 }
 
 /// Completes the RPC that waits for this reply. Ignores a reply that is unknown, late or repeated.
-pub(crate) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
+pub(super) fn take_reply(core: &Core, envelope: &Envelope<'_>) {
     let Envelope { src, body, .. } = envelope;
     let kind = body.kind.as_deref().unwrap_or("untyped");
     let reply = || match kind {

@@ -6,7 +6,7 @@ use crate::message::{Error, Init, Message};
 use crate::registry::{AnyHandler, Bound, Registry};
 
 /// The code that handles a request.
-pub(crate) enum Target<'a> {
+pub(super) enum Target<'a> {
     /// The runtime, which then calls the `init` handlers.
     Init,
     Handler(&'a Bound<dyn AnyHandler>),
@@ -14,7 +14,7 @@ pub(crate) enum Target<'a> {
 
 /// Returns the target of a request, or the error with which the node refuses the request.
 #[inline]
-pub(crate) fn target<'a>(
+pub(super) fn target<'a>(
     core: &Core,
     registry: &'a Registry,
     body: &RawBody<'_>,

@@ -23,6 +23,14 @@ impl DueTimers {
 }
 
 impl<S: 'static> Node<S> {
+    /// Runs the timers that were due before this turn, and begins a new round of tasks.
+    pub(crate) fn run_overdue_timers(&mut self) {
+        if let Some(overdue) = self.overdue_timers(self.turn) {
+            self.run_timers(overdue);
+        }
+        self.core.tasks.begin_round();
+    }
+
     /// Sets the time, and returns the timers that must run before a line, if there are any.
     pub(crate) fn overdue_timers(&mut self, now: Duration) -> Option<DueTimers> {
         if now <= self.core.now() {
@@ -96,7 +104,7 @@ impl<S: 'static> Node<S> {
         trigger.inspect(|trigger| self.note_timer(trigger))
     }
 
-    pub(super) fn run_tasks(&mut self, polls: &mut usize) {
+    pub(crate) fn run_tasks(&mut self, polls: &mut usize) {
         if self.core.tasks.len() == 0 {
             return;
         }

@@ -8,7 +8,7 @@ use crate::message::read::{self, Envelope};
 use crate::message::{Error, Init};
 
 impl<S: 'static> Node<S> {
-    pub(super) fn init(&mut self, envelope: &Envelope<'_>) {
+    pub(crate) fn init(&mut self, envelope: &Envelope<'_>) {
         let request = &self.context.request;
         let init = match decode::<Init>(&envelope.body) {
             Ok(init) => init,

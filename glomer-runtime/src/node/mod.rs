@@ -1,4 +1,6 @@
 //! A node without I/O: lines and the time go in, messages and the next deadline come out.
+//!
+//! The path of each line, from [`Node::receive`] to its reply, is in [`dispatch`](crate::dispatch).
 
 mod due;
 mod init;
@@ -27,7 +29,7 @@ use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table, w
 
 /// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
-const MAX_POLLS: usize = 1024;
+pub(crate) const MAX_POLLS: usize = 1024;
 
 /// The length after which [`Node::state_text`] truncates a state.
 const MAX_STATE_BYTES: usize = 16 << 10;
@@ -109,11 +111,11 @@ pub struct Node<S: 'static> {
     /// The time of the current turn.
     turn: Duration,
     pub(crate) core: Rc<Core>,
-    context: Context,
+    pub(crate) context: Context,
     /// The progress of each periodic function.
     schedules: Vec<Schedule>,
     lines: u64,
-    room: Room,
+    pub(crate) room: Room,
     /// The shared names of all nodes, which the node uses if `init` has the same ones.
     names: Option<Rc<[String]>>,
 }
@@ -357,11 +359,6 @@ impl<S: 'static> Node<S> {
         self.turn = now;
     }
 
-    /// Handles one line of the current [turn](Self::begin), without its line feed.
-    pub fn receive(&mut self, line: &[u8]) {
-        self.handle(self.turn, line);
-    }
-
     /// Ends the current [turn](Self::begin), and runs everything that is due: periodic functions,
     /// sleeps, RPC timeouts, and tasks that can continue.
     ///
@@ -374,12 +371,17 @@ impl<S: 'static> Node<S> {
     /// Notes that the driver rejected a line, such as one that is too long. Logs the reason and the
     /// beginning of the line.
     pub fn refuse(&mut self, start: &[u8], why: impl fmt::Display) {
-        self.lines += 1;
-        let number = self.lines;
+        let number = self.count_line();
         self.core.log.error(format_args!(
             "line {number} refused: {why}: {}",
             excerpt(start)
         ));
+    }
+
+    /// Returns the number of a new line of input, counted from 1.
+    pub(crate) fn count_line(&mut self) -> u64 {
+        self.lines += 1;
+        self.lines
     }
 
     /// Makes the node send all [held messages](Self::hold_messages), and hold none from now on,
@@ -415,41 +417,12 @@ impl<S: 'static> Node<S> {
         self.core.init_ended(Some(error));
     }
 
-    /// Handles one line of input, without its line feed.
-    ///
-    /// Overdue timers run first, as in a [turn](Self::begin).
+    /// Like [`receive`](Self::receive), with an explicit time.
     #[doc(hidden)]
     pub fn handle(&mut self, now: Duration, line: &[u8]) {
-        if let Some(overdue) = self.overdue_timers(now) {
-            self.run_timers(overdue);
-        }
-        self.core.tasks.begin_round();
-        if self.is_over() {
-            return;
-        }
-        self.lines += 1;
-        self.core.hooks.begin_line(self.lines, line);
-        let mut envelope = self.room.enter();
-        match envelope.read(line) {
-            Ok(()) => {
-                if self.core.outbox.is_holding() && self.shows_that_all_started(&envelope) {
-                    self.core.outbox.release();
-                }
-                self.dispatch(&envelope);
-            }
-            Err(_) if line.trim_ascii().is_empty() => {}
-            Err(defect) => {
-                let number = self.lines;
-                self.core.log.warn(format_args!(
-                    "line {number} ignored: {defect}: {}",
-                    excerpt(line)
-                ));
-            }
-        }
-        self.room.leave(envelope);
-        let mut polls = MAX_POLLS;
-        self.run_tasks(&mut polls);
-        self.core.hooks.end_line();
+        let turn = std::mem::replace(&mut self.turn, now);
+        self.receive(line);
+        self.turn = turn;
     }
 
     /// Like [`end`](Self::end), with an explicit time.

@@ -62,12 +62,10 @@ impl<S: 'static> Node<S> {
         }
         self.context.set_request(self.core.life.node_id(), None, 0);
         self.context.enter(scope);
-        self.run_step(function, None, || {
+        self.run_function(function.origin(), || {
             let last_run = &self.schedules[index].last_run;
             function.call(&self.context, &*self.states[scope], last_run);
-            self.registry.react(&self.context, &self.states);
         });
-        self.note_step(|| Some(function.origin()));
         // The run may have changed its period.
         if function.fixed_period().is_none() {
             self.schedule_computed(index, due);

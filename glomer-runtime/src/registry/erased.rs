@@ -7,10 +7,10 @@ use std::fmt::Display;
 use std::rc::Weak;
 use std::time::Duration;
 
-use super::call::{Call, Tick};
 use super::function::{Every, Handler, Period, Senders};
 use crate::context::{Context, Shared};
 use crate::core::Origin;
+use crate::dispatch::{Call, Tick};
 use crate::hooks::{Show, Shown};
 use crate::message::read::RawBody;
 use crate::message::{Error, Init, Message};
@@ -86,7 +86,6 @@ impl<S> AnyHandler for Handler<S> {
             return context.core.reply_with_error(&context.request, &error);
         }
         (self.run)(Call {
-            core: &context.core,
             context,
             state: typed(state),
             function: self,
@@ -150,7 +149,6 @@ impl<S> AnyEvery for Every<S> {
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>) {
         context.request.function.set(Some(self));
         (self.run)(Tick {
-            core: &context.core,
             context,
             state: typed(state),
             function: self,

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::call::{Call, Tick};
 use crate::core::{Origin, OriginKind};
+use crate::dispatch::{Call, Tick};
 use crate::hooks::Show;
 
 /// The position of a function in the source code.

@@ -2,7 +2,6 @@
 //! `inventory` (`registration.rs`), and a node collects those of its state type (`collect.rs`).
 
 mod alias;
-mod call;
 mod collect;
 mod erased;
 mod function;
@@ -10,7 +9,6 @@ mod parameter;
 mod registration;
 
 pub use self::alias::{AnyType, Type};
-pub use self::call::{Call, Tick, log_failure, send_reply, send_result};
 pub use self::collect::StartError;
 pub(crate) use self::collect::{Bound, Registry, functions_for, without_paths};
 pub(crate) use self::erased::{AnyEvery, AnyHandler, AnyShared, StateType};

@@ -3,20 +3,18 @@
 use std::cell::Cell;
 use std::fmt;
 use std::future::Future;
-use std::rc::Rc;
 
 use serde::de::DeserializeOwned;
 
-use super::erased::{AnyEvery, AnyHandler};
 use crate::context::{Context, Shared};
-use crate::core::{Core, MAX_WAITING, MAX_WAITING_BYTES, RequestHeader, Task};
+use crate::core::{Core, MAX_WAITING, RequestHeader, Task};
 use crate::message::decode::decode;
 use crate::message::read::RawBody;
 use crate::message::{Error, ErrorType, Message, Reply};
+use crate::registry::{AnyEvery, AnyHandler};
 
 /// A message for a handler.
 pub struct Call<'a, S: 'static> {
-    pub(crate) core: &'a Rc<Core>,
     pub(crate) context: &'a Context,
     pub(crate) state: &'a Shared<S>,
     pub(crate) function: &'a dyn AnyHandler,
@@ -136,12 +134,13 @@ impl<S, M, T: 'static> Typed<'_, S, M, T> {
 
     fn run(self, f: impl FnOnce(&Shared<S>, &Context, M) -> T) {
         let call = self.call;
+        let Context { core, request, .. } = call.context;
         match (self.decode)(call.body) {
             Ok(message) => {
                 let output = f(call.state, call.context, message);
-                (self.send_reply)(call.core, &call.context.request, output);
+                (self.send_reply)(core, request, output);
             }
-            Err(error) => call.core.reply_with_error(&call.context.request, &error),
+            Err(error) => core.reply_with_error(request, &error),
         }
     }
 
@@ -151,43 +150,38 @@ impl<S, M, T: 'static> Typed<'_, S, M, T> {
         F: Future<Output = T> + 'static,
     {
         let call = self.call;
+        let Context { core, request, .. } = call.context;
         let message = match (self.decode)(call.body) {
             Ok(message) => message,
-            Err(error) => return call.core.reply_with_error(&call.context.request, &error),
+            Err(error) => return core.reply_with_error(request, &error),
         };
-        let tasks = &call.core.tasks;
-        if tasks.len() >= MAX_WAITING || tasks.size() >= MAX_WAITING_BYTES {
-            let error = Error::temporarily_unavailable(format!(
-                "{} handlers are already waiting, with {} bytes of requests",
-                tasks.len(),
-                tasks.size()
-            ));
-            return call.core.reply_with_error(&call.context.request, &error);
+        if let Err(error) = core.tasks.check_room() {
+            return core.reply_with_error(request, &error);
         }
+
         let running = f(call.state.clone(), call.context.clone(), message);
-        let request = call.context.request.clone();
-        let core = call.core.clone();
         let replying = {
+            let core = core.clone();
             let request = request.clone();
             async move {
                 let output = running.await;
                 (self.send_reply)(&core, &request, output);
             }
         };
-        let number = call.core.tasks.spawn(Task {
+
+        let number = core.tasks.spawn(Task {
             future: Box::pin(replying),
-            request: Some(request),
+            request: Some(request.clone()),
             origin: call.function.origin(),
         });
         if call.is_init {
-            call.core.life.set_init_task(number);
+            core.life.set_init_task(number);
         }
     }
 }
 
 /// One run of a periodic function.
 pub struct Tick<'a, S: 'static> {
-    pub(crate) core: &'a Rc<Core>,
     pub(crate) context: &'a Context,
     pub(crate) state: &'a Shared<S>,
     pub(crate) function: &'a dyn AnyEvery,
@@ -223,7 +217,7 @@ impl<S> Tick<'_, S> {
         F: Future<Output = ()> + 'static,
     {
         let last_run = self.last_run.get();
-        if !last_run.is_some_and(|run| self.core.tasks.has(run)) {
+        if !last_run.is_some_and(|run| self.context.core.tasks.has(run)) {
             let run = self.start(f);
             self.last_run.set(Some(run));
         }
@@ -235,7 +229,7 @@ impl<S> Tick<'_, S> {
         F: Future<Output = ()> + 'static,
     {
         // The limit is the same as that of waiting requests.
-        if self.core.tasks.len() < MAX_WAITING {
+        if self.context.core.tasks.len() < MAX_WAITING {
             self.start(f);
         }
     }
@@ -245,7 +239,7 @@ impl<S> Tick<'_, S> {
         F: Future<Output = ()> + 'static,
     {
         let future = f(self.state.clone(), self.context.clone());
-        self.core.tasks.spawn(Task {
+        self.context.core.tasks.spawn(Task {
             future: Box::pin(future),
             request: None,
             origin: self.function.origin(),
