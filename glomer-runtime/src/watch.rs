@@ -183,29 +183,7 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
     seen.looks += 1;
     if took >= call.watch.limit() && !seen.is_named {
         seen.is_named = true;
-        let ends = call.watch.ends_process && !is_debugged();
-        let prefix = if ends {
-            "\nglomer error: "
-        } else {
-            call.watch.prefix
-        };
-        let end = if ends {
-            format!(
-                "\nThis ends the process, with all its tests, since nothing else can stop a handler. \
-                 {TIMEOUT_VARIABLE}=60 would wait for 60 s."
-            )
-        } else {
-            String::new()
-        };
-        report(format_args!(
-            "{prefix}{call} has not returned for {} s of real time. Does it loop without end, or \
-             wait for something outside of the simulation?{}{end}",
-            took.as_secs(),
-            call.details(thread.test.as_deref())
-        ));
-        if ends {
-            process::exit(FAILED);
-        }
+        report_slow(&call, thread, took);
     }
     // The call may have returned since the check of the thread.
     if !waits || !thread.is_busy.load(Ordering::Acquire) {
@@ -220,6 +198,24 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
             call.watch.prefix
         ));
     }
+}
+
+/// Reports a call that has exceeded its limit, and ends the process if its watch says so.
+fn report_slow(call: &WatchedCall, thread: &WatchedThread, took: Duration) {
+    let text = format!(
+        "{call} has not returned for {} s of real time. Does it loop without end, or \
+         wait for something outside of the simulation?{}",
+        took.as_secs(),
+        call.details(thread.test.as_deref())
+    );
+    if call.watch.ends_process && !is_debugged() {
+        report(format_args!(
+            "\nglomer error: {text}\nThis ends the process, with all its tests, since nothing else can stop a \
+             handler. {TIMEOUT_VARIABLE}=60 would wait for 60 s."
+        ));
+        process::exit(FAILED);
+    }
+    report(format_args!("{}{text}", call.watch.prefix));
 }
 
 impl Watch {

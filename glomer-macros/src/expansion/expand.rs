@@ -425,26 +425,12 @@ fn call(
     let name = &callee.name;
     let owner = callee.is_method.then(|| quote!(Self::));
     let lend = callee.is_async.then(|| quote!(&));
-    let arguments = callee.parameters.iter().map(|parameter| {
-        let local = |name| local(true, name);
-        match parameter {
-            Parameter::State => {
-                let state = local("state");
-                quote!(#lend #state)
-            }
-            Parameter::Context => {
-                let context = local("cx");
-                quote!(#lend #context)
-            }
-            Parameter::Field(field) => {
-                let message = local("message");
-                quote!(#message.#field)
-            }
-            Parameter::Body => {
-                let message = local("message");
-                quote!(__private::Body(#message.0))
-            }
-        }
+    let [state, context, message] = ["state", "cx", "message"].map(|name| local(true, name));
+    let arguments = callee.parameters.iter().map(|parameter| match parameter {
+        Parameter::State => quote!(#lend #state),
+        Parameter::Context => quote!(#lend #context),
+        Parameter::Field(field) => quote!(#message.#field),
+        Parameter::Body => quote!(__private::Body(#message.0)),
     });
     let wait = callee.is_async.then(|| quote!(.await));
     let call = finish(quote!(#owner #name(#(#arguments),*) #wait));

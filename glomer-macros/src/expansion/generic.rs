@@ -86,8 +86,8 @@ pub(crate) fn message(
     let Message {
         name, vis, body, ..
     } = message;
-    let (members, types): (Vec<Member>, Vec<&Type>) = members(body).into_iter().unzip();
-    let (parameters, arguments, bounds) = generics.split_for_impl();
+    let types: Vec<&Type> = members(body).into_iter().map(|(_, ty)| ty).collect();
+    let (parameters, _, bounds) = generics.split_for_impl();
     // A struct must use each parameter, even one that only the reply has.
     let unused = generics.type_params().map(|param| &param.ident);
     let unused: Vec<&Ident> = unused
@@ -98,9 +98,6 @@ pub(crate) fn message(
         Body::Whole(_) => quote!(1),
     });
     let marker_type = quote!(#runtime::__private::PhantomData<fn() -> (#(#unused,)*)>);
-    let marker_value = marker
-        .as_ref()
-        .map(|marker| quote!(#marker: __private::PhantomData));
     let serde = quote!(#runtime::__private::serde);
     let serde_path = show(&serde);
     let definition = match body {
@@ -125,6 +122,21 @@ pub(crate) fn message(
             }
         }
     };
+    let derives = quote!(#[derive(#serde::Serialize, #serde::Deserialize)]);
+    (
+        quote!(#derives #definition),
+        impls(message, generics, marker),
+    )
+}
+
+/// Generates `Clone` and `Debug`. A struct with the field `marker` for its unused parameters also gets `new`.
+fn impls(message: &Message, generics: &Generics, marker: Option<TokenStream>) -> TokenStream {
+    let Message {
+        name, vis, body, ..
+    } = message;
+    let (members, types): (Vec<Member>, Vec<&Type>) = members(body).into_iter().unzip();
+    let (parameters, arguments, bounds) = generics.split_for_impl();
+    let marker_value = marker.map(|marker| quote!(#marker: __private::PhantomData));
     // With a lifetime, a bound may be false: the message then lacks the trait.
     let bounds_with = |bound: TokenStream| {
         let declared = bounds.iter().flat_map(|clause| &clause.predicates);
@@ -136,7 +148,7 @@ pub(crate) fn message(
         Body::Fields(fields) => fields.iter().map(|field| field.name.clone()).collect(),
         Body::Whole(_) => vec![syn::parse_quote!(body)],
     };
-    let new = marker.map(|_| {
+    let new = marker_value.is_some().then(|| {
         quote! {
             #[allow(dead_code, clippy::new_without_default, clippy::redundant_field_names, clippy::too_many_arguments)]
             impl #parameters #name #arguments #bounds {
@@ -149,7 +161,7 @@ pub(crate) fn message(
     });
     let text = name.unraw().to_string();
     let texts = locals.iter().map(|name| name.unraw().to_string());
-    let impls = quote! {
+    quote! {
         #new
         impl #parameters __private::Clone for #name #arguments #clone {
             fn clone(&self) -> Self {
@@ -161,7 +173,5 @@ pub(crate) fn message(
                 output.debug_struct(#text) #(.field(#texts, &self.#members))* .finish()
             }
         }
-    };
-    let derives = quote!(#[derive(#serde::Serialize, #serde::Deserialize)]);
-    (quote!(#derives #definition), impls)
+    }
 }

@@ -285,6 +285,23 @@ impl Reader<'_> {
         let mutable = matches!(ty, Type::Reference(reference) if reference.mutability.is_some());
         let shared = types::argument_of(lent, "Shared");
         let state = shared.unwrap_or(lent);
+
+        if let Some(error) = self.wrong_state(parameter, state) {
+            self.errors.push(error);
+        } else if let Some(text) = self.wrong_borrow(state, shared.is_some(), mutable) {
+            self.errors.at(ty, text);
+        }
+
+        self.state.get_or_insert_with(|| state.clone());
+        if let Pat::Ident(pattern) = &*parameter.pat {
+            self.state_name = Some(pattern.ident.clone());
+        }
+        self.changes_state |= mutable;
+        self.parameters.push(Parameter::State);
+    }
+
+    /// Returns why a parameter with this type cannot be the state.
+    fn wrong_state(&mut self, parameter: &PatType, state: &Type) -> Option<syn::Error> {
         let name = show(state);
         let or_a_field = match self.attribute {
             Attribute::Every => String::new(),
@@ -296,66 +313,51 @@ impl Reader<'_> {
                 format!(", or take a field of the message by value, `{field}: {name}`")
             }
         };
+
         if self.state.is_some() {
-            self.errors.at(
-                parameter,
-                format!(
-                    "a node has one state: remove this second one{or_a_field}; if it is the \
-                     context, write `&Context`"
-                ),
+            let text = format!(
+                "a node has one state: remove this second one{or_a_field}; if it is the \
+                 context, write `&Context`"
             );
-        } else if !self.parameters.is_empty() {
-            self.errors.at(
-                parameter,
-                format!("the state comes first: move it to the front{or_a_field}"),
-            );
-        } else if self.owner.is_none() && types::uses(state.to_token_stream(), "Self") {
-            self.errors.at(state, NO_HANDLERS);
+            return Some(syn::Error::new_spanned(parameter, text));
+        }
+        if !self.parameters.is_empty() {
+            let text = format!("the state comes first: move it to the front{or_a_field}");
+            return Some(syn::Error::new_spanned(parameter, text));
+        }
+
+        let is_other = |owner| name != "Self" && name != show(owner);
+        let text = if self.owner.is_none() && types::uses(state.to_token_stream(), "Self") {
             self.incomplete = true;
-        } else if self
-            .owner
-            .is_some_and(|owner| name != "Self" && name != show(owner))
-        {
-            self.errors.at(
-                state,
-                format!(
-                    "the functions of this `impl` see only its own type: write `Self`{or_a_field}"
-                ),
-            );
+            NO_HANDLERS.to_owned()
+        } else if self.owner.is_some_and(is_other) {
+            format!("the functions of this `impl` see only its own type: write `Self`{or_a_field}")
         } else if types::borrows(state) {
-            self.errors.at(
-                state,
-                "a node owns its state: use a type without references and lifetimes",
-            );
-        } else if self.is_async && shared.is_none() {
-            self.errors.at(
-                ty,
-                format!(
-                    "other handlers use the state while an `async fn` waits, so it cannot hold on \
-                     to it: take `&Shared<{name}>`, by this name, and borrow with \
-                     `.with(|state| …)` between waits"
-                ),
-            );
-        } else if !self.is_async && shared.is_some() {
-            self.errors.at(
-                ty,
-                format!(
-                    "no other handler runs while a plain `fn` does: take `&mut {name}`, or make \
-                     this an `async fn`"
-                ),
-            );
-        } else if shared.is_some() && mutable {
-            self.errors.at(
-                ty,
-                format!("other handlers hold the state as well: take `&Shared<{name}>`"),
-            );
+            "a node owns its state: use a type without references and lifetimes".to_owned()
+        } else {
+            return None;
+        };
+        Some(syn::Error::new_spanned(state, text))
+    }
+
+    /// Returns why this function cannot borrow its state in this way.
+    fn wrong_borrow(&self, state: &Type, is_shared: bool, mutable: bool) -> Option<String> {
+        let name = show(state);
+        match (self.is_async, is_shared) {
+            (true, false) => Some(format!(
+                "other handlers use the state while an `async fn` waits, so it cannot hold on \
+                 to it: take `&Shared<{name}>`, by this name, and borrow with \
+                 `.with(|state| …)` between waits"
+            )),
+            (false, true) => Some(format!(
+                "no other handler runs while a plain `fn` does: take `&mut {name}`, or make \
+                 this an `async fn`"
+            )),
+            (true, true) if mutable => Some(format!(
+                "other handlers hold the state as well: take `&Shared<{name}>`"
+            )),
+            _ => None,
         }
-        self.state.get_or_insert_with(|| state.clone());
-        if let Pat::Ident(pattern) = &*parameter.pat {
-            self.state_name = Some(pattern.ident.clone());
-        }
-        self.changes_state |= mutable;
-        self.parameters.push(Parameter::State);
     }
 
     fn whole(&mut self, parameter: &PatType, ty: &Type) {

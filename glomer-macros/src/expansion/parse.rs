@@ -195,7 +195,10 @@ pub(crate) fn check(function: &mut Function, errors: &mut Errors) {
              or on a struct that the handler takes as `Body(body): Body<…>`",
         );
     }
-    let sig = &function.sig;
+    check_signature(&function.sig, errors);
+}
+
+fn check_signature(sig: &Signature, errors: &mut Errors) {
     if !matches!(sig.safety, Safety::Default) {
         errors.at(
             &sig.safety,

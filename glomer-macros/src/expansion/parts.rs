@@ -57,23 +57,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         let generic = quote!(__private::GenericType { name: #text, messages: &[] });
         (Some(bounds), generic)
     };
-    let has_parts = parts.iter().map(
-        |Part {
-             index, member, ty, ..
-         }| {
-            let index = proc_macro2::Literal::usize_unsuffixed(*index);
-            quote! {
-                impl #parameters __private::HasPart<#ty, #index> for #name #arguments #declared_bounds {
-                    fn get(&self) -> &#ty {
-                        &self.#member
-                    }
-                    fn get_mut(&mut self) -> &mut #ty {
-                        &mut self.#member
-                    }
-                }
-            }
-        },
-    );
+    let has_parts = parts.iter().map(|part| has_part(&input, part));
     let submit = expand::submit(registration);
     quote! {
         const _: () = {
@@ -87,6 +71,24 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
             #(#has_parts)*
             #submit
         };
+    }
+}
+
+/// Implements `HasPart` for one field of the struct.
+fn has_part(input: &DeriveInput, part: &Part<'_>) -> TokenStream {
+    let name = &input.ident;
+    let (parameters, arguments, bounds) = input.generics.split_for_impl();
+    let Part { member, ty, .. } = part;
+    let index = proc_macro2::Literal::usize_unsuffixed(part.index);
+    quote! {
+        impl #parameters __private::HasPart<#ty, #index> for #name #arguments #bounds {
+            fn get(&self) -> &#ty {
+                &self.#member
+            }
+            fn get_mut(&mut self) -> &mut #ty {
+                &mut self.#member
+            }
+        }
     }
 }
 

@@ -131,7 +131,7 @@ impl Claims {
         write: Access,
     ) -> Option<Clash> {
         let Access { scope, call, .. } = write;
-        if !scopes.has_prefixes() || self.is_used(kind, name) {
+        if !write.is_write || !scopes.has_prefixes() || self.is_used(kind, name) {
             return None;
         }
         let bare = &name[scopes.prefix(scope).len()..];
@@ -171,17 +171,7 @@ impl Claims {
         new: Access,
     ) -> Option<Clash> {
         let Some(claim) = self.by_kind[kind as usize].get_mut(name) else {
-            let check = || self.lacks_prefix(scopes, (kind, name), new);
-            let clash = new.is_write.then(check).flatten();
-            if !matches!(clash, Some(Clash::Certain(_))) {
-                let claim = Claim {
-                    by: new,
-                    is_lasting: new.is_during_init || clash.is_some(),
-                    is_reported: false,
-                };
-                self.by_kind[kind as usize].insert(name.into(), claim);
-            }
-            return clash;
+            return self.note_first(scopes, (kind, name), new);
         };
         let old = claim.by;
         let is_shared = old.scope != new.scope && (old.is_write || new.is_write);
@@ -206,6 +196,25 @@ impl Claims {
         }
         let is_new = is_shared && !std::mem::replace(&mut claim.is_reported, true);
         is_new.then(|| Clash::Possible(explain()))
+    }
+
+    /// Notes the first use of a name.
+    fn note_first(
+        &mut self,
+        scopes: &Scopes,
+        (kind, name): (NameKind, &str),
+        new: Access,
+    ) -> Option<Clash> {
+        let clash = self.lacks_prefix(scopes, (kind, name), new);
+        if !matches!(clash, Some(Clash::Certain(_))) {
+            let claim = Claim {
+                by: new,
+                is_lasting: new.is_during_init || clash.is_some(),
+                is_reported: false,
+            };
+            self.by_kind[kind as usize].insert(name.into(), claim);
+        }
+        clash
     }
 
     /// Frees the name of a removed key.

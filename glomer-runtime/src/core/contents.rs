@@ -107,34 +107,37 @@ impl Contents {
                 log.entries.push_back((*entry).into());
                 Before::Shorter { is_new }
             }
-            Write::Cut { log, keep } => {
-                let (log, is_new) = self.log(log);
-                let start = log.start;
-                let mut first = Vec::new();
-                let mut last = Vec::new();
-                while log.range().end > keep.end
-                    && let Some(entry) = log.entries.pop_back()
-                {
-                    last.push(entry);
-                }
-                while log.start < keep.start
-                    && let Some(entry) = log.entries.pop_front()
-                {
-                    first.push(entry);
-                    log.start += 1;
-                }
-                log.start = log.start.max(keep.start);
-                for entry in first.iter().chain(&last) {
-                    self.size -= entry.len();
-                    self.count -= 1;
-                }
-                Before::Longer {
-                    is_new,
-                    start,
-                    first,
-                    last,
-                }
-            }
+            Write::Cut { log, keep } => self.cut(log, keep),
+        }
+    }
+
+    /// Drops the entries of a log that are outside of `keep`.
+    fn cut(&mut self, log: &str, keep: &Range<u64>) -> Before {
+        let (log, is_new) = self.log(log);
+        let start = log.start;
+        let mut first = Vec::new();
+        let mut last = Vec::new();
+        while log.range().end > keep.end
+            && let Some(entry) = log.entries.pop_back()
+        {
+            last.push(entry);
+        }
+        while log.start < keep.start
+            && let Some(entry) = log.entries.pop_front()
+        {
+            first.push(entry);
+            log.start += 1;
+        }
+        log.start = log.start.max(keep.start);
+        for entry in first.iter().chain(&last) {
+            self.size -= entry.len();
+            self.count -= 1;
+        }
+        Before::Longer {
+            is_new,
+            start,
+            first,
+            last,
         }
     }
 
@@ -161,10 +164,9 @@ impl Contents {
                 }
                 let (log, _) = self.log(name);
                 log.start = start;
-                first
-                    .into_iter()
-                    .rev()
-                    .for_each(|entry| log.entries.push_front(entry));
+                for entry in first.into_iter().rev() {
+                    log.entries.push_front(entry);
+                }
                 log.entries.extend(last.into_iter().rev());
                 self.forget_log(name, is_new);
             }

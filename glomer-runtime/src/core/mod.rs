@@ -45,7 +45,7 @@ use self::rpcs::Rpcs;
 pub(crate) use self::scopes::{Actor, Scope, Scopes, WHOLE};
 use self::service_keys::ServiceKeys;
 use self::storage::Storage;
-pub(crate) use self::tasks::{MAX_WAITING, Task, Tasks};
+pub(crate) use self::tasks::{MAX_WAITING, RunningTask, Task, Tasks};
 pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 pub(crate) use self::unsealed::FunctionLines;
 use crate::hooks::{Hooks, TraceEvent};
@@ -183,7 +183,7 @@ impl Core {
     }
 
     /// Puts back a task that still waits. If it keeps waking itself, warns at any level but `off`.
-    pub(crate) fn park(&self, running: tasks::RunningTask) {
+    pub(crate) fn park(&self, running: RunningTask) {
         if self.tasks.note_self_waking(&running) {
             let origin = running.task.origin;
             self.log

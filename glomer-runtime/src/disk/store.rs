@@ -114,53 +114,57 @@ impl<F: Folder> Store<F> {
     /// # Errors
     /// If the system fails, the file is damaged, or a newer version of Glomer wrote it. The error
     /// names the file, the position and the solution. A refused file stays as it was.
-    pub fn open(mut folder: F) -> io::Result<(Store<F>, Contents)> {
-        let mut contents = Contents::default();
-        let mut warning = None;
-        let mut has_file = false;
-        let mut load = || {
-            let Some(bytes) = folder.read(FILE)? else {
-                return Ok(0);
-            };
-            has_file = true;
-            let end = read(&bytes, &mut contents)?;
-            let mut is_clean = false;
-            if end.is_current_version {
-                // A compaction that did not finish may take the room that the writes need.
-                folder.remove(NEW)?;
-                // After a failed sync, Linux keeps the record in its cache, but no later sync writes
-                // it. So write the last record again, which also drops a torn tail.
-                let record = end.last_record(&bytes);
-                is_clean = folder.replace_end(FILE, end.last.start as u64, &record)?
-                    || bytes[end.last.start..] == record;
-            }
-            // The process that wrote the file may have died before the file was durable.
-            folder.sync(FILE)?;
-            folder.sync_names()?;
-            let start = end.last.end;
-            if start < bytes.len() {
-                warning = Some(format!(
-                    "{}: dropped the last {} bytes, from byte {start}, which look like a write that a \
-                     crash left unfinished. If the node neither crashed nor failed to write, the disk \
-                     has lost data: follow your protocol's procedure for a lost disk. An older copy lacks \
-                     acknowledged writes, which breaks consensus protocols such as Raft",
-                    folder.describe(FILE),
-                    bytes.len() - start
-                ));
-            }
-            Ok(if is_clean { end.last.end as u64 } else { 0 })
-        };
-        let len = load().map_err(|error| at(folder.describe(FILE), error))?;
-        let store = Store {
+    pub fn open(folder: F) -> io::Result<(Store<F>, Contents)> {
+        let mut store = Store {
             folder,
-            len,
-            has_file,
+            len: 0,
+            has_file: false,
             made: 0,
             failed: false,
-            warning,
+            warning: None,
             record: Vec::new(),
         };
+        let loaded = store.load();
+        let contents = loaded.map_err(|error| at(store.folder.describe(FILE), error))?;
         Ok((store, contents))
+    }
+
+    /// Reads the file, if there is one, and makes it durable.
+    fn load(&mut self) -> io::Result<Contents> {
+        let mut contents = Contents::default();
+        let Some(bytes) = self.folder.read(FILE)? else {
+            return Ok(contents);
+        };
+        self.has_file = true;
+        let end = read(&bytes, &mut contents)?;
+        let mut is_clean = false;
+        if end.is_current_version {
+            // A compaction that did not finish may take the room that the writes need.
+            self.folder.remove(NEW)?;
+            // After a failed sync, Linux keeps the record in its cache, but no later sync writes
+            // it. So write the last record again, which also drops a torn tail.
+            let record = end.last_record(&bytes);
+            is_clean = self
+                .folder
+                .replace_end(FILE, end.last.start as u64, &record)?
+                || bytes[end.last.start..] == record;
+        }
+        // The process that wrote the file may have died before the file was durable.
+        self.folder.sync(FILE)?;
+        self.folder.sync_names()?;
+        let start = end.last.end;
+        if start < bytes.len() {
+            self.warning = Some(format!(
+                "{}: dropped the last {} bytes, from byte {start}, which look like a write that a \
+                 crash left unfinished. If the node neither crashed nor failed to write, the disk \
+                 has lost data: follow your protocol's procedure for a lost disk. An older copy lacks \
+                 acknowledged writes, which breaks consensus protocols such as Raft",
+                self.folder.describe(FILE),
+                bytes.len() - start
+            ));
+        }
+        self.len = if is_clean { end.last.end as u64 } else { 0 };
+        Ok(contents)
     }
 
     /// Describes the tail of the file that [`open`](Self::open) dropped, if any. A driver should log

@@ -5,7 +5,7 @@ use std::time::Duration;
 use std::vec;
 
 use super::{MAX_POLLS, Node};
-use crate::core::{TimerAction, TimerKey};
+use crate::core::{RunningTask, TimerAction, TimerKey};
 use crate::hooks::{TraceEvent, Trigger};
 use crate::message::{Error, read};
 
@@ -75,7 +75,13 @@ impl<S: 'static> Node<S> {
         }
         let action = self.core.timers.take(key)?;
         self.core.hooks.begin_timer();
-        let trigger = match action {
+        let trigger = self.run_timer(key, action);
+        self.run_tasks(&mut due.polls);
+        trigger.inspect(|trigger| self.note_timer(trigger))
+    }
+
+    fn run_timer(&mut self, key: TimerKey, action: TimerAction) -> Option<Trigger> {
+        match action {
             TimerAction::RunEvery(index) => {
                 self.run_every(index, key.0);
                 self.core.life.is_ready().then_some(Trigger::Every(index))
@@ -99,48 +105,52 @@ impl<S: 'static> Node<S> {
                 self.core.fire(other);
                 trigger
             }
-        };
-        self.run_tasks(&mut due.polls);
-        trigger.inspect(|trigger| self.note_timer(trigger))
+        }
     }
 
+    /// Polls the tasks that can continue, at most `polls` times.
     pub(crate) fn run_tasks(&mut self, polls: &mut usize) {
         if self.core.tasks.len() == 0 {
             return;
         }
         while *polls > 0
             && !self.is_over()
-            && let Some(mut running) = self.core.tasks.next_ready()
+            && let Some(running) = self.core.tasks.next_ready()
         {
             *polls -= 1;
-            self.core.begin_step();
-            self.core
-                .hooks
-                .trace(|| TraceEvent::Poll(running.number() as usize));
-            let is_init = self.core.life.init_task() == Some(running.number());
-            let origin = running.task.origin;
-            let step = || {
-                let progress = running.poll();
-                if !is_init {
-                    self.registry.react(&self.context, &self.states);
-                }
-                progress
-            };
-            match self.core.catch(step) {
-                Ok(Poll::Pending) => self.core.park(running),
-                Ok(Poll::Ready(())) if is_init => self.continue_init(),
-                Ok(Poll::Ready(())) => {}
-                Err(report) => {
-                    let task = running.task;
-                    let request = task.request.as_deref();
-                    self.panicked(&task.origin, &report, request);
-                    if is_init {
-                        let error = Error::crash(format!("{} panicked", task.origin));
-                        self.core.init_ended(Some(error));
-                    }
+            self.poll_task(running);
+        }
+    }
+
+    /// Polls a task as one step.
+    fn poll_task(&mut self, mut running: RunningTask) {
+        let number = running.number();
+        let origin = running.task.origin;
+        let is_init = self.core.life.init_task() == Some(number);
+
+        self.core.begin_step();
+        self.core.hooks.trace(|| TraceEvent::Poll(number as usize));
+        let progress = self.core.catch(|| {
+            let progress = running.poll();
+            if !is_init {
+                self.registry.react(&self.context, &self.states);
+            }
+            progress
+        });
+
+        match progress {
+            Ok(Poll::Pending) => self.core.park(running),
+            Ok(Poll::Ready(())) if is_init => self.continue_init(),
+            Ok(Poll::Ready(())) => {}
+            Err(report) => {
+                let task = running.task;
+                self.panicked(&origin, &report, task.request.as_deref());
+                if is_init {
+                    let error = Error::crash(format!("{origin} panicked"));
+                    self.core.init_ended(Some(error));
                 }
             }
-            self.note_step(|| Some(origin));
         }
+        self.note_step(|| Some(origin));
     }
 }

@@ -9,53 +9,49 @@ use crate::message::{Error, Init};
 
 impl<S: 'static> Node<S> {
     pub(crate) fn init(&mut self, envelope: &Envelope<'_>) {
+        let accepted = decode(&envelope.body).and_then(|init| self.start_once(init));
+
+        // The network may deliver `init` twice, and each request gets a reply.
         let request = &self.context.request;
-        let init = match decode::<Init>(&envelope.body) {
-            Ok(init) => init,
-            Err(error) => return self.core.reply_with_error(request, &error),
-        };
-        if let Some(identity) = self.core.life.identity() {
-            if identity.node_id == init.node_id {
-                // The network may deliver `init` twice, and each request gets a reply.
-                return if self.core.life.is_ready() {
-                    self.core.reply::<Init>(request, Ok(()));
-                } else if self.is_init_running() {
-                    self.core.life.join_init(request.clone());
-                } else {
-                    self.run_init_handlers(envelope);
-                };
-            }
-            let text = format!("this node is already called {}", identity.node_id);
-            return self
-                .core
-                .reply_with_error(request, &Error::precondition_failed(text));
+        if let Err(error) = accepted {
+            self.core.reply_with_error(request, &error);
+        } else if self.core.life.is_ready() {
+            self.core.reply::<Init>(request, Ok(()));
+        } else if self.is_init_running() {
+            self.core.life.join_init(request.clone());
+        } else {
+            self.run_init_handlers(envelope);
         }
-        if let Err(error) = self.take_role(&init) {
-            return self.core.reply_with_error(&self.context.request, &error);
-        }
-        let request = &self.context.request;
-        let make = &mut self.make;
-        let state = match self.core.catch(|| make(&init)) {
-            Ok(state) => state,
-            Err(report) => {
-                self.core
-                    .log
-                    .error(format_args!("creating the state {report}"));
-                let error = Error::crash("the node could not create its state");
-                return self.core.reply_with_error(request, &error);
+    }
+
+    /// Gives the node its role, state and identity, unless an earlier `init` with the same name has done so.
+    fn start_once(&mut self, init: Init) -> Result<(), Error> {
+        if let Some(Identity { node_id, .. }) = self.core.life.identity() {
+            if *node_id != init.node_id {
+                let text = format!("this node is already called {node_id}");
+                return Err(Error::precondition_failed(text));
             }
-        };
+            return Ok(());
+        }
+
+        self.take_role(&init)?;
+        let core = &self.core;
+        let state = core.catch(|| (self.make)(&init)).map_err(|report| {
+            core.log.error(format_args!("creating the state {report}"));
+            Error::crash("the node could not create its state")
+        })?;
+
         let known = self.names.take_if(|names| **names == *init.node_ids);
         let node_ids = known.unwrap_or_else(|| init.node_ids.into());
+        core.log
+            .add(Level::Info, || format!("node {} starts", init.node_id));
         let identity = Identity::new(init.node_id, node_ids);
-        self.core.life.start(identity, self.registry.inits.len());
-        self.core.outbox.note_init(self.core.now());
-        self.core.log.add(Level::Info, || {
-            format!("node {} starts", self.core.life.node_id())
-        });
+        core.life.start(identity, self.registry.inits.len());
+        core.outbox.note_init(core.now());
+
         self.start_fixed_periods();
         self.states = self.registry.split(state);
-        self.run_init_handlers(envelope);
+        Ok(())
     }
 
     /// Returns whether an `init` handler still waits.

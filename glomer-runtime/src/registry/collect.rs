@@ -7,7 +7,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
-use super::registration::{Function, GenericType, Project, React, Registration, Table};
+use super::registration::{Function, GenericType, PartField, Project, React, Registration, Table};
 use crate::context::Context;
 use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
 use crate::hooks::Shown;
@@ -133,23 +133,9 @@ impl Registry {
         let index = scopes.len() - 1;
         self.types.push(id);
         for field in table.iter().flat_map(|table| (table.parts)()) {
-            let owner = &scopes[index];
-            let state = (field.table.state)();
-            let path = match index {
-                WHOLE => field.name.to_owned(),
-                _ => format!("{}.{}", owner.path, field.name),
-            };
-            let prefix = match field.prefix {
-                Some(segment) => format!("{}{segment}.", owner.prefix),
-                None => owner.prefix.clone(),
-            };
-            scopes.push(Scope {
-                pointers: (field.table.pointers)(),
-                is_sealed: field.table.is_sealed,
-                ..new_scope(state, Some(index), path, prefix)
-            });
+            scopes.push(part_scope(&scopes[index], index, &field));
             self.projections.push((index, field.project));
-            self.add_last_scope(scopes, state.id, Some(field.table))?;
+            self.add_last_scope(scopes, (field.table.state)().id, Some(field.table))?;
             let reaction = field.on_change.map(|react| (index, react));
             self.reactions.extend(reaction);
         }
@@ -322,22 +308,18 @@ impl Registry {
                  with the context of that part: `cx.of(part)`"
             );
         }
-        let others = self
-            .others()
-            .filter(|function| function.message == Some(message));
-        for other in others.take(SHOWN) {
+        let mut others: Vec<_> = self.others().collect();
+        others.retain(|other| other.message == Some(message));
+        let parts = parts_for(message);
+        for other in others.iter().take(SHOWN) {
             text.push_str(&format!("; {other}"));
         }
-        for part in parts_for(message).iter().take(SHOWN) {
+        for part in parts.iter().take(SHOWN) {
             text.push_str(&format!(
                 "; if the state has a field of the type `{part}`, {MARK_PART}"
             ));
         }
-        let mut with_state = self
-            .others()
-            .filter(|other| other.without_state().is_none());
-        if with_state.any(|other| other.message == Some(message)) || !parts_for(message).is_empty()
-        {
+        if others.iter().any(|other| other.without_state().is_none()) || !parts.is_empty() {
             text.push_str(
                 "; if that type is another role, name the nodes that serve clients: `--client-nodes`, \
                  or `.client_nodes` in a test",
@@ -359,6 +341,23 @@ fn new_scope(state: StateType, owner: Option<usize>, path: String, prefix: Strin
         is_sealed: false,
         functions: FunctionLines::default(),
         messages: Vec::new(),
+    }
+}
+
+/// Returns the scope of a field of `owner`, which has this index.
+fn part_scope(owner: &Scope, index: usize, field: &PartField) -> Scope {
+    let path = match index {
+        WHOLE => field.name.to_owned(),
+        _ => format!("{}.{}", owner.path, field.name),
+    };
+    let prefix = match field.prefix {
+        Some(segment) => format!("{}{segment}.", owner.prefix),
+        None => owner.prefix.clone(),
+    };
+    Scope {
+        pointers: (field.table.pointers)(),
+        is_sealed: field.table.is_sealed,
+        ..new_scope((field.table.state)(), Some(index), path, prefix)
     }
 }
 

@@ -204,22 +204,27 @@ impl Simulation {
         };
         let has_slow_disks = !options.disk_latency.mean().is_zero();
         simulation.watch("disk_latency", Awaited::Sync(None), has_slow_disks);
-        for index in 0..simulation.members.len() {
-            simulation.boot(index);
+        simulation.boot_all();
+        simulation
+    }
+
+    /// Starts all nodes, and runs until each has answered `init`.
+    fn boot_all(&mut self) {
+        for index in 0..self.members.len() {
+            self.boot(index);
         }
-        while !simulation.starting.is_empty() && simulation.step(INIT_TIMEOUT) {}
-        if let Some(index) = simulation.starting.values().next() {
+        while !self.starting.is_empty() && self.step(INIT_TIMEOUT) {}
+        if let Some(index) = self.starting.values().next() {
             panic!(
                 "node n{index} did not answer `init` within {INIT_TIMEOUT:?}; what does its \
                  `init` handler wait for?"
             );
         }
         // Each node has had a turn by now.
-        let mut checked = simulation.host.checked_states().into_iter();
+        let mut checked = self.host.checked_states().into_iter();
         if let Some(why) = checked.find_map(Result::err) {
             panic!("an invariant would check no state: {why}");
         }
-        simulation
     }
 
     // Names.

@@ -25,14 +25,13 @@ struct Turn<'a> {
     src: Cow<'a, str>,
     #[serde(borrow)]
     dest: Cow<'a, str>,
-    #[serde(borrow)]
-    body: TurnBody<'a>,
+    body: TurnBody,
 }
 
 #[derive(Deserialize)]
-struct TurnBody<'a> {
-    #[serde(rename = "type", borrow)]
-    kind: Cow<'a, str>,
+struct TurnBody {
+    #[serde(rename = "type")]
+    kind: String,
     msg_id: u64,
     now: u64,
     messages: u64,
@@ -116,29 +115,12 @@ pub(super) fn serve(
     node.release();
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
-    loop {
-        let line = match input.next_line() {
-            Some(Line::Whole(line)) => line,
-            Some(Line::TooLong(start)) => return Err(no_turn(&start)),
-            None => {
-                if input.read_or_wait()? {
-                    continue;
-                }
-                break;
-            }
-        };
-        let turn = Turn::read(line).ok_or_else(|| no_turn(line))?;
-        let TurnBody {
-            msg_id,
-            now: nanos,
-            messages,
-            ..
-        } = turn.body;
-        node.follow(&turn.body.follow);
-        now = now.max(Duration::from_nanos(nanos).saturating_sub(greeting.origin));
+    while let Some(turn) = next_turn(input)? {
+        node.follow(&turn.follow);
+        now = now.max(Duration::from_nanos(turn.now).saturating_sub(greeting.origin));
         let mut handled = 0;
         node.begin(now);
-        while handled < messages {
+        while handled < turn.messages {
             if input.hand_over(node) {
                 handled += 1;
             } else if !input.read_or_wait()? {
@@ -150,7 +132,7 @@ pub(super) fn serve(
             }
         }
         node.end();
-        if handled < messages {
+        if handled < turn.messages {
             break;
         }
         stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
@@ -159,7 +141,7 @@ pub(super) fn serve(
             dest: CLOCK,
             body: DoneBody {
                 kind: "clock_ok",
-                in_reply_to: msg_id,
+                in_reply_to: turn.msg_id,
                 // A deadline that u64 nanoseconds cannot hold is centuries away.
                 next: node
                     .deadline()
@@ -176,6 +158,23 @@ pub(super) fn serve(
     node.finish(now);
     stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
     Ok(stdout.write_gathered(&mut lines)?)
+}
+
+/// Waits for the line that begins the next turn. Returns `None` at the end of the input.
+fn next_turn(input: &mut Input) -> Result<Option<TurnBody>, BoxError> {
+    loop {
+        match input.next_line() {
+            Some(Line::Whole(line)) => {
+                let turn = Turn::read(line).ok_or_else(|| no_turn(line))?;
+                return Ok(Some(turn.body));
+            }
+            Some(Line::TooLong(start)) => return Err(no_turn(&start)),
+            None => {}
+        }
+        if !input.read_or_wait()? {
+            return Ok(None);
+        }
+    }
 }
 
 fn no_turn(line: &[u8]) -> BoxError {

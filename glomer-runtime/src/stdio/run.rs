@@ -203,65 +203,85 @@ fn setting<T>(
     }
 }
 
+/// Applies the environment variables, and runs the node until the input ends.
 fn serve(how: Stdio, node: Result<AnyNode, BoxError>, stderr: &mut Stderr) -> Result<(), BoxError> {
     let mut node = node?;
     if let Some(level) = setting("GLOMER_LOG", str::parse)? {
         node.set_log_level(level);
     }
     node.warn_of_other_states();
-    let has_peers = setting("GLOMER_PEERS", peers)?.is_some();
-    if !has_peers {
+
+    if setting("GLOMER_PEERS", peers)?.is_none() {
         node.hold_messages();
     }
     let max_line = line_limit::from_env()?;
     node.set_max_line(max_line.min(line_limit::of_network()?.unwrap_or(max_line)));
+
     if io::stdin().is_terminal() {
         stderr.log(
             "glomer: reading messages from the terminal, one JSON object a line; \
              see `glomer test --help` for a whole cluster",
         );
     }
+
     let started = Instant::now();
     let folder = env::var_os("GLOMER_DISK");
     // The variable names the folder, so that a node with another disk cannot inherit it by accident.
     let syncs = env::var_os("GLOMER_UNSYNCED_DISK") != folder;
     let disk = NodeDisk::set_up(&mut node, folder, how.disk_or_memory)?;
     let mut stdout = Stdout::take(disk, syncs)?;
+
     let mut input = Input::new(max_line);
+    run_turns(&mut node, &mut input, &mut stdout, stderr, started)
+}
+
+/// The event loop. It runs in real time, unless the first line comes from a virtual clock.
+fn run_turns(
+    node: &mut AnyNode,
+    input: &mut Input,
+    stdout: &mut Stdout,
+    stderr: &mut Stderr,
+    started: Instant,
+) -> Result<(), BoxError> {
     let bell = Bell::new()?;
     node.set_waker(bell.waker());
+
+    // A new node holds its messages unless `GLOMER_PEERS` is set.
+    let has_peers = !node.core.outbox.is_holding();
     let mut is_first = true;
     loop {
-        stdout.write(&mut node, stderr)?;
-        ends(&node)?;
+        stdout.write(node, stderr)?;
+        ends(node)?;
+
+        // If only input can wake the node, a blocking read saves the call of `poll`.
         let deadline = node.deadline();
         let only_input_matters = deadline.is_none() && node.is_idle() && !stderr.waits_for_room();
-        let more = if only_input_matters && input.waits() {
-            input.read()?
-        } else {
-            let timeout = deadline.map(|due| due.saturating_sub(started.elapsed()));
-            !sleep(timeout, &bell, stderr)? || input.read()?
-        };
+        let timeout = deadline.map(|due| due.saturating_sub(started.elapsed()));
+        let should_read = (only_input_matters && input.waits()) || sleep(timeout, &bell, stderr)?;
+        let is_open = if should_read { input.read()? } else { true };
         let now = started.elapsed();
+
         if is_first && let Some(line) = input.peek() {
             is_first = false;
             if let Some(greeting) = Greeting::read(line) {
-                return clock::serve(&mut node, &mut input, &mut stdout, stderr, &greeting);
+                return clock::serve(node, input, stdout, stderr, &greeting);
             }
             if has_peers {
                 node.tell_that_it_holds();
             }
         }
+
         node.begin(now);
-        while input.hand_over(&mut node) {
+        while input.hand_over(node) {
             if node.output_len() >= OUTPUT_BATCH {
-                stdout.write(&mut node, stderr)?;
+                stdout.write(node, stderr)?;
             }
         }
         node.end();
-        if !more {
+
+        if !is_open {
             node.finish(started.elapsed());
-            return Ok(stdout.write(&mut node, stderr)?);
+            return Ok(stdout.write(node, stderr)?);
         }
     }
 }
