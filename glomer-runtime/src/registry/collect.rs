@@ -241,13 +241,10 @@ impl Registry {
             return table.show.show(state, limit);
         }
         // Without a table, there are no parts, so all functions have this state.
-        let mut handlers = self.handlers.values().chain(&self.inits);
-        let by_handler = handlers.find_map(|handler| handler.function.show(state, limit));
-        by_handler.or_else(|| {
-            self.every
-                .iter()
-                .find_map(|periodic| periodic.function.show(state, limit))
-        })
+        let handlers = self.handlers.values().chain(&self.inits);
+        let every = self.every.iter().map(|every| every.registration);
+        let mut functions = handlers.map(|handler| handler.registration).chain(every);
+        functions.find_map(|function| function.show.show(state, limit))
     }
 
     /// Returns the functions of this program that belong neither to the state nor to a part.

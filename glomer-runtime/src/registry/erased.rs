@@ -68,9 +68,6 @@ pub(crate) trait AnyHandler: Display + Sync {
     fn origin(&self) -> Origin;
 
     fn call(&'static self, context: &Context, state: &dyn Any, body: &RawBody<'_>);
-
-    /// Returns the state as text, or `None` if its type has no way.
-    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown>;
 }
 
 impl<S> AnyHandler for Handler<S> {
@@ -92,10 +89,6 @@ impl<S> AnyHandler for Handler<S> {
             is_init: self.message == Init::TYPE,
             body,
         });
-    }
-
-    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
-        self.show.map(|show| shown(state, show, limit))
     }
 }
 
@@ -122,9 +115,6 @@ pub(crate) trait AnyEvery: Display + Sync {
     fn period(&self, state: &dyn Any) -> (Duration, Duration);
 
     fn call(&'static self, context: &Context, state: &dyn Any, last_run: &Cell<Option<u64>>);
-
-    /// Returns the state as text, or `None` if its type has no way.
-    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown>;
 }
 
 impl<S> AnyEvery for Every<S> {
@@ -155,10 +145,6 @@ impl<S> AnyEvery for Every<S> {
             last_run,
         });
     }
-
-    fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
-        self.show.map(|show| shown(state, show, limit))
-    }
 }
 
 /// The way to show a state of any type.
@@ -169,15 +155,12 @@ pub(crate) trait AnyShow: Sync {
 
 impl<S: 'static> AnyShow for Option<Show<S>> {
     fn show(&self, state: &dyn Any, limit: usize) -> Option<Shown> {
-        self.map(|show| shown(state, show, limit))
+        let show = (*self)?;
+        Some(typed(state).read(|state| Shown::new(&|text| show(state, text), limit)))
     }
 }
 
 pub(super) fn typed<S: 'static>(state: &dyn Any) -> &Shared<S> {
     let state = state.downcast_ref();
     state.expect("a node has only the functions of its state type")
-}
-
-fn shown<S: 'static>(state: &dyn Any, show: Show<S>, limit: usize) -> Shown {
-    typed(state).read(|state| Shown::new(&|text| show(state, text), limit))
 }

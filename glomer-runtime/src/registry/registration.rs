@@ -19,6 +19,7 @@ pub struct Registration {
     /// Whether the state type is `()` only because the function has no parameter for it.
     lacks_state_parameter: bool,
     pub(super) state: fn() -> StateType,
+    pub(super) show: &'static dyn AnyShow,
 }
 
 #[derive(Clone, Copy)]
@@ -48,6 +49,7 @@ impl Registration {
             name: handler.name,
             location: handler.location,
             last_line: handler.end.line,
+            show: &handler.show,
             lacks_state_parameter: false,
             state: StateType::of::<S>,
         }
@@ -78,6 +80,7 @@ impl Registration {
             name: every.name,
             location: every.location,
             last_line: every.end.line,
+            show: &every.show,
             lacks_state_parameter: false,
             state: StateType::of::<S>,
         }
