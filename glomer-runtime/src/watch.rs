@@ -169,6 +169,7 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
     if !thread.is_busy.load(Ordering::Acquire) {
         return;
     }
+
     // A wait for a backtrace is not the fault of a handler.
     let waits = thread.is_blocked() && !panic::is_tracing();
     let call = locked(&thread.call);
@@ -179,12 +180,14 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
             is_named: false,
         };
     }
+
     let took = INTERVAL * seen.looks;
     seen.looks += 1;
     if took >= call.watch.limit() && !seen.is_named {
         seen.is_named = true;
         report_slow(&call, thread, took);
     }
+
     // The call may have returned since the check of the thread.
     if !waits || !thread.is_busy.load(Ordering::Acquire) {
         return;

@@ -71,6 +71,7 @@ pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
         message_impl,
         other_impls,
     } = message(handler, model);
+
     let (handler_const, submit) = if register {
         let state = state_type(&handler.callee);
         let fields = handler_fields(handler, model);
@@ -83,6 +84,7 @@ pub(crate) fn handler(handler: &Handler, register: bool) -> TokenStream {
     } else {
         (TokenStream::new(), TokenStream::new())
     };
+
     quote! {
         #public
         #(#gates)*
@@ -267,6 +269,7 @@ fn message_struct(handler: &Handler, message: &Message) -> TokenStream {
         name, vis, body, ..
     } = message;
     let declarations = fields(message);
+
     match body {
         Body::Fields(fields) => {
             let derives = if uses_derives(fields) {
@@ -324,6 +327,7 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
         }
         ReplyType::Alias(ty) => quote!(<#ty as __private::AnyResult>::Reply),
     };
+
     let name = &message.name;
     let reads = matches!(message.body, Body::Whole(_)).then(|| {
         // Without an argument, the struct has the body that the handler reads.
@@ -335,6 +339,7 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
             const READS: __private::Reads = __private::reads!(#read);
         )
     });
+
     let (generics, message) = match (&message.generics, &message.body) {
         (Some(generics), _) => {
             let mut generics = generics.clone();
@@ -347,6 +352,7 @@ fn message_impl(handler: &Handler, message: &Message) -> TokenStream {
         // A sender can use any body that serializes like the one that the handler reads.
         (None, Body::Whole(_)) => (quote!(<Body>), quote!(#name<Body>)),
     };
+
     quote! {
         impl #generics __private::Message for #message {
             const TYPE: &'static str = #wire_type;
@@ -364,6 +370,7 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         callee, wire_type, ..
     } = handler;
     let name = callee.name.unraw().to_string();
+
     let message_name = &message.name;
     let message_type = match (&message.generics, &message.body) {
         (Some(generics), _) => {
@@ -384,6 +391,7 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         }
         ReplyType::Borrowed { .. } => quote!(borrowing::<#message_type>),
     };
+
     let borrows = matches!(handler.reply, ReplyType::Borrowed { .. });
     let [call_local, state_local, context_local] = locals(callee, borrows);
     let (method, has_cells, call) = call(callee, |output| {
@@ -401,6 +409,7 @@ pub(crate) fn handler_fields(handler: &Handler, message: &Message) -> TokenStrea
         .iter()
         .any(|parameter| matches!(parameter, Parameter::Field(_) | Parameter::Body));
     let message_local = local(takes_message, "message");
+
     let location = location(callee);
     let show = show(callee);
     let from = Ident::new(handler.from, Span::call_site());
@@ -432,8 +441,10 @@ fn call(
         Parameter::Field(field) => quote!(#message.#field),
         Parameter::Body => quote!(__private::Body(#message.0)),
     });
+
     let wait = callee.is_async.then(|| quote!(.await));
     let call = finish(quote!(#owner #name(#(#arguments),*) #wait));
+
     if callee.is_async {
         (quote!(wait), None, quote!(async move { #call }))
     } else if callee.changes_state {

@@ -17,6 +17,7 @@ pub(crate) fn parameters(owner: &Owner, body: &Body, reply: &ReplyType) -> Optio
     | ReplyType::Borrowed { owned: reply, .. }) = reply;
     let fields = members(body).into_iter().map(|(_, ty)| ty);
     let signature = quote!(#reply, #(#fields),*);
+
     let predicates = owner
         .generics
         .where_clause
@@ -26,6 +27,7 @@ pub(crate) fn parameters(owner: &Owner, body: &Body, reply: &ReplyType) -> Optio
         .map(|predicate| types::replace(predicate.to_token_stream(), "Self", &owner.ty))
         .filter_map(|tokens| syn::parse2(tokens).ok())
         .collect();
+
     let mut needed = Generics::default();
     // The bounds of a parameter may use further parameters, so repeat until none is new.
     loop {
@@ -47,6 +49,7 @@ pub(crate) fn parameters(owner: &Owner, body: &Body, reply: &ReplyType) -> Optio
                 next.make_where_clause().predicates.push(predicate.clone());
             }
         }
+
         if next.params.len() == needed.params.len() {
             return (!next.params.is_empty()).then_some(next);
         }
@@ -88,6 +91,7 @@ pub(crate) fn message(
     } = message;
     let types: Vec<&Type> = members(body).into_iter().map(|(_, ty)| ty).collect();
     let (parameters, _, bounds) = generics.split_for_impl();
+
     // A struct must use each parameter, even one that only the reply has.
     let unused = generics.type_params().map(|param| &param.ident);
     let unused: Vec<&Ident> = unused
@@ -98,6 +102,7 @@ pub(crate) fn message(
         Body::Whole(_) => quote!(1),
     });
     let marker_type = quote!(#runtime::__private::PhantomData<fn() -> (#(#unused,)*)>);
+
     let serde = quote!(#runtime::__private::serde);
     let serde_path = show(&serde);
     let definition = match body {
@@ -122,6 +127,7 @@ pub(crate) fn message(
             }
         }
     };
+
     let derives = quote!(#[derive(#serde::Serialize, #serde::Deserialize)]);
     (
         quote!(#derives #definition),
@@ -137,6 +143,7 @@ fn impls(message: &Message, generics: &Generics, marker: Option<TokenStream>) ->
     let (members, types): (Vec<Member>, Vec<&Type>) = members(body).into_iter().unzip();
     let (parameters, arguments, bounds) = generics.split_for_impl();
     let marker_value = marker.map(|marker| quote!(#marker: __private::PhantomData));
+
     // With a lifetime, a bound may be false: the message then lacks the trait.
     let bounds_with = |bound: TokenStream| {
         let declared = bounds.iter().flat_map(|clause| &clause.predicates);
@@ -144,6 +151,7 @@ fn impls(message: &Message, generics: &Generics, marker: Option<TokenStream>) ->
     };
     let clone = bounds_with(quote!(__private::Clone));
     let debug = bounds_with(quote!(__private::Debug));
+
     let locals: Vec<Ident> = match body {
         Body::Fields(fields) => fields.iter().map(|field| field.name.clone()).collect(),
         Body::Whole(_) => vec![syn::parse_quote!(body)],
@@ -159,6 +167,7 @@ fn impls(message: &Message, generics: &Generics, marker: Option<TokenStream>) ->
             }
         }
     });
+
     let text = name.unraw().to_string();
     let texts = locals.iter().map(|name| name.unraw().to_string());
     quote! {

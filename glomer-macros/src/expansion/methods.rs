@@ -265,6 +265,7 @@ fn table(
         bounds.push(syn::parse_quote!(#name: 'static));
     }
     let (parameters, _, bounds) = generics.split_for_impl();
+
     let registration = if generics.params.is_empty() {
         quote!(<#ty as __private::Part>::TABLE)
     } else {
@@ -274,6 +275,7 @@ fn table(
     };
     let seal = is_sealed.then(|| quote!(.sealed()));
     let submit = expand::submit(registration);
+
     quote! {
         #[allow(unused_imports)]
         use __private::NoParts as _;

@@ -50,6 +50,7 @@ pub(crate) fn handler(
         from: "Any",
         message: None,
     };
+
     let mut seen: Vec<Ident> = Vec::new();
     for (name, value) in arguments.named {
         if seen.contains(&name) {
@@ -121,6 +122,7 @@ pub(crate) fn every(
     let mut arguments = Arguments::split(arguments);
     let mut path = default_runtime(owner);
     let mut jitter = None;
+
     let mut overlaps = false;
     arguments.positional.retain(|part| {
         let is_overlap = part.to_string() == "overlap";
@@ -133,6 +135,7 @@ pub(crate) fn every(
         overlaps |= is_overlap;
         !is_overlap
     });
+
     for (name, value) in std::mem::take(&mut arguments.named) {
         if name == "crate" {
             path = runtime(&name, value, errors);
@@ -153,6 +156,7 @@ pub(crate) fn every(
             );
         }
     }
+
     Periodic {
         period: period(&arguments, errors),
         jitter,
@@ -205,6 +209,7 @@ fn wire_type(arguments: &Arguments, example: &Ident, errors: &mut Errors) -> Opt
             "a handler is for one type of message: write a function of its own for another type",
         );
     }
+
     let literal = string(first, errors, || {
         format!("the type of a message is a string literal: write `#[handler(\"{example}\")]`")
     })?;
@@ -318,6 +323,7 @@ pub(crate) fn message_name(
             (camel_case(&function.unraw().to_string()), function)
         }
     };
+
     let why = if syn::parse_str::<Ident>(&name).is_err() {
         "is not a valid type name"
     } else if TAKEN.contains(&name.as_str()) {

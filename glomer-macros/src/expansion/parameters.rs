@@ -48,6 +48,7 @@ pub(crate) fn read(
             FnArg::Typed(parameter) => reader.parameter(parameter),
         }
     }
+
     if !reader.fields.is_empty() || reader.state.is_some() {
         // The suggestions of these lints would not compile.
         function.attrs.push(syn::parse_quote!(#[allow(
@@ -56,6 +57,7 @@ pub(crate) fn read(
             clippy::too_many_arguments
         )]));
     }
+
     let is_deprecated = !function.attributes("deprecated").is_empty();
     Parameters {
         callee: Callee {
@@ -139,6 +141,7 @@ impl Reader<'_> {
             Type::Reference(reference) => Some(types::bare(&reference.elem)),
             _ => None,
         };
+
         if types::is(lent.unwrap_or(ty), "Context") {
             self.context(parameter);
         } else if let Some(state) = types::argument_of(ty, "Shared") {
@@ -178,6 +181,8 @@ impl Reader<'_> {
         } else {
             return self.field(parameter, docs, serde);
         }
+
+        // This parameter is not a field, because a field has returned above.
         for attribute in serde {
             self.errors.at(
                 attribute,
@@ -230,12 +235,14 @@ impl Reader<'_> {
         };
         let name = show(&pattern.elems);
         let ty = types::bare(&parameter.ty);
+
         if let Some(body) = types::argument_of(ty, "Json") {
             return Some(format!(
                 "to take the whole body, write `Body({name}): Body<{}>`; or write a parameter for each field",
                 show(body)
             ));
         }
+
         let mut state = types::argument_of(ty, "State")?;
         let wrappers = ["Arc", "Mutex", "RwLock"];
         while let Some(inner) = wrappers
@@ -457,6 +464,7 @@ impl Reader<'_> {
                 return None;
             }
         };
+
         let name = ident.unraw().to_string();
         let without_underscore = name.trim_start_matches('_');
         if is_wire_name && HEADER.contains(&name.as_str()) {

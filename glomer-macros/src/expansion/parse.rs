@@ -218,6 +218,7 @@ fn check_signature(sig: &Signature, errors: &mut Errors) {
             "a message has named fields: write a parameter for each of them",
         );
     }
+
     for parameter in &sig.generics.params {
         if !matches!(parameter, GenericParam::Lifetime(_)) {
             errors.at(

@@ -31,6 +31,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         Ok(input) => input,
         Err(error) => return error.to_compile_error(),
     };
+
     let mut errors = Errors::default();
     let runtime = match read_options(&input.attrs, ["crate"], &mut errors) {
         [Some((name, value))] => options::runtime(&name, value, &mut errors),
@@ -42,6 +43,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
     if !errors.is_empty() {
         return errors.into_tokens();
     }
+
     let name = &input.ident;
     let (parameters, arguments, declared_bounds) = input.generics.split_for_impl();
     // The bounds are on the function. On the `impl`, unmet bounds would make the compiler choose
@@ -57,6 +59,7 @@ pub(crate) fn parts(item: TokenStream) -> TokenStream {
         let generic = quote!(__private::GenericType { name: #text, messages: &[] });
         (Some(bounds), generic)
     };
+
     let has_parts = parts.iter().map(|part| has_part(&input, part));
     let submit = expand::submit(registration);
     quote! {
@@ -102,11 +105,13 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
         );
         return Vec::new();
     };
+
     let mut parts = Vec::new();
     for (index, (field, member)) in data.fields.iter().zip(data.fields.members()).enumerate() {
         if !field.attrs.iter().any(|attr| attr.path().is_ident("part")) {
             continue;
         }
+
         let [prefix, on_change] = read_options(&field.attrs, ["prefix", "on_change"], errors);
         let prefix = prefix.map(|(name, prefix)| {
             if !syn::parse2::<LitStr>(prefix.clone())
@@ -122,6 +127,7 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
             }
             quote!(.on_change::<Self>(#function))
         });
+
         let name = member.to_token_stream().to_string();
         let ty = &field.ty;
         let row = quote! {
@@ -136,6 +142,7 @@ fn fields<'a>(input: &'a DeriveInput, errors: &mut Errors) -> Vec<Part<'a>> {
             row,
         });
     }
+
     if parts.is_empty() {
         errors.at(
             &input.ident,
@@ -169,6 +176,7 @@ fn read_options<const N: usize>(
                 continue;
             }
         };
+
         for other in arguments.positional {
             errors.at(other, OPTIONS);
         }

@@ -19,6 +19,7 @@ pub(crate) fn read(
         ReturnType::Default => unit.clone(),
         ReturnType::Type(_, ty) => types::outside(types::bare(ty), owner.map(|owner| &owner.ty)),
     };
+
     let (reply, output) = match types::named(ty) {
         Some((name, arguments)) if name == "Result" => match arguments[..] {
             [reply, error] => (
@@ -30,6 +31,7 @@ pub(crate) fn read(
         },
         _ => (ty, ReplyType::Value(ty.clone())),
     };
+
     if !check(types::bare(reply), options, errors) {
         ReplyType::Value(unit)
     } else if types::borrows(ty) {
@@ -65,6 +67,7 @@ fn check(reply: &Type, options: &Options, errors: &mut Errors) -> bool {
         }
         _ => {}
     }
+
     match &options.reply {
         Some(field) if types::is_unit(reply) => errors.at(
             field,

@@ -70,6 +70,8 @@ where
     let total = calls.len();
     let mut replies = Vec::new();
     let mut errors = Vec::new();
+
+    // Wait until enough calls have succeeded, or too few remain.
     poll_fn(|cx| {
         calls.retain_mut(|call| {
             if replies.len() >= count {
@@ -91,6 +93,7 @@ where
     if replies.len() >= count {
         return Ok(replies);
     }
+
     let came = replies.len();
     let mut text = if count > total {
         format!("the quorum's count ({count}) exceeds its number of calls ({total})")
@@ -100,6 +103,8 @@ where
     for error in &errors {
         text.push_str(&format!("; {error}"));
     }
+
+    // A call that has succeeded, or is still pending, may have had an effect.
     let nothing_happened = came == 0 && calls.is_empty() && errors.iter().all(Error::is_definite);
     let error = if nothing_happened {
         Error::abort(text)

@@ -140,6 +140,7 @@ impl Context {
                 Ok(value) => return Ok(value),
                 Err(error) => error,
             };
+
             tries += 1;
             may_have_happened |= !error.is_definite();
             if !should_retry(&error) || backoff.attempts.is_some_and(|attempts| tries >= attempts) {
@@ -149,6 +150,7 @@ impl Context {
                     error
                 });
             }
+
             // Half of the delay is fixed, so retries spread out but never become a busy loop.
             let wait = backoff
                 .ceiling(tries)

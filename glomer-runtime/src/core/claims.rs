@@ -134,6 +134,8 @@ impl Claims {
         if !write.is_write || !scopes.has_prefixes() || self.is_used(kind, name) {
             return None;
         }
+
+        // Find a part that uses this name under its prefix, and whose code the write may be.
         let bare = &name[scopes.prefix(scope).len()..];
         let mut users = scopes.parts_of(scope).filter_map(|part| {
             let name = [scopes.prefix(part), bare].concat();
@@ -145,6 +147,7 @@ impl Claims {
             Some(type_name) => scopes.0[*part].type_name == type_name,
             None => scopes.may_act_as(*part, scope, call),
         })?;
+
         let text = format!(
             "the write at {}:{} uses the {kind} `{name}`, which no `init` reads, but {} uses \
              `{prefixed}`; if the write is code of a part, call it on the field of the part, and \
@@ -173,6 +176,7 @@ impl Claims {
         let Some(claim) = self.by_kind[kind as usize].get_mut(name) else {
             return self.note_first(scopes, (kind, name), new);
         };
+
         let old = claim.by;
         let is_shared = old.scope != new.scope && (old.is_write || new.is_write);
         // A part comes after its owner.
@@ -184,16 +188,19 @@ impl Claims {
         let borrower = scopes
             .may_act_as(inner, outer.scope, outer.call)
             .then_some(inner);
+
         let explain = || explain(scopes, (kind, name), [old, new], borrower);
         let takes_name = |access: Access| access.is_write || scopes.0[access.scope].is_sealed;
         if is_shared && new.is_write && takes_name(old) && borrower.is_none() {
             return Some(Clash::Certain(explain()));
         }
+
         let is_first_owner = takes_name(new) && !takes_name(old);
         if is_first_owner || (new.is_write && (!old.is_write || scopes.owns(old.scope, new.scope)))
         {
             claim.by = new;
         }
+
         let is_new = is_shared && !std::mem::replace(&mut claim.is_reported, true);
         is_new.then(|| Clash::Possible(explain()))
     }

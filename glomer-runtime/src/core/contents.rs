@@ -115,6 +115,7 @@ impl Contents {
     fn cut(&mut self, log: &str, keep: &Range<u64>) -> Before {
         let (log, is_new) = self.log(log);
         let start = log.start;
+
         let mut first = Vec::new();
         let mut last = Vec::new();
         while log.range().end > keep.end
@@ -129,6 +130,7 @@ impl Contents {
             log.start += 1;
         }
         log.start = log.start.max(keep.start);
+
         for entry in first.iter().chain(&last) {
             self.size -= entry.len();
             self.count -= 1;
@@ -162,6 +164,7 @@ impl Contents {
                     self.size += entry.len();
                     self.count += 1;
                 }
+
                 let (log, _) = self.log(name);
                 log.start = start;
                 for entry in first.into_iter().rev() {

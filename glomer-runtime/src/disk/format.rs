@@ -196,6 +196,7 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
             return Err(Damage { start: 0, what }.into());
         }
     };
+
     let mut is_sealed = false;
     let mut last = offset..offset;
     while offset < bytes.len() {
@@ -207,11 +208,13 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
             Err(_) if is_sealed && is_torn(rest, offset) => break,
             Err(what) => return Err(damage(what.to_owned()).into()),
         };
+
         parse(&rest[json.clone()], contents).map_err(damage)?;
         offset += json.end + 1;
         last = start..offset;
         is_sealed |= version == 1 || rest[json] == *SEAL;
     }
+
     if version > 1 && !is_sealed {
         let what = "the file ends here, but more data was synced".to_owned();
         return Err(Damage {
@@ -292,6 +295,7 @@ fn fits_one_record(bytes: &[u8]) -> bool {
 fn parse(json: &[u8], contents: &mut Contents) -> Result<(), String> {
     let changes: Vec<Change<'_>> = serde_json::from_slice(json)
         .map_err(|error| format!("this record has an unknown format: {error}"))?;
+
     for change in &changes {
         if let Change::Cut(log, start, end) = change {
             let entries = contents.range(log);
@@ -302,6 +306,7 @@ fn parse(json: &[u8], contents: &mut Contents) -> Result<(), String> {
                 ));
             }
         }
+
         contents.apply(&match change {
             Change::Put(key, value) => Write::Put {
                 key,
@@ -343,6 +348,7 @@ fn checksum(bytes: &[u8]) -> u32 {
         }
         tables
     };
+
     let (eights, rest) = bytes.as_chunks::<8>();
     let sum = eights.iter().fold(!0, |sum, eight| {
         let eight = u64::from_le_bytes(*eight) ^ u64::from(sum);
@@ -357,6 +363,7 @@ fn checksum(bytes: &[u8]) -> u32 {
             ^ TABLES[1][bytes[6] as usize]
             ^ TABLES[0][bytes[7] as usize]
     });
+
     !rest.iter().fold(sum, |sum: u32, byte| {
         (sum >> 8) ^ TABLES[0][((sum ^ u32::from(*byte)) & 0xff) as usize]
     })

@@ -137,6 +137,7 @@ impl<F: Folder> Store<F> {
         };
         self.has_file = true;
         let end = read(&bytes, &mut contents)?;
+
         let mut is_clean = false;
         if end.is_current_version {
             // A compaction that did not finish may take the room that the writes need.
@@ -149,9 +150,11 @@ impl<F: Folder> Store<F> {
                 .replace_end(FILE, end.last.start as u64, &record)?
                 || bytes[end.last.start..] == record;
         }
+
         // The process that wrote the file may have died before the file was durable.
         self.folder.sync(FILE)?;
         self.folder.sync_names()?;
+
         let start = end.last.end;
         if start < bytes.len() {
             self.warning = Some(format!(
@@ -163,6 +166,7 @@ impl<F: Folder> Store<F> {
                 bytes.len() - start
             ));
         }
+
         self.len = if is_clean { end.last.end as u64 } else { 0 };
         Ok(contents)
     }

@@ -114,6 +114,7 @@ impl Cursor<'_> {
                 }
                 _ => {}
             }
+
             self.offset += 1;
         }
     }

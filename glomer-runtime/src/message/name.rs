@@ -170,6 +170,7 @@ impl fmt::Display for NodeNameError {
                 );
             }
         }
+
         f.write_str("; choose a name of letters and digits, such as n1")
     }
 }

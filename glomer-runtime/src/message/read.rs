@@ -213,6 +213,7 @@ impl<'de> Visitor<'de> for Fill<'de, '_, RawBody<'de>> {
         let Fill(text, body) = self;
         body.fields.clear();
         body.fields.reserve(FEW);
+
         let mut kind = None;
         let mut msg_id = None;
         let mut in_reply_to = None;
@@ -225,6 +226,7 @@ impl<'de> Visitor<'de> for Fill<'de, '_, RawBody<'de>> {
                 Some(plain) => map.next_value().map(|IgnoredAny| plain)?,
                 None => map.next_value::<&RawValue>()?.get(),
             };
+
             let header = match &*name {
                 "type" => Some(&mut kind),
                 "msg_id" => Some(&mut msg_id),
@@ -241,6 +243,7 @@ impl<'de> Visitor<'de> for Fill<'de, '_, RawBody<'de>> {
                 is_header,
             });
         }
+
         body.kind = kind.map(string).transpose()?;
         body.msg_id = integer(msg_id, "msg_id")?;
         body.in_reply_to = integer(in_reply_to, "in_reply_to")?;

@@ -79,6 +79,7 @@ impl<S: 'static> Node<S> {
         let Bound {
             function, scope, ..
         } = self.registry.every[index];
+
         self.core.begin_step();
         let computed = self.core.catch(|| function.period(&*self.states[scope]));
         let (mut period, jitter) = computed.unwrap_or_else(|report| {
@@ -86,6 +87,7 @@ impl<S: 'static> Node<S> {
             self.panicked(&what, &report, None);
             (FALLBACK_PERIOD, Duration::ZERO)
         });
+
         let schedule = &mut self.schedules[index];
         if period.is_zero() && jitter.is_zero() {
             period = FALLBACK_PERIOD;
@@ -96,6 +98,7 @@ impl<S: 'static> Node<S> {
                 ));
             }
         }
+
         schedule.longest = period.saturating_add(jitter);
         if !jitter.is_zero() {
             period = period.saturating_add(jitter.mul_f64(self.core.rng().unit()));

@@ -50,14 +50,17 @@ impl<S: 'static> Node<S> {
                 .log
                 .error(format_args!("this node has no program: {}", error.text()));
         })?;
+
         swap(&mut self.registry, &mut node.registry);
         swap(&mut self.make, &mut node.make);
         swap(&mut self.schedules, &mut node.schedules);
+
         // Before `init`, only the node's own context shares the core.
         self.context.core = Rc::clone(&node.core);
         let core = Rc::get_mut(&mut self.core).expect("no handler has run");
         core.set_scopes(Rc::clone(&self.registry.scopes));
         self.context.core = Rc::clone(&self.core);
+
         if forgets {
             self.use_memory_for_disk();
         }

@@ -132,6 +132,7 @@ impl Registry {
     ) -> Result<(), StartError> {
         let index = scopes.len() - 1;
         self.types.push(id);
+
         for field in table.iter().flat_map(|table| (table.parts)()) {
             scopes.push(part_scope(&scopes[index], index, &field));
             self.projections.push((index, field.project));
@@ -139,6 +140,7 @@ impl Registry {
             let reaction = field.on_change.map(|react| (index, react));
             self.reactions.extend(reaction);
         }
+
         let free = inventory::iter::<Registration>().filter(|function| (function.state)().id == id);
         let methods = table.iter().flat_map(|table| table.methods);
         let mut functions: Vec<_> = free.chain(methods).collect();
@@ -174,6 +176,8 @@ impl Registry {
             scope,
             registration,
         };
+
+        // Each scope may have an `init` handler. Any other type has one handler in the whole node.
         let is_init = registration.message == Some(Init::TYPE);
         let (message, earlier) = if is_init {
             let earlier = self.inits.last().filter(|init| init.scope == scope);
@@ -192,6 +196,7 @@ impl Registry {
                 way_out(scopes, earlier.scope, scope),
             )));
         }
+
         if is_init {
             self.inits.push(new);
         } else {
@@ -295,6 +300,8 @@ impl Registry {
             "no handler for `{message}`; this node handles {}",
             known.join(", ")
         );
+
+        // The sender may have left out the prefix of a part.
         let mut handlers = self.handlers.values();
         if let Some(handler) =
             handlers.find(|handler| handler.registration.message == Some(message))
@@ -305,6 +312,8 @@ impl Registry {
                  with the context of that part: `cx.of(part)`"
             );
         }
+
+        // The handler may belong to another state type, or to a field without `#[part]`.
         let mut others: Vec<_> = self.others().collect();
         others.retain(|other| other.message == Some(message));
         let parts = parts_for(message);
@@ -424,9 +433,11 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
     if registered.len() > SHOWN {
         text.push_str(&format!("\n  and {} more", registered.len() - SHOWN));
     }
+
     if inventory::iter::<Table>().count() + inventory::iter::<GenericType>().count() > 0 {
         text.push_str(&format!("\nif a field has the handlers, {MARK_PART}"));
     }
+
     // Functions without a parameter for the state have the state type `()`.
     let with_state = registered
         .iter()

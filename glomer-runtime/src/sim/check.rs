@@ -56,6 +56,7 @@ where
         seeds.peek().is_some(),
         "`check` got no seeds, so the test would not run; give it a range such as 0..100"
     );
+
     let effects = Mutex::new(Effects::default());
     let failed = find_seed(seeds, |seed| {
         let report = panic::catch(|| test(seed)).err();
@@ -67,6 +68,7 @@ where
         let effects = effects.into_inner().unwrap_or_else(PoisonError::into_inner);
         return effects.warn();
     };
+
     eprintln!(
         "seed {seed} fails, and none before it; to run it alone:\n    {}",
         command_for(seed)

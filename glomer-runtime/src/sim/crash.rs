@@ -148,6 +148,7 @@ impl fmt::Display for Crash {
             Some(step) => write!(f, " right after its {step}")?,
             None => {}
         }
+
         if !self.unsynced.is_empty() {
             let steps = self.unsynced.iter().map(|step| format!("its {step}"));
             write!(f, ", and had not synced {}", first_of(steps))?;
@@ -164,6 +165,7 @@ impl fmt::Display for Crash {
         if self.disk_lied {
             f.write_str(", which its lying disk had reported as durable")?;
         }
+
         if !self.unsent.is_empty() {
             let messages = self
                 .unsent

@@ -97,12 +97,15 @@ impl SimulatedDisk {
         if self.held.is_empty() && !output.has_writes() {
             return Ok(());
         }
+
         let wanted = std::mem::take(output);
         // After a failure, the crash must know the new writes and messages, too.
         if let Err(failed) = self.end_sync(now, output) {
             self.refused = wanted;
             return Err(failed);
         }
+
+        // A message waits behind the last write before it.
         for action in wanted.actions() {
             match action {
                 Action::Send(batch) => self.held.back_mut().unwrap_or(output).push_messages(batch),
@@ -113,6 +116,8 @@ impl SimulatedDisk {
                 }
             }
         }
+
+        // One sync covers all waiting writes.
         while self.sync.is_none() && !self.held.is_empty() {
             self.used.syncs += 1;
             self.used.highest_latency = self.used.highest_latency.max(self.latency.mean());

@@ -184,6 +184,7 @@ impl Host {
                 (name, member)
             })
             .unzip();
+
         Host {
             seed,
             watch: Watch {

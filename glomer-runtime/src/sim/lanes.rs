@@ -82,6 +82,7 @@ impl<'a> Lanes<'a> {
         for (_, column) in &self.columns {
             cells[*column] = '│';
         }
+
         let head = |from, to, arrives| match (from <= to, arrives) {
             (true, true) => '►',
             (false, true) => '◄',

@@ -596,6 +596,7 @@ impl<T> Network<T> {
         if first.due > nanos(now) {
             return None;
         }
+
         let Arrival { due, slot, .. } = if in_order {
             self.in_order.pop_front()?
         } else {
@@ -603,6 +604,7 @@ impl<T> Network<T> {
         };
         let flight = self.slots[slot as usize].take()?;
         self.free.push(slot);
+
         let fate = if let Some(dropped) = flight.dropped {
             Fate::Dropped(dropped)
         } else if self.endpoints[flight.dest.index()].down {
@@ -615,6 +617,7 @@ impl<T> Network<T> {
         if flight.taken {
             self.take(flight.dest, due);
         }
+
         Some(Passage {
             id: flight.id,
             src: flight.src,
@@ -807,12 +810,14 @@ impl<T> Network<T> {
         if client && !self.links.contains_key(&(src, dest)) {
             return Draws::default();
         }
+
         let link = self.link(src, dest);
         link.seed = link.seed.wrapping_add(1);
         let latency = match link.latency {
             None if client => Latency::default(),
             custom => custom.unwrap_or(latency),
         };
+
         let mut rng = Rng::seeded(link.seed);
         if loss == 0.0 && duplicate == 0.0 && !latency.is_random() {
             return Draws {
@@ -820,6 +825,7 @@ impl<T> Network<T> {
                 ..Draws::default()
             };
         }
+
         // The order of the draws does not depend on the current faults.
         let lost = rng.chance(loss);
         let twice = rng.chance(duplicate);
@@ -838,6 +844,7 @@ impl<T> Network<T> {
         let due = self
             .connection(src, dest)
             .map_or(due, |connection| connection.in_order(src, dest, due));
+
         let is_lost = flight.dropped.is_some();
         let slot = match self.free.pop() {
             Some(slot) => {
@@ -849,12 +856,14 @@ impl<T> Network<T> {
                 (self.slots.len() - 1) as u32
             }
         };
+
         let order = self.next_order;
         self.next_order += 1;
         let arrival = Arrival { due, order, slot };
         if self.delivery == Delivery::OnTime || is_lost {
             return self.schedule(arrival);
         }
+
         let receiver = &mut self.endpoints[dest.index()];
         receiver.waiting.push(Reverse(arrival));
         if !receiver.reading {
@@ -979,6 +988,7 @@ impl<T: Clone> Network<T> {
             is_lost: lost,
             ..Treatment::default()
         };
+
         let (lost, late) = match how {
             Handling::Drop => (true, 0),
             Handling::Delay(by) => (lost, nanos(by)),
@@ -995,11 +1005,13 @@ impl<T: Clone> Network<T> {
             dropped: lost.then_some(Dropped::Loss),
             taken: false,
         };
+
         // A connection makes no copies, and later messages wait behind a held one.
         let is_connected = self.connection(src, dest).is_some();
         if how == Handling::Hold && is_connected {
             self.holds.hold((src, dest));
         }
+
         // The copy of a held message would pass the hold, and arrive before the message.
         let sites = (self.site(src), self.site(dest));
         let is_held = how == Handling::Hold || self.holds.queue_mut(sites).is_some();
@@ -1011,6 +1023,7 @@ impl<T: Clone> Network<T> {
             self.holds.add_copy(latency, copy);
             self.last.is_copied = true;
         }
+
         if how == Handling::Hold && !lost && !is_connected {
             self.held.insert(id, flight);
         } else if let Some(held) = self.holds.queue_mut(sites) {

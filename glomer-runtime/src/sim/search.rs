@@ -74,6 +74,7 @@ fn search(
             }
         }
     };
+
     let this = thread::current();
     thread::scope(|scope| {
         for number in 0..threads {

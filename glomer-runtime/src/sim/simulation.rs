@@ -137,6 +137,7 @@ impl Simulation {
         let rng = Rng::seeded(options.seed);
         let mut network = Network::new(options.latency, rng.fork());
         network.set_delivery(options.delivery);
+
         let node_seeds = rng.next_u64();
         let nodes = options.programs.into_iter().enumerate();
         let nodes = nodes.map(|(number, program)| (format!("n{number}"), program));
@@ -151,6 +152,7 @@ impl Simulation {
         for node in 0..host.names().len() {
             host.set_disk_latency(node, options.disk_latency);
         }
+
         let members = host.names().iter();
         let members = members
             .map(|name| network.add(name, Role::Server))
@@ -168,6 +170,7 @@ impl Simulation {
             });
         let services = services.collect();
         let starter = network.add("c0", Role::Client);
+
         let mut simulation = Simulation {
             seed: options.seed,
             node_ids: json!(host.names()).to_string(),
@@ -202,6 +205,7 @@ impl Simulation {
             output: Output::default(),
             idle_faults: IdleFaults::default(),
         };
+
         let has_slow_disks = !options.disk_latency.mean().is_zero();
         simulation.watch("disk_latency", Awaited::Sync(None), has_slow_disks);
         simulation.boot_all();
@@ -220,6 +224,7 @@ impl Simulation {
                  `init` handler wait for?"
             );
         }
+
         // Each node has had a turn by now.
         let mut checked = self.host.checked_states().into_iter();
         if let Some(why) = checked.find_map(Result::err) {
@@ -531,6 +536,7 @@ impl Simulation {
             self.timers.push_back((self.now, index, timer));
         }
         self.record_log(index);
+
         let mut output = std::mem::take(&mut self.output);
         self.host.swap_output(self.now, index, &mut output);
         for action in output.actions() {
@@ -544,6 +550,7 @@ impl Simulation {
             }
         }
         self.output = output;
+
         if !self.host.is_running(index) {
             self.record_log(index);
             self.note_down(index);
@@ -753,6 +760,7 @@ impl Drop for Simulation {
                 .for_each(|warning| warn(&warning));
             self.idle_faults.finish(&self.host);
         }
+
         if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {
             eprint!("{}{}", self.trace(TRACE), self.states());
             let nodes = self.host.names();

@@ -113,11 +113,13 @@ pub(super) fn serve(
     input.watch(&greeting.name);
     // All nodes have started before the first turn.
     node.release();
+
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
     while let Some(turn) = next_turn(input)? {
         node.follow(&turn.follow);
         now = now.max(Duration::from_nanos(turn.now).saturating_sub(greeting.origin));
+
         let mut handled = 0;
         node.begin(now);
         while handled < turn.messages {
@@ -132,9 +134,12 @@ pub(super) fn serve(
             }
         }
         node.end();
+
+        // The input has ended within the turn.
         if handled < turn.messages {
             break;
         }
+
         stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
         let done = Done {
             src: &greeting.name,
@@ -155,6 +160,7 @@ pub(super) fn serve(
         stdout.write_gathered(&mut lines)?;
         ends(node)?;
     }
+
     node.finish(now);
     stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
     Ok(stdout.write_gathered(&mut lines)?)

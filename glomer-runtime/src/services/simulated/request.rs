@@ -117,6 +117,7 @@ impl KvRequest {
             no_change(json!({"type": "error", "code": code, "text": text}).to_string())
         };
         let missing = || error(20, "key does not exist");
+
         match (&self.kind, current) {
             (Kind::Read, Some(value)) => {
                 no_change(format!(r#"{{"type":"read_ok","value":{}}}"#, value.text))
