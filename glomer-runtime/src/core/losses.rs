@@ -12,7 +12,7 @@ impl Core {
         let kind = kind.concat();
         let text = format_args!(
             "the message `{kind}` has `null` in place of the number {number}, which JSON cannot hold; \
-             send a finite number, an `Option`, or the number's `to_bits()`"
+             send a finite number, `None`, or the number's `to_bits()`"
         );
         self.log.warn_once(Warning::LostFloat, &kind, text);
     }
