@@ -113,7 +113,7 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
         " s  partition until ",
         "\nLeft out: ",
         " pulse",
-        "The command below prints all.",
+        "To see all, repeat this run.",
     ];
     assert_has(&text, &parts);
     // A trail has its own limit, and comes last but for the command.

@@ -115,6 +115,9 @@ mod racing {
 
     #[handler("add")]
     async fn add(_: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
+        // This key loses updates, too, but no read returns it.
+        let additions: u64 = cx.seq_kv().read_or("additions", 0).await?;
+        cx.seq_kv().write("additions", additions + 1).await?;
         cx.seq_kv().write("sum", fresh_sum(cx).await? + delta).await
     }
 
@@ -163,6 +166,13 @@ fn two_requests_of_one_node_can_lose_an_update() {
     let tests = race().nodes(1).run::<racing::State>();
     let smallest = &tests.smallest().unwrap().outcome;
     insta::assert_snapshot!(smallest.reasons().next().unwrap());
+}
+
+#[test]
+fn a_lost_update_of_the_probes_is_named() {
+    let probes = race().nodes(3).rate(0.0).require_progress().shrink(secs(0));
+    let tests = probes.run::<racing::State>();
+    insta::assert_snapshot!(tests.refused().unwrap().reasons().next().unwrap());
 }
 
 /// Sends each element to its peers once.

@@ -536,7 +536,7 @@ fn why<Op, Output>(
         let index = addition.invoked.index;
         let by = history.node_of(addition).map(|node| format!(" by {node}"));
         let text = format!(
-            "The difference is the addition of {delta}{} at {} (operation {index}).",
+            "The difference equals the addition of {delta}{} at {} (operation {index}).",
             by.unwrap_or_default(),
             addition.invoked
         );
@@ -577,7 +577,11 @@ fn has_one_subset<Op, Output>(added: &[Addition<'_, Op, Output>], wanted: i128) 
 fn with_other_reads(reason: Reason, wrong: &[(Moment, i128)]) -> Reason {
     let others = wrong.len() - 1;
     match (wrong.iter().all(|(_, sum)| *sum == wrong[0].1), others) {
-        (true, _) => reason.and_others(others, "read"),
+        (_, 0) => reason,
+        (true, _) => {
+            let reads = counted(others, "other read");
+            reason.because(format!("{reads} returned the same sum."), [])
+        }
         (false, 1) => reason.because("Another read is wrong, too.", []),
         (false, _) => reason.because(format!("{others} other reads are wrong, too."), []),
     }

@@ -150,7 +150,7 @@ impl Tests {
         });
         let way_to_all = match (smallest, shows_all) {
             (_, true) => "The first diagram has all.",
-            (Some(_), false) => "The command below prints all.",
+            (Some(_), false) => "To see all, repeat this run.",
             (None, false) => "The report has all.",
         };
         let layout = Layout {

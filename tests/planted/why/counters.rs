@@ -48,7 +48,7 @@ fn the_smallest_run_cites_the_addition_that_a_node_lacks() {
         "{text}"
     );
     assert!(
-        text.contains("The difference is the addition of "),
+        text.contains("The difference equals the addition of "),
         "{text}"
     );
     assert_eq!(why.reasons()[0].operations().len(), 2, "{text}");

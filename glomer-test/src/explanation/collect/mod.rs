@@ -167,7 +167,11 @@ pub(super) fn with_messages<'a>(
     let copied = CopiedRequest::find(focus, index).into_iter().flatten();
     candidates.extend(copied.map(Box::new).map(Fact::CopiedRequest));
     if reason.is_of_convergence() {
-        let overwrite = Overwrite::find(focus, index);
+        let overwrite = focus
+            .operations
+            .iter()
+            .max()
+            .and_then(|read| Overwrite::find(*read, index));
         candidates.extend(overwrite.map(Box::new).map(Fact::Overwrite));
         candidates.extend(stderr::of_unsent_write(focus, index));
     }

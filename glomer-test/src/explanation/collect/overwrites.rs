@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_engine::internal::SettingExt;
 
-use crate::explanation::draft::Focus;
 use crate::explanation::facts::Overwrite;
 use crate::explanation::index::store_calls::{StoreCall, store_calls};
 use crate::explanation::index::{Index, is_small};
@@ -21,6 +21,8 @@ struct KeyHistory {
     informed: HashSet<Arc<str>>,
     /// The nodes that have read any value.
     readers: HashSet<Arc<str>>,
+    /// When the node of the wrong read last read the key, and the value that it got.
+    last_seen: Option<(i64, Edn)>,
     first_overwrite: Option<Overwrite>,
 }
 
@@ -65,28 +67,57 @@ impl KeyHistory {
 }
 
 impl Overwrite {
-    /// Returns the first one before the last operation of a reason, on a key that holds data.
-    ///
-    /// Nodes also write to `seq-kv` only to make their next read fresh. Nobody reads such a key, or it changes even
-    /// during that last operation, which is a read.
-    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Overwrite> {
+    /// Returns the first one on a key from which the wrong read with this index took its result.
+    pub(super) fn find(read: usize, index: &Index<'_>) -> Option<Overwrite> {
         let mut pairs = index.run.pairs().into_iter();
-        let (begun, ended) = pairs.rfind(|(op, _)| focus.operations.contains(&op.index))?;
+        let (begun, ended) = pairs.find(|(op, _)| op.index == read)?;
+        let cast = index.plan.setting.cast();
+        let node = cast.node_of(begun, ended)?;
 
         let mut keys: BTreeMap<(Arc<str>, Edn), KeyHistory> = BTreeMap::new();
         for call in store_calls(&index.run.journal, SERVICES, ended?.time) {
-            if let Some(key) = call.request.field("key") {
-                let history = keys.entry((call.replied.src.clone(), key.clone()));
-                history.or_default().add(call, is_small(index.run));
+            let Some(key) = call.request.field("key") else {
+                continue;
+            };
+            let history = keys.entry((call.replied.src.clone(), key.clone()));
+            let history = history.or_default();
+            if *call.replied.dest == *node
+                && let Some(value) = call.reply.field("value")
+            {
+                history.last_seen = Some((call.replied.time, value.clone()));
             }
+            history.add(call, is_small(index.run));
         }
 
-        let of_data = keys.into_values().filter(|key| {
-            let last_change = key.change.as_ref().map(|call| call.replied.time);
-            !key.readers.is_empty() && last_change < Some(begun.time)
-        });
-        of_data
-            .filter_map(|key| key.first_overwrite)
-            .min_by_key(|overwrite| overwrite.write.request_id)
+        let sources = sources(keys.into_values().collect(), begun.time, &ended?.value);
+        let overwrites = sources.into_iter().filter_map(|key| key.first_overwrite);
+        overwrites.min_by_key(|overwrite| overwrite.write.request_id)
     }
+}
+
+/// Returns the keys from which a read that began at this time may have taken its result.
+fn sources(mut keys: Vec<KeyHistory>, start: i64, result: &Edn) -> Vec<KeyHistory> {
+    // A key that changes even during the read serves only to make reads fresh.
+    keys.retain(|key| {
+        let last_change = key.change.as_ref().map(|call| call.replied.time);
+        key.last_seen.is_some() && last_change < Some(start)
+    });
+
+    // A node that reads no key for the request answers from what it has polled.
+    let is_read_now = |key: &KeyHistory| {
+        key.last_seen
+            .as_ref()
+            .is_some_and(|(time, _)| *time >= start)
+    };
+    if keys.iter().any(is_read_now) {
+        keys.retain(is_read_now);
+    }
+
+    // A number must be the result, or a term of it. Only the node understands other values.
+    let number = |key: &KeyHistory| key.last_seen.as_ref()?.1.as_int().map(i128::from);
+    let result = result.as_int().map(i128::from);
+    if result != Some(keys.iter().filter_map(number).sum()) {
+        keys.retain(|key| number(key).is_none() || number(key) == result);
+    }
+    keys
 }

@@ -11,7 +11,7 @@ use glomer_runtime::driver::{is_client, is_service};
 use super::{cited, repeats, stderr};
 use crate::checks::Symptom;
 use crate::explanation::experiments::Stall;
-use crate::explanation::facts::{Fact, Request};
+use crate::explanation::facts::{Fact, Overwrite, Request};
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::index::{Index, is_small};
 
@@ -41,7 +41,11 @@ pub(super) fn facts<'a>(
     let traffic = index.traffic();
     let mut facts = Vec::new();
     match &first.lacks {
-        Some(_) => facts.extend(lacked_write(first, index)),
+        Some(_) => {
+            facts.extend(lacked_write(first, index));
+            let overwrite = Overwrite::find(first.last.index, index);
+            facts.extend(overwrite.map(Box::new).map(Fact::Overwrite));
+        }
         None => {
             facts.extend(passed_on(first, traffic).unwrap_or_default());
             if first.error.is_none() {

@@ -106,7 +106,6 @@ pub(crate) fn choose(
 ) -> Turns {
     let lacks_write = failure == Failure::MissingWrite;
     let mut ranked = rank(all, focus, lacks_write, index);
-    let candidates = Vec::from_iter(ranked.iter().map(|(_, turn)| *turn));
     ranked.retain(|(rank, turn)| may_explain(failure, &all[*turn], *rank, focus));
 
     let essential = ranked
@@ -146,9 +145,9 @@ pub(crate) fn choose(
     let answer = wrong_answer(all, focus, failure);
     kept.extend(key_turns(all, answer, trails));
 
-    let left_out = candidates
-        .iter()
-        .filter(|turn| !kept.contains(turn) && all[**turn].time >= 0);
+    let left_out = all.iter().enumerate().filter(|(index, turn)| {
+        !kept.contains(index) && turn.time >= 0 && (turn.has_effect() || turn.input != Input::None)
+    });
     let rows = Vec::from_iter(kept.iter().map(|turn| all[*turn].clone()));
     Turns {
         left_out: if trails.is_empty() {

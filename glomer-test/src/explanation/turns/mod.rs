@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub struct Turns {
     /// The turns, oldest first.
     pub rows: Vec<Turn>,
-    /// The number of further turns that may matter.
+    /// The number of further turns that had an input or an effect.
     pub left_out: usize,
     /// The functions that ran while a write was missing, and never had a visible effect.
     pub idle: Vec<SourceFunction>,

@@ -156,17 +156,25 @@ impl Turn {
     /// Describes messages with the same content.
     fn sending(&self, group: &[Quote]) -> String {
         let Quote {
-            content, operation, ..
+            content,
+            operation,
+            is_dropped,
+            ..
         } = &group[0];
+        let fate = if *is_dropped {
+            ", which never reached the client"
+        } else {
+            ""
+        };
         match operation {
             Some(_)
                 if self
                     .cause()
                     .is_some_and(|cause| cause.operation == *operation) =>
             {
-                format!("answered {content}")
+                format!("answered {content}{fate}")
             }
-            Some(index) => format!("answered {content} (operation {index})"),
+            Some(index) => format!("answered {content} (operation {index}){fate}"),
             None => {
                 let receivers = group.iter().map(|sent| {
                     let fate = if sent.is_dropped { " (dropped)" } else { "" };

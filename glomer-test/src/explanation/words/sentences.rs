@@ -142,7 +142,7 @@ pub(in crate::explanation) fn with_fact(
             let writer = writer.as_deref().unwrap_or("A node");
             format!("{writer} {verb} that write at {}.", seconds(time))
         }
-        Fact::LastWrites(_) => "The reads do not show which write is missing; these were the last ones.".to_owned(),
+        Fact::LastWrites(_) => "The reads do not show which write is missing. These were the last writes.".to_owned(),
         Fact::Path(path) => {
             let reason = reason.carried(path.value.clone());
             return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
@@ -382,12 +382,15 @@ fn overwrite(Overwrite { earlier, write }: &Overwrite) -> String {
     let node = &write.replied.dest;
     let [key, new, old] = [write.request.field("key"), write.stored(), earlier.stored()]
         .map(|value| Excerpt(value.unwrap_or(&Edn::Nil)).to_string());
+    let writer = match &earlier.replied.dest {
+        writer if writer == node => "Another request of the node",
+        writer => writer,
+    };
     format!(
-        "At {}, {node} wrote {new} to key {key} of {}, which had {old} by then. {} had stored that value at \
-         {}, and {node} had not read it.",
+        "At {}, {node} wrote {new} to key {key} of {}, which had {old} by then. {writer} had stored that \
+         value at {}, and {node} had not read it.",
         seconds(write.replied.time),
         write.replied.src,
-        earlier.replied.dest,
         seconds(earlier.replied.time)
     )
 }
