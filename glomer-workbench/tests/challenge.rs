@@ -167,10 +167,7 @@ fn later_runs_are_parallel_and_print_what_a_single_core_prints() {
         text.to_owned()
     });
     assert!(parallel.contains("4 of 5 runs passed"), "{parallel}");
-    assert!(
-        parallel.matches(" whose src is ").count() >= 5,
-        "{parallel}"
-    );
+    assert_eq!(parallel.matches(" whose src is ").count(), 1, "{parallel}");
     assert_eq!(parallel, single);
 }
 

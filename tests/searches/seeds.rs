@@ -80,7 +80,7 @@ fn a_swarm_varies_runs_within_the_options() {
     let drawn = |seed: u64| {
         let output = sandbox.test(&node, &format!("{options} --seed {seed}"));
         let printed = stderr(&output);
-        let line = printed.lines().find(|line| line.starts_with("drawn for"));
+        let line = printed.lines().find(|line| line.starts_with("Settings:"));
         line.unwrap_or_else(|| panic!("{printed}")).to_owned()
     };
     let seeds: Vec<String> = (1..6).map(drawn).collect();
@@ -117,8 +117,8 @@ fn a_search_draws_what_the_options_do_not_set() {
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     let drawn = drawn.unwrap_or_else(|| panic!("{text}"));
     let timings = [
-        " clients, partition every ",
-        " clients, faults in rounds (partition)",
+        " clients, faults every ",
+        " clients, faults in rounds: partition",
     ];
     assert!(
         timings.iter().any(|timing| drawn.contains(timing)),
@@ -152,7 +152,7 @@ fn a_search_draws_what_the_options_do_not_set() {
     );
     let drawn = text.lines().find(|line| line.starts_with("seed "));
     assert!(
-        drawn.is_some_and(|line| line.starts_with("seed 0 (partition): ")),
+        drawn.is_some_and(|line| line.starts_with("seed 0 (faults: partition): ")),
         "{text}"
     );
 }

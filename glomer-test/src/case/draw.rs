@@ -210,7 +210,7 @@ impl Case {
                 .map(|clients| counted(clients.total(1), "client")),
             self.max_writes_per_key
                 .map(|max| format!("{} per key", counted(max as usize, "write"))),
-            (!faults.is_empty()).then(|| format!("faults{timing} ({})", faults.join(", "))),
+            (!faults.is_empty()).then(|| format!("faults{timing}: {}", faults.join(", "))),
         ];
         parts.into_iter().flatten().collect()
     }
