@@ -181,10 +181,10 @@ fn a_restarted_process_gets_a_new_connection() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_the_limit_of_shrinking_is_an_option() {
-    // A few runs take all turns that a second of the limit allows.
+    // One replay takes all turns that a second of the limit allows. The default limit suffices.
     let (code, text) = test(
         &Sandbox::new(),
-        "--seed 0 --choose lies=true --node-count 8 --shrink-limit 1 -- options busy",
+        "--seed 0 --choose lies=true --time-limit 20 --shrink-limit 1 -- options busy",
     );
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the search reached its limit"), "{text}");
