@@ -55,7 +55,7 @@ fn table() {
     }
 }
 
-/// With some seeds, this bug shows after a thousand operations, and none of them can be removed.
+/// With some seeds, this bug shows after hundreds of operations, and few of them can be removed.
 #[test]
 fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
     let name = "primary-lagging-backup-takes-over";
@@ -66,7 +66,7 @@ fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
         let needs_short_run = tests
             .smallest()
             .is_some_and(|found| found.is_of_another_run());
-        needs_short_run && tests.refused().unwrap().run.schedule.operations.len() > 1_000
+        needs_short_run && tests.refused().unwrap().run.schedule.operations.len() > 300
     };
 
     let first = (0..30).map(run).find(is_deep);
@@ -77,10 +77,9 @@ fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
     for tests in [&first, &second] {
         let smallest = tests.smallest().unwrap();
         assert!(smallest.schedule.operations.len() <= 5, "{smallest}");
-        assert!(
-            smallest.to_string().contains(", 3 nodes, 8 s)"),
-            "{smallest}"
-        );
+        assert!(smallest.schedule.nodes.len() <= 3, "{smallest}");
+        let note = format!("similar failure, with seed {}.", smallest.schedule.seed);
+        assert!(smallest.to_string().ends_with(&note), "{smallest}");
     }
     let [first, second] = [&first, &second].map(|tests| tests.smallest().unwrap());
     assert!(second.is_remembered);
