@@ -59,6 +59,26 @@ fn a_single_register_needs_no_key() {
 }
 
 #[test]
+fn a_read_of_what_only_failed_operations_wrote_says_so() {
+    let two_writes = "
+        0 invoke write 3
+        0 fail write 3
+        0 invoke write 3
+        0 fail write 3";
+    let cas = "
+        0 invoke write 1
+        0 ok write 1
+        0 invoke cas [8 3]
+        0 fail cas [8 3]";
+    for start in [two_writes, cas] {
+        let lines = format!("{start}\n1 invoke read\n1 ok read 3");
+        let why = check("lin-kv", &lines).reasons()[0].to_string();
+        let last_line = why.lines().last().map(str::trim);
+        assert_eq!(last_line, Some("Only failed operations tried to write 3."));
+    }
+}
+
+#[test]
 fn a_read_of_a_write_that_failed_is_explained() {
     let why = "no order of operations explains read 2 from key 7.
   It ended at 0.005 s (operation 4). No operation that had begun by then makes it possible.

@@ -32,7 +32,7 @@ use crate::checker::order::{Ending, Found, Searched, search_each};
 use crate::edn::Edn;
 use crate::history::typed::{Moment, Operation, Outcome, TypedHistory};
 use crate::history::{Excerpt, OpType, REFUSED};
-use crate::verdict::{Validity, Verdict, merge_validity};
+use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
 /// The maximum number of configurations and paths in results.
 const SHOWN: usize = 10;
@@ -94,7 +94,7 @@ pub(super) fn registers_from(
         && (found.iter()).all(|register| is_valid(register) || register.model().is_exact());
     let reasons = found.iter().filter_map(|register| {
         let reason = register.reason(history)?;
-        let reason = match (never_written(history, register), better_initial) {
+        let reason = match (never_written(history, register, &reason), better_initial) {
             (Some(text), Some(value)) => reason.because(
                 format!("{text} If registers begin with it, add `--initial-value '{value}'`."),
                 [],
@@ -123,10 +123,11 @@ fn is_of_maelstrom(register: &Register<'_>) -> bool {
         .any(|operation| error_name(operation) == Some(REFUSED))
 }
 
-/// Returns a sentence for a read whose value no successful operation wrote.
+/// Returns a sentence for a read whose value no successful operation wrote, unless the reason cites a failed one.
 fn never_written(
     history: &TypedHistory<Op, KeyedOutput>,
     register: &Register<'_>,
+    reason: &Reason,
 ) -> Option<String> {
     let Found::Stuck { call, .. } = register.found else {
         return None;
@@ -152,15 +153,19 @@ fn never_written(
     {
         return None;
     }
-    // The search already names a write that is recorded as failed. A failed cas needs no
-    // explanation.
-    let failed = history.iter().filter(|operation| writes(operation));
-    let is_named = { failed }.any(|operation| matches!(operation.op.f, Function::Write(_)));
+
     let to_key = match &stuck.op.key {
         Edn::Nil => String::new(),
         key => format!(" to key {}", Excerpt(key)),
     };
-    (!is_named).then(|| format!("No operation wrote {}{to_key}.", Excerpt(value)))
+    let failed = Vec::from_iter(history.iter().filter(|operation| writes(operation)));
+    let cited = reason.operations();
+    let writers = match failed[..] {
+        [] => "No operation wrote",
+        [only] if cited.contains(&only.invoked.index) => return None,
+        _ => "Only failed operations tried to write",
+    };
+    Some(format!("{writers} {}{to_key}.", Excerpt(value)))
 }
 
 type Register<'h> = Searched<'h, Registers>;
