@@ -164,6 +164,7 @@ impl Summary {
         if let Some(why) = tested.judged.judgement.inconclusive {
             self.add_inconclusive(tested, why);
         }
+
         self.operations += answers.operations;
         self.lacks_probes = !tested.plan.has_probes();
         self.results += answers.results;
@@ -180,6 +181,7 @@ impl Summary {
         self.coverage.add(&tested.run);
         self.role = rules.role;
         self.nodes_talked |= tested.run.impact.nodes_talked;
+
         let of_set = tested.plan.faults.iter().filter(|fault| fault.is_of_set());
         self.of_set
             .extend(of_set.map(|fault| fault.name().to_owned()));
@@ -194,6 +196,7 @@ impl Summary {
                 None => self.awaited_steps.push(step.clone()),
             }
         }
+
         let causes = if rules.errors == ErrorRule::Warn {
             tested.run.node_errors.causes.as_slice()
         } else {
@@ -223,6 +226,7 @@ impl Summary {
                 .get_or_insert_default()
                 .add(seed, why.to_owned());
         }
+
         if !tested.has_failed() {
             return 0;
         }

@@ -143,6 +143,7 @@ fn read(
         Err(error) if is_refused_write(&error) => error,
         written => return written.map(|(run, page)| (run, Some(page))),
     };
+
     match pages.write_elsewhere() {
         Ok((run, page)) => {
             let page_shown = page.display();

@@ -367,12 +367,14 @@ impl ProcessDriver<'_> {
             Some((self.engine.node_name(node).to_owned(), line))
         });
         let unfinished = unfinished.collect();
+
         // Signal all processes before waiting for the first.
         for process in self.processes.iter().flatten() {
             process.signal(Signal::SIGKILL);
         }
         self.processes.clear();
         self.show_status();
+
         let stall = self.lateness.warning();
         let timing = Timing::Real {
             lateness: self.lateness.into_histogram(),
@@ -383,6 +385,7 @@ impl ProcessDriver<'_> {
             self.progress.print_always(&warning);
             self.engine.warn(warning);
         }
+
         self.spool.finish(&mut self.engine)?;
         let mut run = Run::of(self.engine, self.logs.errors()?, timing);
         self.logs.add_unhandled(&mut run)?;

@@ -47,6 +47,7 @@ pub(super) fn check(
         Searched::Refuted(refutation) => StaleReads::limited(txns, refutation.evidence.ends()),
         Searched::Open(_) => StaleReads::default(),
     };
+
     let options = adya::Opts {
         models: vec![model.to_owned()],
         timeout: CYCLE_SEARCH,
@@ -54,6 +55,7 @@ pub(super) fn check(
         ..adya::Opts::default()
     };
     let check = |history: &adya::History| adya::check(history, workload, &options);
+
     let history = to_history(txns, workload, stale_reads);
     let report = check(&history);
     let short = short_cycles::shorten(&history, &report.anomalies, check);

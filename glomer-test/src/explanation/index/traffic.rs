@@ -236,6 +236,7 @@ impl<'a> Traffic<'a> {
         // The last operation of each client, for a message to it that names no request.
         let mut current: HashMap<Arc<str>, usize> = HashMap::new();
         let mut room = JournalBody::ROOM;
+
         for (order, event) in run.journal.all().enumerate() {
             while let Some((number, timer)) = timers.next_if(|(_, timer)| timer.time <= event.time)
             {
@@ -252,6 +253,7 @@ impl<'a> Traffic<'a> {
                     turn.messages.push(index);
                 }
             }
+
             let time = event.time;
             let kind = event.kind;
             if kind != EventKind::Send {
@@ -272,6 +274,7 @@ impl<'a> Traffic<'a> {
                 let answered =
                     answered.and_then(|id| requests.get(&(event.dest.clone(), id.clone())));
                 let request = answered.copied();
+
                 let turn = turns
                     .get_mut(&event.src)
                     .filter(|turn| time - turn.time <= turn_length);
@@ -284,6 +287,7 @@ impl<'a> Traffic<'a> {
                     (None, None) => Default::default(),
                 };
                 causes.extend(request.filter(|request| !causes.contains(request)));
+
                 if let Some(id) = body.field("msg_id") {
                     requests.insert((event.src.clone(), id.clone()), index);
                 }
@@ -293,6 +297,7 @@ impl<'a> Traffic<'a> {
                     Some(request) => traffic.messages[request].operation,
                     None => current.get(&event.dest).copied(),
                 });
+
                 traffic.indices.insert(event.id, index);
                 let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
                 traffic.messages.push(Message {
