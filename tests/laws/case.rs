@@ -306,6 +306,9 @@ impl Case {
             if !self.way.is_test() && rounds.chance(0.1) {
                 offered.push("time-jump");
             }
+            if Rng::named(self.seed, &["tail latency"]).chance(0.15) {
+                offered.push("tail-latency");
+            }
             // Kills land inside turns by themselves.
             let is_killed = offered.contains(&"kill") || offered.contains(&"all");
             if is_killed && Rng::named(self.seed, &["crashes"]).chance(0.4) {

@@ -3,6 +3,7 @@
 mod architecture;
 mod ci;
 mod dependencies;
+mod lease;
 mod model;
 mod public_names;
 mod readme;

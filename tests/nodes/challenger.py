@@ -19,6 +19,13 @@ def handle(src, body):
     kind, answer = body["type"], {}
     if kind == "gossip":
         return sums.update({src: body["sum"]})
+    if src == "lin-tso" and has("in-order"):
+        # The bug: a reply that a later one has overtaken counts as a copy.
+        src, request, delta = waiting.pop(body["in_reply_to"])
+        if body["in_reply_to"] > max(values, default=0):
+            values[:], sums[me] = [body["in_reply_to"]], sums.get(me, 0) + delta
+        next_gossip = next_gossip or now + SECOND
+        return send(src, type="add_ok", in_reply_to=request)
     if src == "lin-tso":
         # The bug: another addition may have ended in the meantime.
         src, request, sums[me] = waiting.pop(body["in_reply_to"])
@@ -42,7 +49,7 @@ def handle(src, body):
     elif kind == "add" and has("late"):
         sums[me], next_gossip = sums.get(me, 0) + body["delta"], next_gossip or now + SECOND
     elif kind == "add":
-        waiting[requests] = (src, body["msg_id"], sums.get(me, 0) + body["delta"])
+        waiting[requests] = (src, body["msg_id"], body["delta"] + (0 if has("in-order") else sums.get(me, 0)))
         return send("lin-tso", type="ts", msg_id=requests)
     elif kind == "echo":
         answer = {"echo": body["echo"]}

@@ -190,6 +190,16 @@ fn a_race_between_clients_is_a_caveat_and_each_command_keeps_the_options() {
 }
 
 #[test]
+fn a_bug_that_needs_one_late_message_is_a_caveat() {
+    let (sandbox, text) = challenge("4 --seed 1 -- counter in-order", 0);
+    assert!(text.contains("is done, but with many clients, "), "{text}");
+    let command = printed(&text, "test")[0];
+    assert_eq!(exit_code(&sandbox, command), Some(1));
+    let without_fault = command.replace("--nemesis tail-latency", "");
+    assert_eq!(exit_code(&sandbox, &without_fault), Some(0));
+}
+
+#[test]
 fn a_fixed_option_leads_to_the_equivalent_test() {
     let (sandbox, text) = challenge("3a --seed 1 --rate 2 -- forgets", 255);
     assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));

@@ -5,13 +5,14 @@ use std::path::Path;
 
 use glomer_tests::sandbox::{Sandbox, stderr};
 
-/// The options with which the schedules were recorded. The two runs differ only in their order.
+/// The options with which the schedules were recorded. The first two runs differ only in their order. The
+/// third also has tail latency, and shuffles its links after each pause.
 const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json";
 
 #[test]
 fn a_schedule_of_each_version_gives_its_stored_history() {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored/order");
-    let histories = ["schedule-1", "schedule-4"].map(|name| {
+    let histories = ["schedule-1", "schedule-4", "schedule-11"].map(|name| {
         let sandbox = Sandbox::new();
         let stored = stored.join(name);
         let file = "schedule.json";

@@ -56,6 +56,10 @@ const ROUND_RATE: (f64, f64) = (10.0, 30.0);
 const ROUND_SHARE: f64 = 0.5;
 const STORAGE_ROUND_SHARE: f64 = 0.75;
 
+/// The share of the seeds that may have rounds of pauses. They would have timers otherwise, so that the other rounds
+/// stay as frequent.
+const PAUSE_ROUND_SHARE: f64 = 0.125;
+
 /// The rounds of a storage test have this number of operations, as far as their maximum rate allows, so that even a
 /// short run reaches a few snapshots.
 const STORAGE_LOAD: f64 = 400.0;
@@ -160,10 +164,26 @@ impl SearchSettings {
         } else {
             ROUND_SHARE
         };
-        self.course() < share && !plan.faults_of_rounds().is_empty()
+        let has_usual_rounds = self.course() < share && !plan.faults_of_rounds().is_empty();
+        has_usual_rounds || self.rounds_of_pauses(plan).is_some()
     }
 
-    /// Draws the faults of a run with rounds. It has all that the rounds use, and a quarter of the others.
+    /// Returns the faults of a run whose rounds pause a minority, if the seed has such a run. It has only one more
+    /// fault: with kills and the usual others, a lease that counts ticks failed about half as often.
+    fn rounds_of_pauses(&self, plan: &Plan) -> Option<Faults> {
+        let is_pause = |fault: &&Arc<dyn Fault>| fault.cut_kind() == Some(CutKind::Pause);
+        let pause = plan.faults.iter().find(is_pause)?;
+        let first = self.first(&plan.faults)?;
+        // Rounds would prefer these two to a pause.
+        let displaces_pause = matches!(first.cut_kind(), Some(CutKind::Partition | CutKind::Hold));
+        let is_drawn = (ROUND_SHARE..ROUND_SHARE + PAUSE_ROUND_SHARE).contains(&self.course());
+        let has_minority = plan.setting.nodes.len() > 2;
+        (is_drawn && has_minority && !displaces_pause)
+            .then(|| [pause, first].into_iter().cloned().collect())
+    }
+
+    /// Draws the faults of a run with rounds. It has all that the rounds use, and a quarter of the others,
+    /// unless it has rounds of pauses.
     pub fn rounds(&self, plan: &Plan) -> FaultCourse {
         let rng = Rng::named(self.seed, &["search", "rounds"]);
         let needed = plan.faults_of_rounds();
@@ -175,7 +195,9 @@ impl SearchSettings {
         let faults = plan.faults.iter();
         let faults = faults.filter(|fault| needed.contains(&fault.name()) || rng.chance(0.25));
         let mut course = FaultCourse {
-            faults: faults.cloned().collect(),
+            faults: self
+                .rounds_of_pauses(plan)
+                .unwrap_or_else(|| faults.cloned().collect()),
             nemesis_interval: between(&rng, ROUND_INTERVAL),
             rate: between(&rng, ROUND_RATE),
             clients: None,

@@ -321,7 +321,7 @@ impl Engine {
                 }
                 self.nodes[node] = NodeState::Up;
                 self.act(Action::Resume(node));
-                self.inboxes.resume(node);
+                self.open_inbox(node);
                 return Some((node, Condition::Resumed));
             }
             Effect::Hold(grudge) => {
@@ -331,6 +331,7 @@ impl Engine {
                 }
             }
             Effect::LateCopy(p) => self.network.set_late_copy(now, p),
+            Effect::TailLatency(p, max) => self.network.set_tail_latency(p, max),
             Effect::Loss(p) => self.network.set_loss(p),
             Effect::Duplicate(p) => self.network.set_duplicate(p),
             Effect::Latency(latency) => self.network.set_latency(latency),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
+use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
 
 use super::clients::{Expired, Owner};
@@ -187,11 +188,7 @@ impl Engine {
         let has_latency = !self.network.latency().mean().is_zero();
         let may_meet_timer = has_latency && self.inboxes.is_exact();
         let extra = self.watch.delay(message.id, node, may_meet_timer);
-        let sender = match self.clients.owner(src) {
-            Some(Owner::Thread(thread)) => Sender::Thread(thread),
-            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
-            None => Sender::Other(src),
-        };
+        let sender = Sender::new(src, &self.clients);
         let due = self.inboxes.end_of_delay(now, (sender, node), extra, || {
             [
                 sender.name(&self.names, &self.cast),
@@ -203,6 +200,20 @@ impl Engine {
         // threads do under Maelstrom, and only that race shows a read from a copy that lags behind.
         let keeps_order = self.script.keeps_order && has_latency;
         self.inboxes.add(message, due, keeps_order);
+    }
+
+    /// Lets a node handle the messages that have waited for the end of its pause.
+    pub(super) fn open_inbox(&mut self, node: usize) {
+        if self.script.shuffles_links_now() {
+            self.inboxes.shuffle(node, |src| {
+                let sender = Sender::new(src, &self.clients);
+                // Shrinking removes other messages and pauses, so only the two ends decide the order of a link.
+                let name = sender.name(&self.names, &self.cast);
+                let rng = Rng::named(self.plan.seed, &["pause", &name, &self.names[node]]);
+                (sender != Sender::SetUp).then_some(rng)
+            });
+        }
+        self.inboxes.resume(node);
     }
 
     /// Delivers the messages that nodes handle now.

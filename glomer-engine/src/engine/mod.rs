@@ -250,6 +250,8 @@ impl Engine {
         if let Err(error) = self.plan.check_progress() {
             return self.stop(Problem::of_workload(error));
         }
+        // In real time, the pipe of a paused process keeps the order of its messages.
+        self.script.shuffles_links &= self.is_virtual;
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
         }

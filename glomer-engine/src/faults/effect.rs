@@ -87,6 +87,9 @@ pub enum Effect {
     /// Ends the first node that the other effects kill once more, after this number of calls on files in its restart.
     #[non_exhaustive]
     InRestart(u64),
+    /// Delays messages of nodes and services with this probability, each by up to this time; 0 ends it.
+    #[non_exhaustive]
+    TailLatency(f64, Duration),
 }
 
 impl Effect {
@@ -97,6 +100,7 @@ impl Effect {
             | Effect::Leap(..)
             | Effect::Hold(_)
             | Effect::LateCopy(_)
+            | Effect::TailLatency(..)
             | Effect::WallClock(..)
             | Effect::PowerLoss(_) => Needs::VirtualTime,
             Effect::DiskHealth(..) | Effect::DiskLatency(..) => Needs::NodesInProcess,
@@ -116,6 +120,7 @@ impl Effect {
             Effect::Loss(_) => Effect::Loss(0.0),
             Effect::Duplicate(_) => Effect::Duplicate(0.0),
             Effect::LateCopy(_) => Effect::LateCopy(0.0),
+            Effect::TailLatency(..) => Effect::TailLatency(0.0, Duration::ZERO),
             Effect::Latency(_) => Effect::Latency(plan.latency),
             Effect::Slow(_) => Effect::Slow(1.0),
             Effect::Rate(node, _) => Effect::Rate(node, 1.0),
@@ -173,6 +178,7 @@ impl Effect {
             | Effect::Loss(_)
             | Effect::Duplicate(_)
             | Effect::LateCopy(_)
+            | Effect::TailLatency(..)
             | Effect::Latency(_)
             | Effect::Slow(_)
             | Effect::Release
@@ -205,9 +211,10 @@ impl Effect {
                 speed(node, Amount::DiskLatencyMs(name(node), ms(latency.mean())))
             }
             Effect::Loss(p) if *p > 0.0 => (vec![Change::Loss], Some(Amount::Probability(*p))),
-            Effect::Loss(p) | Effect::Duplicate(p) | Effect::LateCopy(p) => {
-                network(Amount::Probability(*p))
-            }
+            Effect::Loss(p)
+            | Effect::Duplicate(p)
+            | Effect::LateCopy(p)
+            | Effect::TailLatency(p, _) => network(Amount::Probability(*p)),
             Effect::Latency(latency) => network(Amount::LatencyMs(ms(latency.mean()))),
             Effect::Slow(factor) => network(Amount::Factor(*factor)),
             _ => (vec![Change::Network], None),
@@ -248,7 +255,12 @@ pub(crate) fn noted_value(effects: &[Effect], names: &[String]) -> Option<Edn> {
             Edn::vector([Edn::kw("isolated"), grudge::to_edn(grudge, names)])
         }
         [Effect::Hold(grudge)] => Edn::vector([Edn::kw("held"), grudge::to_edn(grudge, names)]),
-        [Effect::Loss(p) | Effect::Duplicate(p) | Effect::LateCopy(p)] => (*p).into(),
+        [
+            Effect::Loss(p)
+            | Effect::Duplicate(p)
+            | Effect::LateCopy(p)
+            | Effect::TailLatency(p, _),
+        ] => (*p).into(),
         [Effect::Latency(latency)] => {
             let ms = latency.mean().as_millis() as u64;
             Edn::map([("latency-ms", ms.into())])

@@ -36,6 +36,7 @@ mod skew;
 mod slow;
 mod slow_disk;
 pub(crate) mod step_kind;
+mod tail_latency;
 mod target;
 mod time_jump;
 mod wipe;
@@ -66,6 +67,7 @@ pub use sets::{all, network};
 pub use skew::Skew;
 pub use slow::Slow;
 pub use slow_disk::SlowDisk;
+pub use tail_latency::TailLatency;
 pub use target::Target;
 pub use time_jump::TimeJump;
 pub use wipe::Wipe;
@@ -89,7 +91,7 @@ fn groups() -> [Faults; 8] {
 /// Returns the other faults that `--nemesis` offers. Like a custom fault, each has a separate
 /// timer.
 fn later() -> Faults {
-    (Hold, LateCopy, TimeJump, PowerLoss).into()
+    (Hold, LateCopy, TimeJump, PowerLoss, TailLatency).into()
 }
 
 /// Returns the fault that `--nemesis` offers under this name. As for Maelstrom, blanks around the

@@ -12,6 +12,7 @@ use glomer_runtime::sim::{Chooser, Delivery, Host, Latency};
 use super::effect::{Effect, Needs};
 use super::rounds::CutKind;
 use super::schedule::Schedule;
+use super::tail_latency::TailLatency;
 use super::target::Target;
 use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
 
@@ -339,6 +340,13 @@ pub trait Fault: fmt::Debug + Send + Sync {
     #[doc(hidden)]
     fn is_of_set(&self) -> bool {
         false
+    }
+
+    /// Returns whether this is the fault that `--nemesis` offers under its name. A custom fault counts as the
+    /// offered one of the same name, except for [`TailLatency`]: programs had that name first.
+    #[doc(hidden)]
+    fn is_offered(&self) -> bool {
+        self.name() != TailLatency.name() && super::named(self.name()).is_ok()
     }
 }
 

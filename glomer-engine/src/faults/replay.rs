@@ -173,7 +173,7 @@ impl Replay {
             self.undo.remove(end.fault.name());
             return end;
         };
-        if built_in(fault.name()).is_ok() {
+        if built_in(fault.name()).is_ok_and(|own| own.is_offered() == fault.is_offered()) {
             let undo = self.undo.entry(fault.name().to_owned()).or_default();
             undo.extend(strike.effects.iter().filter_map(|effect| effect.undo(plan)));
         }

@@ -34,6 +34,8 @@ pub struct Script {
     pub time_limit: Duration,
     /// Whether the turn latency keeps the order of all messages to a node, if they have a latency.
     pub keeps_order: bool,
+    /// Whether a node reads its links in any order after a pause. Schedules before version 11 keep the order of arrival.
+    pub shuffles_links: bool,
     /// Operations, ordered by their times.
     pub operations: Vec<Planned>,
     /// The values of the nodes' options, unless these are their first ones.
@@ -84,6 +86,7 @@ impl Script {
             time_limit: plan.time_limit,
             keeps_order: plan.delivery == Delivery::InTurn
                 && followed.is_none_or(|script| script.keeps_order),
+            shuffles_links: followed.is_none_or(|script| script.shuffles_links),
             message_changes: followed.map_or(Vec::new(), |script| script.message_changes.clone()),
             ..Script::default()
         }
@@ -147,6 +150,13 @@ impl Script {
         let mut effects = self.faults.iter().flat_map(|fault| &fault.effects);
         self.final_crash == Some(FinalCrash::PowerLoss)
             || effects.any(|effect| matches!(effect, Effect::PowerLoss(_)))
+    }
+
+    /// Returns whether a resumed node reads its links in any order. A schedule says that in the entries of its pauses,
+    /// so without one of these, a replay would not know it.
+    pub(crate) fn shuffles_links_now(&self) -> bool {
+        let mut effects = self.faults.iter().flat_map(|fault| &fault.effects);
+        self.shuffles_links && effects.any(|effect| matches!(effect, Effect::Pause(_)))
     }
 
     /// Returns whether one fault kills all nodes.

@@ -54,10 +54,7 @@ impl Faults {
         static SETS: LazyLock<[(&str, Faults); 2]> = LazyLock::new(by_name);
         let set = SETS.iter().find(|(_, set)| is_whole(set));
         let mut words: Vec<&str> = Vec::new();
-        for fault in self
-            .iter()
-            .filter(|fault| super::named(fault.name()).is_ok())
-        {
+        for fault in self.iter().filter(|fault| fault.is_offered()) {
             if let Some((name, _)) = set
                 && fault.is_of_set()
             {

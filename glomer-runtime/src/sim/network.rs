@@ -72,6 +72,8 @@ pub struct Treatment {
     pub is_copied: bool,
     /// The link holds the message.
     pub is_held: bool,
+    /// The message has a tail latency.
+    pub is_late: bool,
     /// The arranged handling that applied to the message.
     pub arranged: Option<Held>,
 }
@@ -136,6 +138,8 @@ pub struct Network<T> {
     stretch: f64,
     loss: f64,
     duplicate: f64,
+    /// The probability that a message is late, and its longest delay.
+    tail_latency: (f64, Duration),
     seed: u64,
     next_id: MessageId,
     next_order: u64,
@@ -235,6 +239,8 @@ struct InFlight<T> {
     dropped: Option<Dropped>,
     /// Whether the reader of the receiver has taken it.
     taken: bool,
+    /// Whether it arrives at its time even with [`Delivery::InTurn`], so that other messages do not wait for it.
+    skips_reader: bool,
 }
 
 /// The random properties of a message.
@@ -260,6 +266,7 @@ impl<T> Network<T> {
             stretch: 1.0,
             loss: 0.0,
             duplicate: 0.0,
+            tail_latency: (0.0, Duration::ZERO),
             seed: rng.next_u64(),
             next_id: 0,
             next_order: 0,
@@ -562,6 +569,23 @@ impl<T> Network<T> {
             && Rng::seeded(!self.link(src, dest).seed).chance(p)
     }
 
+    /// Sets the probability that a message is late, and its longest delay, from the next message on.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn set_tail_latency(&mut self, p: f64, max: Duration) {
+        self.tail_latency = (probability("a tail latency", p), max);
+    }
+
+    /// Draws the tail latency of the last message of a link in nanoseconds, without a change to other draws.
+    fn draw_tail_latency(&mut self, src: Address, dest: Address) -> Option<u64> {
+        let (p, max) = self.tail_latency;
+        if p == 0.0 || self.is_client_link(src, dest) {
+            return None;
+        }
+        let rng = Rng::named(self.link(src, dest).seed, &["tail latency"]);
+        rng.chance(p).then(|| rng.below(nanos(max).max(1)))
+    }
+
     fn is_between_servers(&self, src: Address, dest: Address) -> bool {
         src != dest && self.role(src) == Role::Server && self.role(dest) == Role::Server
     }
@@ -845,7 +869,7 @@ impl<T> Network<T> {
             .connection(src, dest)
             .map_or(due, |connection| connection.in_order(src, dest, due));
 
-        let is_lost = flight.dropped.is_some();
+        let skips_reader = flight.skips_reader || flight.dropped.is_some();
         let slot = match self.free.pop() {
             Some(slot) => {
                 self.slots[slot as usize] = Some(flight);
@@ -860,7 +884,7 @@ impl<T> Network<T> {
         let order = self.next_order;
         self.next_order += 1;
         let arrival = Arrival { due, order, slot };
-        if self.delivery == Delivery::OnTime || is_lost {
+        if self.delivery == Delivery::OnTime || skips_reader {
             return self.schedule(arrival);
         }
 
@@ -953,6 +977,7 @@ impl<T: Clone> Network<T> {
             sent: nanos(now),
             dropped: None,
             taken: false,
+            skips_reader: false,
         };
         self.enqueue(nanos(now), flight);
         id
@@ -984,8 +1009,10 @@ impl<T: Clone> Network<T> {
             latency,
             again,
         } = self.draw(src, dest);
+        let tail = self.draw_tail_latency(src, dest);
         self.last = Treatment {
             is_lost: lost,
+            is_late: tail.is_some(),
             ..Treatment::default()
         };
 
@@ -994,6 +1021,8 @@ impl<T: Clone> Network<T> {
             Handling::Delay(by) => (lost, nanos(by)),
             _ => (lost, 0),
         };
+        let late = late.saturating_add(tail.unwrap_or(0));
+        let is_connected = self.connection(src, dest).is_some();
         let sent_late = sent.saturating_add(late);
         let due = sent_late.saturating_add(latency);
         let flight = InFlight {
@@ -1004,10 +1033,10 @@ impl<T: Clone> Network<T> {
             sent,
             dropped: lost.then_some(Dropped::Loss),
             taken: false,
+            skips_reader: tail.is_some() && !is_connected,
         };
 
         // A connection makes no copies, and later messages wait behind a held one.
-        let is_connected = self.connection(src, dest).is_some();
         if how == Handling::Hold && is_connected {
             self.holds.hold((src, dest));
         }

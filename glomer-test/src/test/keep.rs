@@ -6,7 +6,6 @@ use std::path::Path;
 use std::{env, fs};
 
 use glomer_checkers_core::internal::listed;
-use glomer_engine::faults::Faults;
 
 use super::Test;
 use crate::case::Style;
@@ -50,10 +49,7 @@ impl StateType {
 impl Recipe {
     pub(super) fn new(test: &Test) -> Recipe {
         let case = &test.case;
-        let built_in = Faults::built_in();
-        let has_custom_fault = case
-            .faults()
-            .any(|fault| built_in.named(fault.name()).is_none());
+        let has_custom_fault = case.faults().any(|fault| !fault.is_offered());
         let others = [
             ("nemesis", case.nemesis.is_some() && !has_custom_fault),
             ("swarm", case.swarm),

@@ -87,7 +87,7 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
                  of their own"
             }
             Needs::VirtualTime | Needs::Nothing => {
-                "faults of clocks, held messages and power losses need virtual time, and these nodes run in real time; add --clock virtual"
+                "faults of clocks, held or late messages and power losses need virtual time, and these nodes run in real time; add --clock virtual"
             }
         };
         Err(io::Error::other(format!("{fault}; {why}")))

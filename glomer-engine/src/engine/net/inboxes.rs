@@ -4,7 +4,8 @@
 //! nodes handled their messages. A message waits for three things:
 //!
 //! - `init`, which is the first message of each incarnation.
-//! - In virtual time, the end of a pause. In real time, the pipe of the process holds the message.
+//! - In virtual time, the end of a pause, after which the links come in any order. In real time, the pipe of the
+//!   process holds the message. Overdue timers always run first, because the runtime guarantees that to nodes.
 //! - In virtual time, a random delay. Nodes compute in no time there, so without the delay, no two
 //!   operations on a single node would overlap. The messages of a message loop wait longer.
 //!
@@ -18,6 +19,8 @@ use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Passage};
 use rustc_hash::FxHashMap;
+
+use crate::engine::clients::{Clients, Owner};
 
 type Message = Passage<Arc<str>>;
 
@@ -59,6 +62,14 @@ pub(crate) enum Sender {
 }
 
 impl Sender {
+    pub(crate) fn new(src: Address, clients: &Clients) -> Sender {
+        match clients.owner(src) {
+            Some(Owner::Thread(thread)) => Sender::Thread(thread),
+            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
+            None => Sender::Other(src),
+        }
+    }
+
     /// Returns a name that stays the same when shrinking removes other parts of the run.
     pub(crate) fn name(self, names: &[Arc<str>], cast: &Cast) -> String {
         match self {
@@ -76,6 +87,34 @@ struct Link {
     rng: Rng,
     /// The end of the last message's delay.
     last: Duration,
+}
+
+/// Ranks the messages that wait on one link. A node handles lower ranks first.
+struct Backlog {
+    rng: Rng,
+    rank: u64,
+    /// Whether the node reads all messages of the link at once, without those of other links in between.
+    is_one_read: bool,
+}
+
+impl Backlog {
+    const MAX_GAP: u64 = 1_000_000;
+
+    fn new(rng: Rng) -> Backlog {
+        Backlog {
+            rank: rng.range(1..Backlog::MAX_GAP),
+            is_one_read: rng.chance(0.5),
+            rng,
+        }
+    }
+
+    fn next_rank(&mut self) -> u64 {
+        let rank = self.rank;
+        if !self.is_one_read {
+            self.rank += self.rng.below(Backlog::MAX_GAP);
+        }
+        rank
+    }
 }
 
 impl Inboxes {
@@ -103,6 +142,23 @@ impl Inboxes {
     /// Notes that the pause of a node is over.
     pub(crate) fn resume(&mut self, node: usize) {
         self.opened.push(node);
+    }
+
+    /// Interleaves the links of a node's held messages at random, as a process reads its sockets after a pause.
+    /// `rng_of` returns the random numbers of a sender, or `None` if its messages come first, as `init` must.
+    pub(crate) fn shuffle(&mut self, node: usize, rng_of: impl Fn(Address) -> Option<Rng>) {
+        let mut links: FxHashMap<Address, Option<Backlog>> = FxHashMap::default();
+        let mut ranked: Vec<(u64, Message)> = Vec::new();
+        for message in self.nodes[node].held.drain(..) {
+            let link = links.entry(message.src);
+            let backlog = link.or_insert_with(|| rng_of(message.src).map(Backlog::new));
+            ranked.push((backlog.as_mut().map_or(0, Backlog::next_rank), message));
+        }
+
+        // The sort is stable, and the ranks of a link never fall.
+        ranked.sort_by_key(|(rank, _)| *rank);
+        let messages = ranked.into_iter().map(|(_, message)| message);
+        self.nodes[node].held.extend(messages);
     }
 
     /// Returns when the next delay ends.

@@ -173,6 +173,7 @@ enum TrapKind {
     LateCopy,
     Latency,
     Slow,
+    TailLatency,
     /// The handling of one message, and whether it only delays the message.
     One(Held, bool),
     Disk(usize, Health),
@@ -185,6 +186,7 @@ impl TrapKind {
             TrapKind::Partition(_) | TrapKind::Loss => Awaited::Drop,
             TrapKind::Duplicate | TrapKind::LateCopy => Awaited::Copy,
             TrapKind::Hold(_) | TrapKind::Latency | TrapKind::Slow => Awaited::Delay,
+            TrapKind::TailLatency => Awaited::Delay,
             TrapKind::One(..) => Awaited::OneMessage,
             TrapKind::Disk(_, Health::Lying) => Awaited::Crash,
             TrapKind::Disk(..) | TrapKind::SlowDisk(_) => Awaited::Write,
@@ -326,6 +328,7 @@ impl Impact {
             Effect::LateCopy(p) => replace(TrapKind::LateCopy, p > 0.0),
             Effect::Latency(latency) => replace(TrapKind::Latency, latency != plan.latency),
             Effect::Slow(factor) => replace(TrapKind::Slow, factor != 1.0),
+            Effect::TailLatency(p, _) => replace(TrapKind::TailLatency, p > 0.0),
             Effect::Hold(links) => {
                 let is_harmful = !links.is_empty();
                 replace(TrapKind::Hold(links), is_harmful)
@@ -398,6 +401,7 @@ impl Impact {
                 let got = network.last_treatment();
                 let is_delayed = self.credit(|kind| match kind {
                     TrapKind::Latency | TrapKind::Slow => true,
+                    TrapKind::TailLatency => got.is_late,
                     TrapKind::Hold(links) => got.is_held && has_link(links, src, dest),
                     TrapKind::One(held, true) => got.arranged == Some(*held),
                     _ => false,

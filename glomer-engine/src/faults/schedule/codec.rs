@@ -5,6 +5,7 @@
 //! stored, so it may change in any way that this module can encode.
 
 mod effects;
+mod timing;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -23,7 +24,7 @@ use crate::faults::script::{Episode, FinalCrash, Script};
 use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 10;
+pub(super) const VERSION: u64 = 11;
 
 /// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
 /// a key instead.
@@ -138,7 +139,8 @@ impl Script {
             | Meaning::LateCopy
             | Meaning::Crash
             | Meaning::TimeJump => {
-                let fault = effects::decode(entry, nodes)?;
+                let (fault, shuffles_links) = effects::decode(entry, nodes)?;
+                self.shuffles_links |= shuffles_links;
                 for effect in &fault.effects {
                     if let Effect::Leap(_, by) = effect {
                         *ahead = limits::time(*ahead + *by)?;
@@ -175,7 +177,11 @@ impl From<Script> for Schedule {
             while let Some(write) = triggers.next_if(|write| write.end < fault.begin) {
                 faults.push(trigger(write));
             }
-            faults.push(effects::encode(fault, script.cast.nodes()));
+            faults.push(effects::encode(
+                fault,
+                script.cast.nodes(),
+                script.shuffles_links,
+            ));
         }
         faults.extend(triggers.map(trigger));
 
@@ -361,7 +367,7 @@ impl Schedule {
     #[doc(hidden)]
     pub fn power_loss_that_keeps_writes(&self) -> Option<usize> {
         let nodes = self.node_indices();
-        let only_kills = |fault: Episode| {
+        let only_kills = |(fault, _): (Episode, bool)| {
             fault
                 .effects
                 .iter()
@@ -401,6 +407,7 @@ impl Schedule {
     /// Returns the lowest version that has all entries, so that older versions of Glomer can read the file.
     pub(super) fn version(&self) -> u64 {
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
+            _ if effects::has_timing(&fault.value) => 11,
             Meaning::Trigger | Meaning::TimeJump => 6,
             Meaning::FinalCrash(FinalCrash::AfterTurn) => 5,
             Meaning::FinalCrash(_) => 7,

@@ -11,6 +11,7 @@ mod foreign;
 mod inside_turns;
 mod links;
 mod looking;
+mod pauses;
 mod power_loss;
 mod progress;
 mod regression;
@@ -20,6 +21,7 @@ mod retries;
 mod roles;
 mod rounds;
 mod slow_checker;
+mod tail_latency;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};

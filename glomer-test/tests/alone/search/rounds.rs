@@ -279,7 +279,8 @@ fn half_of_the_seeds_draw_rounds_unless_the_user_said_otherwise() {
         let runs = per_run::<Mirror, _>(test, |tested| tested.plan.setting.faults_in_rounds);
         runs.into_iter().filter(|has_rounds| *has_rounds).count()
     };
-    let test = echoes().nemesis(faults::all()).seeds(0..100);
+    // `pause` adds rounds of its own.
+    let test = echoes().nemesis((faults::network(), Kill)).seeds(0..100);
     let count = with_rounds(test.clone());
     assert!((40..=60).contains(&count), "{count}");
     assert_eq!(with_rounds(test.clone().nemesis_interval(secs(1))), 0);

@@ -1,9 +1,10 @@
-//! The runs of one second around the official ones: a first one that finds most bugs sooner, and a last one with
+//! The short runs around the official ones: a first one that finds most bugs sooner, and a last one with
 //! many clients. Neither may blame a node for being slow.
 
 use std::io;
 use std::time::Duration;
 
+use glomer_engine::faults::TailLatency;
 use glomer_engine::internal::Answer;
 use glomer_test::internal::case::{Case, Concurrency, option};
 use glomer_test::internal::results::tested::Tested;
@@ -17,6 +18,9 @@ use crate::command::test::job::Job;
 
 const LENGTH: Duration = Duration::from_secs(1);
 const MIN_RATE: f64 = 100.0;
+
+/// With this fault interval, a fault hardly ever ends before a short run does.
+const LASTING_FAULT: Duration = Duration::from_secs(1_000);
 
 pub(super) fn shortened(official: Case) -> Case {
     Case {
@@ -93,7 +97,7 @@ impl Series<'_> {
     /// Adds a caveat to a challenge that is done, if many clients expose a safety violation. With the official
     /// options, requests hardly ever overlap at a node.
     pub(super) fn add_contention(&self, done: &mut ChallengeRun) -> io::Result<()> {
-        let case = Case {
+        let mut case = Case {
             node_count: self.case().node_count,
             concurrency: Some(Concurrency::PerNode(4)),
             time_limit: Some(LENGTH),
@@ -101,6 +105,13 @@ impl Series<'_> {
             latency: Some(Duration::from_millis(5)),
             ..self.given.clone()
         };
+        // Real time has late messages of its own. In virtual time, one request must be much slower than the others.
+        if case.is_virtual() {
+            case.nemesis = Some(TailLatency.into());
+            case.nemesis_interval = Some(LASTING_FAULT);
+            case.latency = Some(Duration::from_millis(1));
+            case.time_limit = Some(3 * LENGTH);
+        }
         let job = self.silent_job(case)?;
         let tested = run_silently(&job, done.seed)?;
         if job.is_interrupted() {

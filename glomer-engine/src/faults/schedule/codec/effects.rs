@@ -7,6 +7,7 @@ use std::time::Duration;
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::sim::Latency;
 
+use super::timing::{self, TIMING};
 use super::{Meaning, NodeIndices};
 use crate::faults::Effect;
 use crate::faults::grudge::Grudge;
@@ -17,7 +18,7 @@ use crate::faults::step_kind::{StepKind, Verb};
 
 /// The tag of a value with the details of a crash, and its keys.
 pub(super) const CRASH: &str = "glomer/crash";
-const TARGET: &str = "target";
+pub(super) const TARGET: &str = "target";
 const AFTER_STEPS: &str = "after-steps";
 const DROPS_UNSYNCED: &str = "drops-unsynced?";
 const FROM_STEP: &str = "from-step";
@@ -40,12 +41,14 @@ const DROP: &str = "drop-next";
 const DELAY: &str = "delay-next";
 const HOLD: &str = "hold-next";
 
-pub(super) fn encode(fault: Episode, nodes: &[String]) -> PlannedFault {
+pub(super) fn encode(fault: Episode, nodes: &[String], shuffles_links: bool) -> PlannedFault {
     let effects = || fault.effects.iter();
     let one_message = effects().find_map(|effect| one_message_value(effect, nodes));
+    let target = one_message.unwrap_or(fault.target);
+    let target = timing::encode(target, &fault.effects, shuffles_links);
     PlannedFault {
         fault: fault.name,
-        value: with_crash_details(one_message.unwrap_or(fault.target), &fault.effects),
+        value: with_crash_details(target, &fault.effects),
         begin: fault.begin,
         end: fault.end,
         effects: effects()
@@ -54,8 +57,12 @@ pub(super) fn encode(fault: Episode, nodes: &[String]) -> PlannedFault {
     }
 }
 
-/// Fails if a node is unknown, or a number exceeds its limits.
-pub(super) fn decode(entry: &PlannedFault, nodes: &NodeIndices<'_>) -> Result<Episode, String> {
+/// Returns the fault, and whether it says that the script shuffles links. Fails if a node is unknown, or a number
+/// exceeds its limits.
+pub(super) fn decode(
+    entry: &PlannedFault,
+    nodes: &NodeIndices<'_>,
+) -> Result<(Episode, bool), String> {
     let meaning = entry.meaning();
     let effects = entry.effects.iter().map(|effect| {
         if let (Meaning::TimeJump, NamedEffect::Leap(node, offset)) = (meaning, effect) {
@@ -71,18 +78,27 @@ pub(super) fn decode(entry: &PlannedFault, nodes: &NodeIndices<'_>) -> Result<Ep
     });
     let mut effects = effects.collect::<Result<Vec<Effect>, String>>()?;
 
-    let one_message = one_message_effect(&entry.value, nodes);
+    let timing = timing::decode(&apply_crash_details(&entry.value, &mut effects)?)?;
+    let one_message = one_message_effect(&timing.target, nodes);
     if let Some(Effect::DelayNext(.., by)) = &one_message {
         limits::time(*by)?;
     }
-    effects.extend(one_message);
-    Ok(Episode {
+    effects.extend(one_message.into_iter().chain(timing.tail_latency));
+
+    let episode = Episode {
         name: entry.fault.clone(),
-        target: apply_crash_details(&entry.value, &mut effects)?,
+        target: timing.target,
         begin: entry.begin,
         end: entry.end,
         effects,
-    })
+    };
+    Ok((episode, timing.shuffles_links))
+}
+
+/// Returns whether a value has the tag of a timing, which may be the target of a crash.
+pub(super) fn has_timing(value: &Edn) -> bool {
+    let target = apply_crash_details(value, &mut Vec::new());
+    matches!(target, Ok(Edn::Tagged(tag, _)) if tag == TIMING)
 }
 
 /// Returns the value that describes an effect on the next message of a type, in a schedule and in the history.
@@ -189,8 +205,10 @@ pub(super) fn crash_version(value: &Edn) -> u64 {
 fn apply_crash_details(value: &Edn, effects: &mut Vec<Effect>) -> Result<Edn, String> {
     let entries = match value {
         Edn::Tagged(tag, entries) if tag == CRASH => &**entries,
-        Edn::Tagged(tag, _) if tag.starts_with("glomer/") => {
-            return Err(format!("the tag #{tag} is unknown; use #{CRASH}"));
+        Edn::Tagged(tag, _) if tag.starts_with("glomer/") && tag != TIMING => {
+            return Err(format!(
+                "the tag #{tag} is unknown; use #{CRASH} or #{TIMING}"
+            ));
         }
         _ => return Ok(value.clone()),
     };
@@ -264,6 +282,7 @@ impl NamedEffect {
             | Effect::DelayNext(..)
             | Effect::HoldNext(..)
             | Effect::Release
+            | Effect::TailLatency(..)
             | Effect::AfterSteps(_)
             | Effect::FromStep(_)
             | Effect::InRestart(_) => return None,
@@ -323,7 +342,7 @@ fn node_index(name: &str, nodes: &NodeIndices<'_>) -> Result<usize, String> {
     found.ok_or_else(|| format!("unknown node {name:?}; use a name in \"nodes\""))
 }
 
-fn probability(p: f64) -> Result<f64, String> {
+pub(super) fn probability(p: f64) -> Result<f64, String> {
     let fits = (0.0..=1.0).contains(&p);
     fits.then_some(p)
         .ok_or_else(|| format!("{p:?} is not a probability; use a number from 0 to 1"))
