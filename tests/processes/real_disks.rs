@@ -44,12 +44,16 @@ enum Fact {
     Data(char),
 }
 
-/// What all three file systems may keep, although POSIX does not promise it. `docs/reference/faults.md` has the list.
+/// What all three file systems may keep, although POSIX does not promise it. The rules of `power-loss` lose it.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Unpromised {
+    /// An earlier change of another file or folder, because a sync may commit the whole journal.
     ChangeElsewhere,
+    /// The rename of a folder on the file's path. btrfs loses it in other sequences.
     RenameOfFolder,
+    /// A new name after a sync of data in a file that has not grown. An earlier change may still wait for its commit.
     NameAfterDataSync,
+    /// Other pages than those of an `O_SYNC` or `O_DSYNC` write, or an `msync`. Linux may cache several pages as one.
     OtherPages,
 }
 

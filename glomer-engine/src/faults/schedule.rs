@@ -32,7 +32,11 @@
 //! follows from the seed. The schedule does not contain the final phase, which follows from the
 //! workload. The file of a smallest run also has `"shrunk": true`.
 //!
-//! `docs/formats.md` in the repository lists the versions of the format, and the entries that each added.
+//! For replicas, the operation `named-edit` has the edit as a JSON string, and `edit` has only a seed. A wrong value in
+//! `arguments` is an error.
+//!
+//! `docs/formats.md` in the repository describes the entries for crashes and triggers. Shrinking removes a trigger
+//! together with its write. `schedule/codec.rs` lists the versions of the format.
 
 pub(crate) mod check;
 pub(crate) mod codec;

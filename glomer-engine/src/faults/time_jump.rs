@@ -9,7 +9,8 @@ const SMALLEST_STEP: f64 = 100.0;
 const DOUBLINGS: f64 = 12.0;
 
 /// Steps the wall clocks of nodes forward or back, by 0.1 s to 7 minutes. The end of the fault steps them
-/// to the right time again. Monotonic clocks are not affected.
+/// to the right time again. Monotonic clocks are not affected. A sleep until a time of day keeps its
+/// duration if the clock steps after the sleep began.
 ///
 /// Only a program under the tracer has a wall clock, so this fault is for `glomer test --clock virtual`.
 /// A `Test` refuses it.

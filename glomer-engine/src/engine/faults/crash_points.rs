@@ -2,6 +2,7 @@
 //!
 //! Bugs live in rare steps, such as those of a snapshot, and a kill at a random step hits the common ones. So a kill
 //! first draws a *kind* among the steps that the run has shown, and then waits for the next step of that kind.
+//! The kill lands there or a few steps later. If no such step comes, it lands when the next fault begins or ends.
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,38 @@
 //! Files and programs have only the fields of [`PlannedFault`]. So everything but the operations poses as a fault,
 //! under a reserved name or with a tagged value. No other code knows these names and tags. A script is never
 //! stored, so it may change in any way that this module can encode.
+//!
+//! # Versions
+//!
+//! A file states the lowest version that can express its content.
+//!
+//! | version | adds |
+//! | --- | --- |
+//! | 2 | a change to one message: `{"fault":"message","value":"\"drop:n1:n4:3\"","begin":0.0,"effects":[]}` |
+//! | 3 | the fault `choice` for a node option, with a value such as `["pre_vote" "true"]`; `hold`, whose effect `partition` holds messages; `late-copy`, whose effect `duplicate` delays the copies |
+//! | 4 | the message order of `--delivery in-turn` |
+//! | 5 | the final crash, with the value `:after-probes` |
+//! | 6 | triggers; `time-jump`, where the value `:wall-clock` and the effect `{"leap":["n0",-1.5]}` set a node's wall clock 1.5 s behind the true time |
+//! | 7 | kills inside a turn, `power-loss`, and the final crashes `[:after-probes :kill]` and `[:after-probes :power-loss]` |
+//! | 8 | `:from-step` and `:in-restart` |
+//! | 9 | `:never` in `:from-step`, and `?` for one letter, digit or underscore of a path |
+//! | 10 | shapes such as `?{8}.tmp` in `:from-step` |
+//! | 11 | the tag `#glomer/timing`, with `:tail-latency` or `:any-order?` |
+//!
+//! Old files replay as they were recorded:
+//!
+//! - Messages keep their recorded order, except that `init` always comes first. So below version 4, `--turn-latency`
+//!   reorders the messages of different senders even with `--delivery in-turn`. From version 5 on, the key
+//!   `keeps-order` says which of the two orders applies.
+//! - After a pause, messages keep their order of arrival, unless any pause of the schedule has `:any-order? true`.
+//! - A plain `:after-probes` kills the nodes after the turn that acknowledged the last write, and keeps unsynced
+//!   writes. The later forms kill them at the acknowledgement.
+//! - A kill without `:from-step` lands and tears as in version 7: it counts neither syncs nor received messages, and
+//!   leaves no zeros. But every replay has today's rules for syncs.
+//!
+//! In `:from-step`, `:receive` names a message of a peer. A rename has its new name as its path, and the disk folder
+//! itself is `.`. If a replay never reaches the crash point, it gets a caveat. The schedule that such a run stores has
+//! `:from-step :never` instead, which waits as long and gets no caveat.
 
 mod effects;
 mod timing;

@@ -1,8 +1,15 @@
 //! What a power loss leaves in a node's disk folder.
 //!
 //! The node works on the real folder. This module copies a file when the node syncs it, and notes which names are
-//! durable. After a power loss, it rebuilds the folder from these. `docs/reference/faults.md` has the rules,
-//! and `tests/disks` compares them with real file systems.
+//! durable. After a power loss, it rebuilds the folder from these. `docs/how-to/test-your-storage.md` has the
+//! rules, and `tests/disks` compares them with real file systems. The finer points are these:
+//!
+//! - `fdatasync` keeps a rename only if the file system must store more than data: the sync includes a write beyond all
+//!   earlier ones, or the file's length has changed since the rename. A sync that Linux refuses keeps nothing.
+//! - A rename never loses its file. Owners, modes, times and extended attributes are always kept.
+//! - The prefix of a torn append may end at any byte, unless the file's old and new lengths are whole sectors. Real file
+//!   systems tear at fewer offsets, so a tiny unsynced file fares worse here.
+//! - Files outside of the folder keep everything, even behind a symbolic link. The tracer skips the real syncs.
 //!
 //! Invariant: where this module cannot follow the node, it keeps all data.
 
