@@ -20,7 +20,7 @@ mod how_to {
 
 /// The first example of the README. Nothing calls its `main`.
 #[allow(dead_code)]
-mod example {
+pub(super) mod example {
     include!("snippets/readme.rs");
     include!("snippets/eventually.rs");
 
@@ -41,7 +41,7 @@ mod example {
         );
     }
 
-    pub(super) fn failure() -> String {
+    pub(crate) fn failure() -> String {
         let panic = std::panic::catch_unwind(no_value_is_lost).expect_err("the test passes");
         *panic.downcast().unwrap()
     }
@@ -62,7 +62,7 @@ pub(super) fn read(file: impl AsRef<Path>) -> String {
 }
 
 /// Returns the fenced code blocks of this language.
-fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
+pub(super) fn blocks<'a>(text: &'a str, language: &str) -> Vec<&'a str> {
     let fence = format!("```{language}\n");
     let blocks = text.split(&*fence).skip(1);
     blocks
