@@ -3,8 +3,11 @@
 mod architecture;
 mod ci;
 mod dependencies;
+mod failure;
+mod final_phase;
 mod lease;
 mod model;
 mod public_names;
 mod readme;
 mod reference;
+mod workloads;

@@ -20,8 +20,9 @@ pub fn broadcast(node: &mut Flood, cx: &Context, message: u64) {
     }
 }
 
+/// Returns all values.
 #[handler("read", reply = "messages")]
-fn read(node: &Flood) -> BTreeSet<u64> {
+pub fn read(node: &Flood) -> BTreeSet<u64> {
     node.messages.clone()
 }
 
