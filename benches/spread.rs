@@ -1,7 +1,7 @@
 //! Measures the cost of spreading a value for growing clusters and loads:
 //! `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
 //!
-//! Writes the table and the plot of `docs/explanation/spread.md`. Time is virtual and the seed is
+//! Writes the table and the plot of `glomer-spread/DESIGN.md`. Time is virtual and the seed is
 //! fixed, so the results are the same on every machine.
 
 use std::error::Error;
@@ -28,11 +28,11 @@ fn main() -> Result<(), Box<dyn Error>> {
             costs.push(cost);
         }
     }
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/explanation");
-    let page = docs.join("spread.md");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../glomer-spread");
+    let page = folder.join("DESIGN.md");
     let text = std::fs::read_to_string(&page)?;
     std::fs::write(&page, with_table(&text, &table(&costs)?)?)?;
-    std::fs::write(docs.join("spread-cost.svg"), plot(&costs)?)?;
+    std::fs::write(folder.join("spread-cost.svg"), plot(&costs)?)?;
     println!("{}", table(&costs)?);
     println!("written to {} and spread-cost.svg", page.display());
     Ok(())

@@ -133,7 +133,7 @@ fn each_direct_dependency_has_a_row() {
         .output()
         .unwrap();
     let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let page = read("docs/dependencies.md");
+    let page = read(".github/DEPENDENCIES.md");
     let first_cells = page.lines().filter_map(|row| row.split('|').nth(1));
     let listed: BTreeSet<&str> = first_cells.flat_map(|cell| cell.split('`')).collect();
     let mut count = 0;

@@ -97,6 +97,8 @@ fn the_node_of_the_readme_fails_its_test_as_shown() {
 /// Returns all documents with commands: their paths and texts.
 fn documents() -> Vec<(String, String)> {
     let mut files: Vec<String> = [
+        ".github/DEPENDENCIES.md",
+        ".github/MAINTAINING.md",
         "README.md",
         "ARCHITECTURE.md",
         "CHANGELOG.md",
@@ -106,6 +108,7 @@ fn documents() -> Vec<(String, String)> {
         "broadcast/README.md",
         "challenges/README.md",
         "examples/locks/README.md",
+        "glomer-spread/DESIGN.md",
         "glomer-workbench/src/guide.md",
         "tests/planted/README.md",
     ]

@@ -39,8 +39,14 @@ pub(super) fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {
 }
 
 fn pages() -> Vec<(PathBuf, String)> {
+    let for_contributors = [
+        ".github/DEPENDENCIES.md",
+        ".github/MAINTAINING.md",
+        "glomer-spread/DESIGN.md",
+    ];
     let pages = files(&root().join("docs"), "md").into_iter();
     pages
+        .chain(for_contributors.map(|page| root().join(page)))
         .map(|page| {
             let text = fs::read_to_string(&page).unwrap();
             (page, text)

@@ -70,7 +70,7 @@ fn acknowledged_values_survive_a_kill() {
 }
 
 #[test]
-#[ignore = "a soak, described in docs/maintaining.md"]
+#[ignore = "a soak, described in .github/MAINTAINING.md"]
 fn acknowledged_values_survive_two_hundred_kills() {
     kill_under_load(200);
 }

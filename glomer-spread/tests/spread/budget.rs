@@ -56,7 +56,7 @@ fn with_low_load_a_value_arrives_after_the_latency_of_one_link() {
 #[test]
 #[ignore = "slow: .ci/full searches"]
 fn slow_the_table_in_the_documentation_has_the_measured_figures() {
-    let table = include_str!("../../../docs/explanation/spread.md");
+    let table = include_str!("../../DESIGN.md");
     for (nodes, rate) in [(5, 50.0), (25, 5.0), (25, 1_000.0), (1_000, 50.0)] {
         let row = Cost::measure(nodes, rate).row();
         assert!(table.contains(&row), "not in the table:\n{row}");

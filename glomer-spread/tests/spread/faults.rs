@@ -282,7 +282,7 @@ fn slow_more_clusters_agree_after_any_faults() {
     });
 }
 
-/// The same test with more seeds. `docs/maintaining.md` has the command.
+/// The same test with more seeds. `.github/MAINTAINING.md` has the command.
 #[test]
 #[ignore = "takes minutes"]
 fn soak_in_stars() {
@@ -298,7 +298,7 @@ fn large_clusters_agree_after_any_faults() {
     });
 }
 
-/// The same test with a thousand large clusters. `docs/maintaining.md` has the command.
+/// The same test with a thousand large clusters. `.github/MAINTAINING.md` has the command.
 #[test]
 #[ignore = "takes minutes"]
 fn soak_in_groups() {

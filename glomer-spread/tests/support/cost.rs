@@ -1,5 +1,5 @@
 //! Measures the cost of spreading a value, and computes it by the formula: a row of the table in
-//! `docs/explanation/spread.md`.
+//! `glomer-spread/DESIGN.md`.
 
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_spread::STRETCH;
