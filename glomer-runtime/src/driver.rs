@@ -52,6 +52,23 @@
 //! assert_eq!(done, ["init_ok", "written", "keep_ok"]);
 //! assert_eq!(disk.value("value"), Some("7"));
 //! ```
+//!
+//! `glomer-runtime/tests/udp.rs` in the repository is a driver for UDP.
+//!
+//! # Rules for all drivers
+//!
+//! The node decides these cases itself, so it behaves in production as it did in the simulator:
+//!
+//! - Lines, timers and timeouts that meet in one turn have a [fixed order](crate::Node::begin).
+//! - If a handler panics, the node undoes its writes to the disk, its messages and its tasks, back to
+//!   its last wait. The request gets error 13. If the panic ends the process, as with
+//!   `panic = "abort"`, its message goes to standard error.
+//! - Until `init` has succeeded, the node answers all other requests with error 11.
+//! - The node skips a run of an async periodic function while the previous run still waits, unless
+//!   the function has the option `overlap`.
+//!
+//! The driver must make each write durable before it does later actions. It also decides whether
+//! the node [holds its messages](crate::Node::hold_messages) until the other nodes have started.
 
 pub use crate::core::{Action, Batch, Contents, Outgoing, Output, Write, Writes};
 pub use crate::message::{NodeName, NodeNameError, SERVICES, is_client, is_service};

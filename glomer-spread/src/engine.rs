@@ -16,7 +16,7 @@
 //! - A node goes silent only when its version vector has the digest that the root announced, and
 //!   the root announces only after its whole tree has caught up.
 //!
-//! `docs/explanation/spread.md` has the convergence argument and the costs.
+//! `glomer-spread/DESIGN.md` has the convergence argument and the costs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -71,7 +71,7 @@
 //!   longer value. If a disk already has one, its node keeps the value, sends it to nobody, and logs that.
 //! - The memory grows with the set.
 //!
-//! `docs/explanation/spread.md` in the repository explains the algorithm, and shows its cost for
+//! `glomer-spread/DESIGN.md` in the repository explains the algorithm, and shows its cost for
 //! clusters of 5 to 5,000 nodes.
 
 mod canonical;

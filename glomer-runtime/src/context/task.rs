@@ -113,6 +113,17 @@ impl Context {
     /// With `::<State>`, `state` may also be a reference to one of the standard library's guards, or to a `Box`, `Rc` or `Arc`
     /// of a type with `#[handlers]`. Dereference any other pointer yourself, as in `&*pointer`.
     ///
+    /// # States that are pointers
+    ///
+    /// This method takes the state or a pointer to it, and the compiler cannot tell the two apart if
+    /// the state may itself be a pointer. Some earlier versions accepted these calls, which need an edit:
+    ///
+    /// | call | error | write |
+    /// | --- | --- | --- |
+    /// | `spawn_with(state, …)`, and the state is a `Box`, `Rc` or `Arc` of a type `T` with `#[handlers]` | type annotations needed | `spawn_with::<Box<T>>(state, …)` |
+    /// | `spawn_with(state, …)`, and the state is a `Cow<'static, T>` | type annotations needed | `spawn_with::<Cow<'static, T>>(state, …)` |
+    /// | `spawn_with::<T>(&boxed, …)` with a `Box`, `Rc` or `Arc`, and `T` has no `#[handlers]` | expects a `T` here, but got a `Box<T>` | `spawn_with::<T>(&*boxed, …)` |
+    ///
     /// # Panics
     ///
     /// Unless `state` is a `Shared`, the task panics if `S` is neither the node's state type nor that of a
