@@ -1,4 +1,8 @@
 //! Finds out which [`suspects`] caused a failure: it repeats the run without each.
+//!
+//! Most timeouts, duplicates and reordered messages do no harm, so an explanation blames one only if the run passes
+//! without it. Likewise, it blames the disks only if the run passes when killed nodes keep their memory, and `seq-kv`
+//! only if the run passes without stale reads.
 
 use std::io;
 use std::time::Duration;

@@ -3,7 +3,10 @@
 //! At full speed, faults affect other messages, so a repetition may miss a bug that the first run found. So nodes
 //! that never recovered must first do so in the *same* run, of which only the end is at full speed.
 //!
-//! Only the runs that the user asked for are repeated. Shrinking would take many times as long with that.
+//! A repetition is bounded by work and not by time, so that the seed still decides the result.
+//!
+//! Only the runs that the user asked for are repeated. Shrinking would take many times as long with that, so it keeps
+//! the shortcuts of the run that counts.
 
 use std::io;
 use std::time::Duration;

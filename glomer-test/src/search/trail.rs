@@ -1,4 +1,7 @@
 //! Replays a failed run with markers, for the [trails](crate::explanation::trail) of its writes.
+//!
+//! A value such as 1 occurs all over a state. So the replay sends a number of six or seven digits in place of each
+//! value of the cited key, and looks for that number in the text of states and messages.
 
 use std::io;
 
