@@ -69,6 +69,12 @@
 //!   by default to 16 MiB, and must be the same on all nodes. A message needs 181 of these bytes, the
 //!   prefix of its part, and twice the longest node name. [`try_insert`](Spread::try_insert) refuses a
 //!   longer value. If a disk already has one, its node keeps the value, sends it to nobody, and logs that.
+//!   - By default, with the nodes `n0` to `n9`, a value may have 16,777,031 bytes. Its length is that of the JSON
+//!     that the nodes write: without white space, and with `1000000000000000.0` for `1e15`. A single node sends
+//!     nothing, and so has no such limit.
+//!   - Over NATS, the server's `max_payload` less 64 bytes replaces `GLOMER_MAX_LINE` if it is smaller. By default,
+//!     that leaves 1,048,327 bytes for a value. A node learns this limit when it starts.
+//!   - A request that is itself longer than `GLOMER_MAX_LINE` gets no reply, because the node does not read it.
 //! - The memory grows with the set.
 //!
 //! `glomer-spread/DESIGN.md` in the repository explains the algorithm, and shows its cost for

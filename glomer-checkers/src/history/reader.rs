@@ -49,6 +49,22 @@ const LOG_HEAD: usize = 10_000;
 ///
 /// `--field` and `--word` are the options of `glomer check` for [`Reader::field`] and [`Reader::word`].
 ///
+/// The reader trusts only exact matches of known words, and these options. For any other word or key, the command checks
+/// each possible meaning, and gives no verdict if the verdicts differ.
+///
+/// - The usual field names are known in any spelling, even in nested objects. A table may use commas, tabs or semicolons.
+///   A file may be UTF-8 or UTF-16, with or without a byte-order mark.
+/// - Lines about faults, lines of plain text and a truncated last line are left out, each with a warning.
+/// - If the values of an unread key such as `node` differ, a valid log ends with "Valid, but …", because it might be invalid
+///   when checked separately for each value. `--field ignore=node` says that the key does not matter.
+/// - Only the strict form settles whether a `cas` with an error was refused, whether 7 and `"7"` are one key, and whether
+///   a missing key is the 0 that Go omits.
+/// - If a client sends several requests at once and logs their starts and ends separately, each needs an `id`.
+/// - `value`, `result` and `end` may be under different keys for different operations: `--field value=delta --field value=value`.
+/// - An empty key says that the log lacks the field. With `--field key=`, the value `[1, 2]` is a pair in one register, and
+///   not a key with its value.
+/// - `--word nil=null` says that only null stands for no value.
+/// - A `cas` has the pair `[old, new]` as its value, or `expected` beside `value` or `new`.
 /// - If a `cas` has the result `false`, the register must have had another value.
 /// - A write with `expected` is a `cas`. If no such write omits the key, null or 0 is a condition only with `--word cas=null`
 ///   or `--word cas=0`. `--word write=0` says that it is none.
@@ -65,17 +81,48 @@ const LOG_HEAD: usize = 10_000;
 /// - A read of `1.0` or `"1"` from a register counts as the written `1`, with a warning.
 /// - If a read returned a value that no whole line wrote, a log with a truncated last line gets no verdict.
 ///
+/// # Versions
+///
+/// `--field version=KEY` names the version that a write expects, or that a read returns. A key without a value has version 0,
+/// and each write raises it by one. A write with the result `false` or the error `ErrVersion` must have found another version.
+///
+/// If writes return their new versions, add `--field expected=KEY`, or `--field expected=` if they expect none. Versions
+/// then need only grow, as etcd's revisions do.
+///
 /// # Times
 ///
-/// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. Default zone: UTC.
+/// - Times are numbers in any unit, or timestamps such as `2026-12-24T01:51:44.125Z`. A timestamp may end with an
+///   offset, such as `+02:00`, `GMT +2` or `UTC-5:30`. Default zone: UTC.
 /// - A date such as `3/14/2026 10:00:01` is read if its column shows which number is the day, or if the log has only one day.
-/// - Beside a duration, a time is an interval: `10:00:01` is any moment in that second.
+///   A column with `3/4/2026` and `3/5/2026` is refused. In a spreadsheet, give it the format `yyyy-mm-dd hh:mm:ss.000`.
+/// - Beside a duration, a time is an interval: `10:00:01` is any moment in that second. The same holds for whole minutes,
+///   and for the last digit of any other time or duration. Whole numbers without a unit are exact. A column has the resolution
+///   of its finest time, because many programs omit trailing zeros.
+/// - If a client's operations never overlap as written, they keep their order. For equal times, that is the order of the
+///   lines, if the file is chronological.
 /// - A name may have the unit: `call_ns`, `startMs`, `duration_us`. A duration may have its own: `"1.5ms"`.
 /// - The command recognises the unit of times since 1970. Other starts and ends count as having the same unit.
 /// - If the times of separate starts and ends go back, the command sorts them, with a warning.
 /// - Beside a timestamp or a duration, the unit may matter. Then the command asks for it: `--field start=begin:ms`. The units
 ///   are `s`, `ms`, `us` and `ns`.
 /// - An operation never ended if its end is missing, null, 0, -1, `Infinity`, the greatest integer or Go's zero time.
+///
+/// # What Jepsen's notation may omit
+///
+/// | missing | consequence |
+/// | --- | --- |
+/// | `:index` | The entries keep their order, unless their times decrease. Then they are sorted by `:time`. |
+/// | `:time`, or the `:f` of a transaction | None. |
+/// | `:process` | None, if it is clear which entry completes which, as when a result repeats the steps of one transaction. |
+/// | the invocations of transactions, as in the README of Elle | Models with real time, such as `strict-serializable`, are unknown at best. |
+/// | the last element of `[:r key nil]` | None, as in Elle. |
+/// | the `:value` of an `:ok` `read`, `get`, `txn`, `send`, `poll`, `drain`, `generate` or `echo` | The operation is checked like a timeout, but counts as available. A `txn` that only writes has taken effect. |
+/// | the `:value` of an `:ok` `dequeue` | It found the queue empty. If its result is unknown, log the outcome `:info`. |
+/// | the messages of an `:ok` `poll`, as in `[[:poll]]` | It may have returned any message sent so far. If no other poll returned such a message, the verdict is unknown at best. |
+/// | the reply of an `:ok` `echo`, whose value is `nil` or only its request | The verdict is unknown at best. |
+///
+/// With the `[key value]` pairs of `jepsen.independent`, the invocations must have the keys, too, as in a read of `[key nil]`.
+/// Alternatively, `:key` names the register, set, counter, queue or lock of an entry.
 #[derive(Clone, Debug, Default)]
 pub struct Reader {
     named: Named,

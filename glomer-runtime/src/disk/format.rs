@@ -19,7 +19,13 @@
 //! Records have no numbers, so a missing record shows only where the rest contradicts the writer: a
 //! file always has a seal, and a node writes a cut only if it changes the log.
 //!
-//! Version 1 has no seal, so only its first record counts as compacted.
+//! Version 1 has no seal, so only its first record counts as compacted. A node rewrites such a file as version 2
+//! at its first write, with an atomic rename. Until then, damage has other effects:
+//!
+//! - A file that is truncated to its header opens empty.
+//! - Beyond the first MiB, damage to the last compacted record can pass for a torn write.
+//! - If the disk had no data at its last compaction, and the next write was torn, the node refuses the file.
+//!   Deleting that file loses nothing.
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;

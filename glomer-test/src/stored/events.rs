@@ -2,7 +2,20 @@
 //!
 //! `docs/formats.md` describes the lines. The file has the faults, the messages in their order, the
 //! timers, the crashes, and then the log and the states of one node after the other. So a reader holds only one
-//! node in memory.
+//! node in memory. In version 1, the faults follow the timers, and readers derive their changes and the operations of
+//! requests from the history.
+//!
+//! These details are not in that document:
+//!
+//! - In a `Test`, a node's message has its causes: `"because": {"messages": [7], "timer": 2}` names the message with
+//!   id 7, and the file's third timer. The `receive` of a reply that no RPC waited for has `"ignored": true`.
+//! - `crash` has the fields of [`Crash`]. Its `cause` is `kill`, `power-loss`, `failed-disk`, `panic` or `wipe`. The
+//!   crash came right after the step `after`, or right before it if that step is a `sync`. `Test` and `Cluster` record
+//!   every crash, but the command records only those that interrupt a turn or drop unsynced writes.
+//! - Each of the `changes` of a fault is a [`Change`], such as `{"cut":["n0",["n1"]]}`, `{"node":["n0","killed"]}` or
+//!   `"loss"`. `repair` has the time at which the fault's end began, and the changes of that end.
+//! - Each of its `amounts` is an [`Amount`], such as `{"probability":0.5}` or `{"rate":["n0",0.4]}`. If the key is
+//!   missing, readers derive the amounts from `text`.
 
 use std::borrow::Cow;
 use std::collections::HashMap;

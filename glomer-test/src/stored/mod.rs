@@ -1,4 +1,4 @@
-//! The files of a stored run, for the command and for [`Test`](crate::Test). `docs/formats.md` describes them.
+//! The files of a stored run, for the command and for [`Test`](crate::Test). `docs/formats.md` lists their versions.
 
 pub mod events;
 pub mod folder;

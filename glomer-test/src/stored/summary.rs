@@ -1,5 +1,25 @@
 //! `run.json`: the settings and the verdict of a run. Lists of runs read it instead of the results and
 //! the schedule, which can be long.
+//!
+//! The keys of the file are the fields of [`RunSummary`]. These have further structure:
+//!
+//! | key | content |
+//! | --- | --- |
+//! | `failure` | The `kind` of the main failure, and `what`: its source location, or else its name. Runs that fail in the same way have the same value. |
+//! | `case.settings` | Exact values by the names of their options, such as `"latency": "0.3"`. Missing options have their defaults, and `schedule.json` has the rest. An unknown name or a wrong value is an error. |
+//! | `case.program`, `case.args`, `case.always`, `case.eventually` | The programs of the run. |
+//! | `subjects` | For each line of each reason, the operations, messages or failed turn that a click on it selects. |
+//! | `causes`, `harmless` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"` or `"stale-reads"`. |
+//! | `trails` | Each has its `operation`, `key`, `value` and `rows`. A row has a `turn` (`time`, `node`, `message`), the equal turns of `others`, an `event` with a `type`, a `function` (`name`, `location`), and may have the index of a `lookalike` operation. |
+//! | `turns` | `rows` with `time`, `node`, `function`, `input`, `changes` and `sent`, and the `idle` functions. |
+//! | `stall` | The `handlers` of the messages that the reason names, by message number, and the `fields` that the stuck node's last `restart` and the `peer_restarts` changed. |
+//! | `impact` | For each fault, how often it began and whether it took effect; how many `rounds` began, and had a write. Without this key, `glomer explain` cannot warn about a fault without effect. |
+//! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, the `last_lines` of nodes if one is stuck or lacks a write, and the `stray_lines` of standard output. |
+//! | `findings.epilogue` | The fields of the engine's `Epilogue`, and `entries`: the length of `probes.edn`. |
+//!
+//! Printed commands come from `case`. For a run without that key, they come from `arguments` in `schedule.json`. The
+//! run of a `Cluster` has `"case": null` and no schedule, and keeps its stored verdict. A command that lacks a run's
+//! custom workload shows the stored results, even if it has a workload of the same name.
 
 use std::collections::BTreeSet;
 use std::io;

@@ -1,6 +1,13 @@
 //! A log that loses its middle when it grows too long.
 //!
 //! The node appends to the file itself. A pipe would block the node at nondeterministic moments.
+//!
+//! While the node runs, the omitted middle is a hole in the file, so `ls` shows more than the log takes on the disk.
+//! On macOS, and on a file system without holes, the file is shortened instead, once the paused node has finished its
+//! writes. Lines can then be lost if the machine is overloaded, or if their process has left the node's process group,
+//! and so is not paused.
+//!
+//! Truncation may lag behind on an overloaded machine, or while a pager blocks the command's output.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;

@@ -24,6 +24,12 @@
 //!
 //! If no write succeeded, the history is inconclusive.
 //!
+//! A timeout does not end its client's session: the transactions that the client completed earlier precede both
+//! the one that timed out and all later ones. If two appends of one element may both have taken effect, as after a
+//! timeout, the checker skips that list, and the verdict is unknown at best.
+//!
+//! Under `read-uncommitted`, a transaction may read another's write after its own, but never the initial state.
+//!
 //! Two things differ from Elle's results. The steps of a cycle contain their type and reason
 //! (`:why`) in words, where Elle prints indices of transactions. And if the [short form](short_cycles)
 //! of a cycle shows an anomaly that Elle does not name, the results have the short cycles.

@@ -1,5 +1,13 @@
 //! The short runs around the official ones: a first one that finds most bugs sooner, and a last one with
 //! many clients. Neither may blame a node for being slow.
+//!
+//! The first run exists only in virtual time. It has the seed and the rate of the official run, but at least
+//! `MIN_RATE`. It ends the challenge only with a failure that would also fail an official run, such as missing
+//! replication in 6b and 6c. A slow start, a late value, and the targets for messages and latency do not count.
+//!
+//! One second cannot tell a stuck node or a missing write from a slow start. So these failures must also show in a
+//! *sparse* run, which has the official length and few requests. If the failure may come from a shortcut, such as a
+//! delayed message loop, only the sparse run is repeated at full speed. The challenge then reports that run.
 
 use std::io;
 use std::time::Duration;

@@ -41,6 +41,9 @@ pub(super) const READER: &str = concat!(include_str!("parts.js"), include_str!("
 const STYLE: &str = include_str!("picture.css");
 
 /// Version of the files beside the page. `parts.js` has the same number.
+///
+/// Version 2 keeps the bodies apart from the arrows, and version 3 has each message's fate as a kind. Glomer reads
+/// these files back only for a run without a file of events.
 pub(super) const VERSION: u64 = 3;
 
 /// Maximum size of the files beside the page together, about, in bytes.
