@@ -5,7 +5,7 @@
 //! with [`run`](crate::run), and read and write the same lines.
 //!
 //! Time is virtual: a simulated minute takes as long as the nodes need to handle its messages,
-//! about a microsecond each. Runs are deterministic: all randomness comes from a seed, so the
+//! a few microseconds each. Runs are deterministic: all randomness comes from a seed, so the
 //! seed reproduces a failure.
 //!
 //! # A first test
