@@ -263,6 +263,22 @@ fn links_in_the_docs_have_targets() {
     assert!(count > 40, "found only {count} links");
 }
 
+#[test]
+fn the_table_of_contents_has_each_page() {
+    let contents = read("docs/SUMMARY.md");
+    let docs = root().join("docs");
+    for (page, _) in pages() {
+        // The README of the packages is no page of the book.
+        if let Ok(path) = page.strip_prefix(&docs)
+            && !path.starts_with("crates")
+            && !path.ends_with("SUMMARY.md")
+        {
+            let link = format!("({})", path.display());
+            assert!(contents.contains(&link), "docs/SUMMARY.md lacks {link}");
+        }
+    }
+}
+
 /// Returns the anchor that GitHub gives a heading.
 fn anchor(heading: &str) -> String {
     let text = heading.trim_start_matches('#').trim().to_lowercase();

@@ -5,7 +5,7 @@
 //!
 //! | page | topic |
 //! | --- | --- |
-//! | `docs/tutorial` | from a node of five lines to Raft and to a custom protocol |
+//! | `docs/tutorial` | from an echo node to Raft and to a custom protocol |
 //! | `docs/how-to` | write handlers, port a Go node, ship a protocol, find a bug, troubleshooting |
 //! | `docs/reference` | options, faults, results |
 //! | [`clock`][] | the clock protocol, for authors of node libraries |
