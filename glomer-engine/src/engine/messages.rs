@@ -7,7 +7,7 @@ use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
 
-use super::clients::{Expired, Owner};
+use super::clients::{Clients, Expired, Owner};
 use super::journal::EventKind;
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
@@ -20,6 +20,14 @@ use crate::workloads::text::excerpt;
 
 /// The first message of a new connection.
 const RECONNECTED: &str = r#"{"type":"reconnected"}"#;
+
+fn sender_of(src: Address, clients: &Clients) -> Sender {
+    match clients.owner(src) {
+        Some(Owner::Thread(thread)) => Sender::Thread(thread),
+        Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
+        None => Sender::Other(src),
+    }
+}
 
 impl Engine {
     pub(super) fn address(&self, node: usize) -> Address {
@@ -188,7 +196,7 @@ impl Engine {
         let has_latency = !self.network.latency().mean().is_zero();
         let may_meet_timer = has_latency && self.inboxes.is_exact();
         let extra = self.watch.delay(message.id, node, may_meet_timer);
-        let sender = Sender::new(src, &self.clients);
+        let sender = sender_of(src, &self.clients);
         let due = self.inboxes.end_of_delay(now, (sender, node), extra, || {
             [
                 sender.name(&self.names, &self.cast),
@@ -206,7 +214,7 @@ impl Engine {
     pub(super) fn open_inbox(&mut self, node: usize) {
         if self.script.shuffles_links_now() {
             self.inboxes.shuffle(node, |src| {
-                let sender = Sender::new(src, &self.clients);
+                let sender = sender_of(src, &self.clients);
                 // Shrinking removes other messages and pauses, so only the two ends decide the order of a link.
                 let name = sender.name(&self.names, &self.cast);
                 let rng = Rng::named(self.plan.seed, &["pause", &name, &self.names[node]]);

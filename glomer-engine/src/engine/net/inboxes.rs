@@ -20,8 +20,6 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Passage};
 use rustc_hash::FxHashMap;
 
-use crate::engine::clients::{Clients, Owner};
-
 type Message = Passage<Arc<str>>;
 
 /// The messages that have crossed the network, and that their nodes have not handled yet.
@@ -62,14 +60,6 @@ pub(crate) enum Sender {
 }
 
 impl Sender {
-    pub(crate) fn new(src: Address, clients: &Clients) -> Sender {
-        match clients.owner(src) {
-            Some(Owner::Thread(thread)) => Sender::Thread(thread),
-            Some(Owner::Init(_) | Owner::Setup(_)) => Sender::SetUp,
-            None => Sender::Other(src),
-        }
-    }
-
     /// Returns a name that stays the same when shrinking removes other parts of the run.
     pub(crate) fn name(self, names: &[Arc<str>], cast: &Cast) -> String {
         match self {
