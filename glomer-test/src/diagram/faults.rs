@@ -2,22 +2,30 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::time::Duration;
 
-use glomer_engine::faults::ChangedFate;
+use glomer_checkers_core::verdict::Reason;
+use glomer_engine::faults::{ChangedFate, Effect};
+use glomer_engine::internal::Script;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 
 use super::{Diagram, seconds, words};
 
 /// Maximum number of faults that get a line each.
 const MAX_LISTED: usize = 12;
+/// Maximum number of late messages that get a line each.
+const MAX_LATE: usize = 5;
 /// Maximum number of characters of the effect of a fault.
 const EFFECT: usize = 160;
+/// Maximum number of characters of the content of a late message.
+const LATE_CONTENT: usize = 60;
 
 impl Diagram<'_> {
-    /// Returns a line for each fault and for each changed message. Of many faults, returns their counts.
+    /// Returns a line for each fault, and for single messages that were changed or late. Of many faults, returns their counts.
     pub fn fault_listing(&self) -> String {
         let mut text = String::new();
         let mut lines = Vec::from_iter(self.change_lines());
+        lines.extend(self.late_lines());
         if self.lists_faults() {
             lines.extend(self.fault_lines());
         } else {
@@ -73,6 +81,39 @@ impl Diagram<'_> {
                 format!("changed message: {kind} #{id} from {src} to {dest} {fate} ({change})");
             (sent.time, text)
         })
+    }
+
+    /// Lists the last messages that a tail latency delayed before the failure. Such a message matters through what
+    /// happens in its absence, so no chain of causes leads to it.
+    fn late_lines(&self) -> Vec<(i64, String)> {
+        let script = Script::decode_faults(&self.tested.run.schedule).unwrap_or_default();
+        let mut tails = script.faults;
+        tails.retain(|fault| {
+            let mut effects = fault.effects.iter();
+            effects.any(|effect| matches!(effect, Effect::TailLatency { .. }))
+        });
+        let is_in_tail = |nanos: i64| {
+            let time = Duration::from_nanos(nanos.max(0) as u64);
+            let mut tails = tails.iter();
+            tails.any(|tail| tail.begin <= time && tail.end.is_none_or(|end| time < end))
+        };
+
+        let messages = &self.traffic.messages;
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let cited = self.traffic.for_operations(cited).into_iter();
+        let failure = cited.map(|index| messages[index].last_time()).max();
+        let late = messages.iter().rev().filter(|message| {
+            let sent = message.sent.time;
+            message.is_late && is_in_tail(sent) && failure.is_none_or(|end| sent <= end)
+        });
+        let lines = late.take(MAX_LATE).filter_map(|message| {
+            let sent = &message.sent;
+            let flight = seconds(message.arrivals().next()? - sent.time);
+            let content = self.truncate(&words::content(message), LATE_CONTENT);
+            let link = format!("{} → {} #{}", sent.src, sent.dest, sent.id);
+            Some((sent.time, format!("{link} takes {flight}: {content}")))
+        });
+        lines.collect()
     }
 
     /// Names the nodes that a fault stopped, and that the end of another fault started in the meantime.

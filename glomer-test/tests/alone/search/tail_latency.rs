@@ -114,6 +114,15 @@ fn a_schedule_replays_the_fault_and_no_set_has_it() {
     let json = tests.smallest().unwrap().schedule.to_json().unwrap();
     assert!(json.contains(r#""version": 11"#), "{json}");
 
+    // The failure lists the late request or reply, with the time that it took.
+    let text = failure(tests);
+    let late = text.lines().filter(|line| line.contains("lin-kv"));
+    let mut flights = late.filter_map(|line| line.split_once(" takes ")?.1.split_once(" s"));
+    assert!(
+        flights.any(|(flight, _)| flight.parse::<f64>().unwrap() > 0.09),
+        "{text}"
+    );
+
     let replay = |json: &str| {
         let schedule = Schedule::from_json(json).unwrap();
         let test = prompt.clone().seeds([schedule.seed]).schedule(schedule);
