@@ -30,7 +30,7 @@ The write of 7 (operation 2):
    0.002 s  n0 acknowledged it; held by n0        broadcast from c6
    0.002 s  n2 missed it in a dropped message     broadcast from n0
    0.002 s  n1 put it into `messages`             broadcast from n0
-  20.001 s  n2 answered operation 203 without it  read from c11      tests/support/flood.rs:23
+  20.001 s  n2 answered operation 203 without it  read from c11      tests/support/flood.rs:24
   20.001 s  n1 answered operation 202 with it     read from c10
 
 ");
