@@ -19,6 +19,8 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
     match (case.way, case.node.behaviour) {
         // Under `glomer-clock`, real time may limit shrinking.
         _ if case.is_plain || case.has("traced") => {}
+        // Some faults need that tracer, too. It also crashes a node at system calls that a `Test` does not have.
+        (_, Behaviour::Wrong) if has_traced_fault(case) => {}
         (Way::Test, Behaviour::Wrong) if case.node.source == Source::Planted => {
             check_test(trial, tally)
         }
@@ -28,6 +30,16 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         (Way::Search, Behaviour::Correct) => check_kinds(trial, tally),
         _ => {}
     }
+}
+
+/// Returns whether a fault needs the tracer, or is unknown to the command.
+fn has_traced_fault(case: &Case) -> bool {
+    let is_untraced = |set: Faults| !set.iter().any(|fault| fault.needs_tracer());
+    let mut names = case
+        .get("nemesis")
+        .into_iter()
+        .flat_map(|names| names.split(','));
+    !names.all(|name| faults::set_or_fault(name).is_ok_and(is_untraced))
 }
 
 /// Returns the seeds, the identities and the operations of the stored runs and of their smallest runs.
@@ -50,16 +62,6 @@ fn check_jobs(trial: &Trial<'_>, tally: &mut Tally) {
 
 fn check_test(trial: &Trial<'_>, tally: &mut Tally) {
     let mut case: Case = trial.case.clone();
-    let mut nemesis = trial
-        .case
-        .get("nemesis")
-        .into_iter()
-        .flat_map(|names| names.split(','));
-    // The tracer crashes a node at system calls that a `Test` does not have.
-    let is_untraced = |set: Faults| !set.iter().any(|fault| fault.needs_tracer());
-    if !nemesis.all(|name| faults::set_or_fault(name).is_ok_and(is_untraced)) {
-        return;
-    }
     case.way = Way::Search;
     case.set("bin", case.node.program());
     case.set("clock", "virtual");
