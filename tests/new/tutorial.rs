@@ -103,6 +103,7 @@ fn each_chapter_works_when_its_code_is_pasted_in_order() {
 
 #[test]
 fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake() {
+    let _report = super::lock_report_of_tickets();
     let workspace = Workspace::new();
     let chapter = page(LAST_CHAPTER);
     let name = create(&workspace, &chapter);
