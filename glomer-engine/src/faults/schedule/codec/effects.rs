@@ -146,12 +146,17 @@ fn with_crash_details(target: Edn, effects: &[Effect]) -> Edn {
             _ => {}
         }
     }
+    tagged(CRASH, target, details)
+}
+
+/// Returns a tagged map with the target and its details, or only the target if there are none.
+pub(super) fn tagged(tag: &str, target: Edn, mut details: Vec<(&str, Edn)>) -> Edn {
     if details.is_empty() {
         return target;
     }
     details.dedup();
     details.insert(0, (TARGET, target));
-    Edn::Tagged(CRASH.to_owned(), Box::new(Edn::map(details)))
+    Edn::Tagged(tag.to_owned(), Box::new(Edn::map(details)))
 }
 
 /// Returns a kind of step as a schedule has it.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 
-use super::effects::{TARGET, probability};
+use super::effects::{TARGET, probability, tagged};
 use crate::faults::{Effect, limits};
 
 pub(super) const TIMING: &str = "glomer/timing";
@@ -34,12 +34,7 @@ pub(super) fn encode(target: Edn, effects: &[Effect], shuffles_links: bool) -> E
             _ => {}
         }
     }
-    if details.is_empty() {
-        return target;
-    }
-    details.dedup();
-    details.insert(0, (TARGET, target));
-    Edn::Tagged(TIMING.to_owned(), Box::new(Edn::map(details)))
+    tagged(TIMING, target, details)
 }
 
 pub(super) fn decode(value: &Edn) -> Result<TimingValue, String> {
