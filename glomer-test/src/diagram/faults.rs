@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::time::Duration;
 
-use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::{ChangedFate, Effect};
 use glomer_engine::internal::Script;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
@@ -98,11 +97,8 @@ impl Diagram<'_> {
             tails.any(|tail| tail.begin <= time && tail.end.is_none_or(|end| time < end))
         };
 
-        let messages = &self.traffic.messages;
-        let cited = self.why().map(Reason::operations).unwrap_or_default();
-        let cited = self.traffic.for_operations(cited).into_iter();
-        let failure = cited.map(|index| messages[index].last_time()).max();
-        let late = messages.iter().rev().filter(|message| {
+        let failure = self.end_of_cited();
+        let late = self.traffic.messages.iter().rev().filter(|message| {
             let sent = message.sent.time;
             message.is_late && is_in_tail(sent) && failure.is_none_or(|end| sent <= end)
         });

@@ -180,6 +180,15 @@ impl<'a> Diagram<'a> {
             .collect()
     }
 
+    /// Returns the time of the last message of the cited operations. What follows it cannot explain them.
+    fn end_of_cited(&self) -> Option<i64> {
+        let cited = self.why().map(Reason::operations).unwrap_or_default();
+        let indices = self.traffic.for_operations(cited).into_iter();
+        indices
+            .map(|index| self.traffic.messages[index].last_time())
+            .max()
+    }
+
     fn text_with_note(&self, shown: &BTreeSet<usize>, way_to_all: &str) -> String {
         match self.left_out(shown) {
             Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),

@@ -93,9 +93,7 @@ impl Selection {
         let (affected, stray): (Vec<usize>, Vec<usize>) = affected
             .into_iter()
             .partition(|index| related.contains(index) || is_small && news.is_notable[*index]);
-        // What follows the last cited operation cannot explain it.
-        let cited = traffic.for_operations(why.map(Reason::operations).unwrap_or_default());
-        let end = cited.iter().map(|index| messages[*index].last_time()).max();
+        let end = diagram.end_of_cited();
         let recovery = recovery(diagram, &subjects, end);
         // The recovery says more about a named loss than other losses do.
         let max_stray = MAX_AFFECTED.saturating_sub(recovery.len());
