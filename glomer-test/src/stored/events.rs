@@ -299,6 +299,7 @@ impl Reader<'_> {
         let mut text = String::new();
         let mut has_causes = false;
         let mut has_amounts = false;
+
         for number in 1_u64.. {
             text.clear();
             // gzip detects a truncated file.
@@ -323,6 +324,7 @@ impl Reader<'_> {
                 }
             }
         }
+
         self.finish_node()?;
         let journal = self.loader.finish()?;
         Ok(Events {
