@@ -102,6 +102,11 @@ const AT_2D33067F: Release = Release {
     packages: AT_330496A6.packages,
 };
 
+const AT_08FB2924: Release = Release {
+    commit: "08fb2924",
+    packages: AT_330496A6.packages,
+};
+
 /// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
 /// dependencies. All workspaces have it, so that they share one build of today's crates.
 const FEATURES: &str = "tests/features";
@@ -202,6 +207,7 @@ test_releases! {
     at_13db897c: AT_13DB897C,
     at_09618692: AT_09618692,
     at_2d33067f: AT_2D33067F,
+    at_08fb2924: AT_08FB2924,
 }
 
 fn check(release: &Release) {

@@ -118,7 +118,7 @@ impl Drop for Server {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 10] = [
+pub(super) const WHOLE: [&str; 11] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
@@ -129,6 +129,7 @@ pub(super) const WHOLE: [&str; 10] = [
     "13db897c/whole",
     "09618692/whole",
     "2d33067f/whole",
+    "08fb2924/whole",
 ];
 
 /// Returns the text between two others.
