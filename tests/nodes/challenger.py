@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -S -E
-"""A node for the challenges 1, 3a and 4. Its arguments name variants, which `tests/output/challenges.rs` uses."""
+"""A node for the challenges 1, 3a and 4. Its arguments name variants, which tests of `glomer challenge` use."""
 import json
 import os
 import sys
@@ -14,11 +14,33 @@ def send(dest, **body):
     print(json.dumps({"src": me, "dest": dest, "body": body}))
 
 
+def ask_store(client, request, losses, **body):
+    global requests
+    requests += 1
+    waiting[requests] = (client, request, losses)
+    send("lin-kv", key="sum", msg_id=requests, **body)
+
+
+def count_in_store(reply, client, request, losses):
+    total = reply.get("value", 0)
+    if request["type"] == "read":
+        return send(client, type="read_ok", in_reply_to=request["msg_id"], value=total)
+    # The bug of `gives-up`: the tenth lost race counts as a success.
+    if reply["type"] == "cas_ok" or reply.get("code") == 22 and losses == 9 and has("gives-up"):
+        return send(client, type="add_ok", in_reply_to=request["msg_id"])
+    if reply.get("code") == 22:
+        return ask_store(client, request, losses + 1, type="read")
+    change = {"from": total, "to": total + request["delta"], "create_if_not_exists": True}
+    ask_store(client, request, losses, type="cas", **change)
+
+
 def handle(src, body):
     global nodes, requests, next_gossip
     kind, answer = body["type"], {}
     if kind == "gossip":
         return sums.update({src: body["sum"]})
+    if src == "lin-kv":
+        return count_in_store(body, *waiting.pop(body["in_reply_to"]))
     if src == "lin-tso" and has("in-order"):
         # The bug: a reply that a later one has overtaken counts as a copy.
         src, request, delta = waiting.pop(body["in_reply_to"])
@@ -42,6 +64,8 @@ def handle(src, body):
         print("starting", file=sys.stderr)
     elif kind == "topology":
         pass
+    elif has("in-store"):
+        return ask_store(src, body, 0, type="read")
     elif now < 12 * SECOND and (has("refuses-at-first") or has("rejects-at-first")):
         answer = {"type": "error", "code": 10 if has("rejects-at-first") else 11}
     elif kind == "broadcast" and has("pauses") and len(values) > 9 and now < 60 * SECOND:

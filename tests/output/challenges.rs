@@ -190,9 +190,17 @@ fn a_race_between_clients_is_a_caveat_and_each_command_keeps_the_options() {
 }
 
 #[test]
+fn a_bug_that_needs_many_lost_races_is_a_caveat() {
+    let (sandbox, text) = challenge("4 --seed 1 -- in-store gives-up", 0);
+    assert!(text.contains("is done, but with many clients, "), "{text}");
+    assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));
+}
+
+#[test]
 fn a_bug_that_needs_one_late_message_is_a_caveat() {
     let (sandbox, text) = challenge("4 --seed 1 -- counter in-order", 0);
-    assert!(text.contains("is done, but with many clients, "), "{text}");
+    let caveat = "is done, but with many clients and late messages, ";
+    assert!(text.contains(caveat), "{text}");
     let command = printed(&text, "test")[0];
     assert_eq!(exit_code(&sandbox, command), Some(1));
     let without_fault = command.replace("--nemesis tail-latency", "");

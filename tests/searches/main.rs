@@ -2,3 +2,4 @@
 
 mod challenges;
 mod seeds;
+mod wrong_nodes;

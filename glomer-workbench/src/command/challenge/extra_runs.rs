@@ -1,5 +1,5 @@
-//! The short runs around the official ones: a first one that finds most bugs sooner, and a last one with
-//! many clients. Neither may blame a node for being slow.
+//! The short runs around the official ones: a first one that finds most bugs sooner, and last ones with
+//! many clients. None may blame a node for being slow.
 //!
 //! The first run exists only in virtual time. It has the seed and the rate of the official run, but at least
 //! `MIN_RATE`. It ends the challenge only with a failure that would also fail an official run, such as missing
@@ -105,7 +105,48 @@ impl Series<'_> {
     /// Adds a caveat to a challenge that is done, if many clients expose a safety violation. With the official
     /// options, requests hardly ever overlap at a node.
     pub(super) fn add_contention(&self, done: &mut ChallengeRun) -> io::Result<()> {
-        let mut case = Case {
+        let mut reported = Vec::new();
+        let mut caveat = None;
+        for (name, case) in self.runs_with_many_clients() {
+            let job = self.silent_job(case)?;
+            let tested = run_silently(&job, done.seed)?;
+            if job.is_interrupted() {
+                done.ending = Ending::Broken;
+                done.outcome.done = false;
+                done.outcome.verdict = BROKEN.to_owned();
+                break;
+            }
+
+            let is_unsafe = matches!(
+                tested.diagnosis(),
+                Some(Diagnosis::Unsafe | Diagnosis::LostWrite)
+            );
+            let is_finding = is_unsafe || tested.ending() == Ending::Broken;
+            let Some(reason) = tested.decisive_reason() else {
+                continue;
+            };
+            if !is_finding || reported.contains(&tested.identity()) {
+                continue;
+            }
+
+            let headline = format!("with {name}, {}", reason.headline());
+            let command = self.test_command(&tested.case, done.seed);
+            let warning = format!("{headline}. To see that run:\n  {command}");
+            done.outcome.warnings.push(warning.clone());
+            done.warnings.push(warning);
+            reported.push(tested.identity());
+            if is_unsafe {
+                caveat.get_or_insert(headline);
+            }
+        }
+        done.outcome.caveat = caveat.or(done.outcome.caveat.take());
+        Ok(())
+    }
+
+    /// Returns these runs with their names. Neither replaces the other: late messages keep most clients waiting,
+    /// so that few of them race.
+    fn runs_with_many_clients(&self) -> Vec<(&'static str, Case)> {
+        let racing = Case {
             node_count: self.case().node_count,
             concurrency: Some(Concurrency::PerNode(4)),
             time_limit: Some(LENGTH),
@@ -113,46 +154,25 @@ impl Series<'_> {
             latency: Some(Duration::from_millis(5)),
             ..self.given.clone()
         };
-        // Real time has late messages of its own. In virtual time, one request must be much slower than the others.
-        if case.is_virtual() {
-            case.nemesis = Some(TailLatency.into());
-            case.nemesis_interval = Some(LASTING_FAULT);
-            case.latency = Some(Duration::from_millis(1));
-            case.time_limit = Some(3 * LENGTH);
-        }
-        let job = self.silent_job(case)?;
-        let tested = run_silently(&job, done.seed)?;
-        if job.is_interrupted() {
-            done.ending = Ending::Broken;
-            done.outcome.done = false;
-            done.outcome.verdict = BROKEN.to_owned();
-        }
+        let mut runs = vec![("many clients", racing.clone())];
 
-        let is_unsafe = matches!(
-            tested.diagnosis(),
-            Some(Diagnosis::Unsafe | Diagnosis::LostWrite)
-        );
-        if !is_unsafe && tested.ending() != Ending::Broken {
-            return Ok(());
+        // Real time has late messages of its own.
+        if racing.is_virtual() {
+            let late = Case {
+                nemesis: Some(TailLatency.into()),
+                nemesis_interval: Some(LASTING_FAULT),
+                latency: Some(Duration::from_millis(1)),
+                time_limit: Some(3 * LENGTH),
+                ..racing
+            };
+            runs.push(("many clients and late messages", late));
         }
-        let Some(reason) = tested.decisive_reason() else {
-            return Ok(());
-        };
+        runs
+    }
 
-        let headline = format!("with many clients, {}", reason.headline());
-        let further = [self.args.options.kept.clone(), option("seed", done.seed)].concat();
-        let words = [
-            this_program(),
-            tested.case.arguments(self.workload, &further),
-        ]
-        .concat();
-        let warning = format!("{headline}. To see that run:\n  {}", shell_command(&words));
-        done.outcome.warnings.push(warning.clone());
-        done.warnings.push(warning);
-        if is_unsafe {
-            done.outcome.caveat = Some(headline);
-        }
-        Ok(())
+    fn test_command(&self, case: &Case, seed: u64) -> String {
+        let further = [self.args.options.kept.clone(), option("seed", seed)].concat();
+        shell_command(&[this_program(), case.arguments(self.workload, &further)].concat())
     }
 
     /// Returns a job whose messages appear only if its run is reported.
