@@ -353,6 +353,29 @@ fn programs_are_found_by_name() {
     );
 }
 
+#[test]
+fn a_member_that_fails_at_its_start_names_the_program_that_was_passed_over() {
+    let dir = tempfile::tempdir().unwrap();
+    let members = "[workspace]\nresolver = \"3\"\nmembers = [\"echo\", \"xtask\"]\n";
+    fs::write(dir.path().join("Cargo.toml"), members).unwrap();
+    for name in ["echo", "xtask"] {
+        let member = dir.path().join(name);
+        fs::create_dir_all(member.join("src")).unwrap();
+        let manifest = format!("[package]\nname = \"{name}\"\nedition = \"2024\"\n");
+        fs::write(member.join("Cargo.toml"), manifest).unwrap();
+        fs::write(member.join("src/main.rs"), "fn main() {}").unwrap();
+    }
+    let advises_echo = |member: &str, options: &[&str]| {
+        let ran = glomer(&dir.path().join(member), &[&["1"], options].concat());
+        assert_eq!(ran.status.code(), Some(255), "{}", stderr(&ran));
+        stdout(&ran).contains("add --package echo")
+    };
+
+    assert!(advises_echo("xtask", &["--json"]));
+    assert!(!advises_echo("xtask", &["--json", "--package", "xtask"]));
+    assert!(!advises_echo("echo", &["--json"]));
+}
+
 /// Returns the script of a step in `challenges/grade.yml`, which users copy.
 fn step(name: &str) -> String {
     let workflow = concat!(env!("CARGO_MANIFEST_DIR"), "/../challenges/grade.yml");

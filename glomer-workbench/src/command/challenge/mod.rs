@@ -231,13 +231,18 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let mut worst = Ending::Valid;
     for (challenge, program) in wanted.iter().zip(programs) {
         let ChallengeRun {
-            outcome,
+            mut outcome,
             failure,
-            warnings,
+            mut warnings,
             ending,
+            has_failed_start,
             ..
         } = challenge.run(args, &program, workloads, &interrupt)?;
         worst = worst.max(ending);
+        if has_failed_start && let Some(warning) = passed_over(args, challenge) {
+            outcome.warnings.push(warning.clone());
+            warnings.push(warning);
+        }
 
         if !output.json {
             print(&if wanted.len() == 1 {
@@ -386,6 +391,26 @@ fn candidates<'a>(
         }
     }
     named_after(challenge, metadata.programs())
+}
+
+/// Names the program with the name of the challenge, if the command has chosen the member that the user is in instead.
+fn passed_over(args: &Args, challenge: &Challenge) -> Option<String> {
+    if args.program.is_some() || args.challenge.as_deref() == Some(ALL) {
+        return None;
+    }
+    let metadata = workspace::metadata().ok()?;
+    let chosen = *candidates(challenge, &metadata, true).first()?;
+    let named = *named_after(challenge, metadata.programs()).first()?;
+    let options = Case {
+        program: (&ProgramOptions::selecting(named)).into(),
+        ..Case::default()
+    };
+    (named != chosen).then(|| {
+        format!(
+            "this folder has {chosen}, which failed at its start. To test {named} instead, add {}",
+            shell_command(&options.options())
+        )
+    })
 }
 
 /// Returns the program of each challenge: the selected one, or one of the workspace.

@@ -19,6 +19,8 @@ pub(super) struct ChallengeRun {
     /// The warnings for the terminal.
     pub(super) warnings: Vec<String>,
     pub(super) ending: Ending,
+    /// Whether a node ended the last run before its first operation.
+    pub(super) has_failed_start: bool,
     /// The seed of the last run.
     pub(super) seed: u64,
 }

@@ -304,6 +304,8 @@ impl Series<'_> {
             outcome,
             failure: saver.failure,
             ending: last.ending(),
+            has_failed_start: last.run.schedule.operations.is_empty()
+                && (last.run.problem.as_ref()).is_some_and(|problem| problem.node.is_some()),
             seed: last.seed,
         }
     }
