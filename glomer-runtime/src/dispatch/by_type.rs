@@ -5,11 +5,16 @@ use crate::message::read::RawBody;
 use crate::message::{Error, Init, Message};
 use crate::registry::{AnyHandler, Bound, Registry};
 
+/// The type of the message with which a simulated network announces a new connection.
+const RECONNECTED: &str = "reconnected";
+
 /// The code that handles a request.
 pub(super) enum Target<'a> {
     /// The runtime, which then calls the `init` handlers.
     Init,
     Handler(&'a Bound<dyn AnyHandler>),
+    /// No code, because a handler for this message is optional.
+    Nothing,
 }
 
 /// Returns the target of a request, or the error with which the node refuses the request.
@@ -35,6 +40,7 @@ pub(super) fn target<'a>(
     }
     match registry.handler(kind) {
         Some(handler) => Ok(Target::Handler(handler)),
+        None if kind == RECONNECTED && body.msg_id.is_none() => Ok(Target::Nothing),
         None => Err(Error::not_supported(registry.explain_missing(kind))),
     }
 }

@@ -72,6 +72,7 @@ impl<S: 'static> Node<S> {
                     handler.function.call(&self.context, state, body);
                 });
             }
+            Ok(Target::Nothing) => {}
             Err(error) => self.core.reply_with_error(&self.context.request, &error),
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use glomer_runtime::prelude::*;
-use glomer_runtime::sim::{Latency, Turn, ms, secs};
+use glomer_runtime::sim::{Latency, Program, Turn, ms, secs};
 use glomer_test::Test;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{
@@ -245,4 +245,51 @@ fn nodes_connect_again_without_a_message_of_their_own() {
     })
     .run::<Counting>()
     .assert_valid();
+}
+
+/// Has no handler for `reconnected`, and perhaps none for what its peers send.
+#[derive(Default)]
+struct Indifferent {
+    greets: bool,
+}
+
+#[handler("echo", reply = "echo")]
+fn echo_and_greet(node: &Indifferent, cx: &Context, echo: Value) -> Value {
+    for peer in cx.peers() {
+        if node.greets {
+            cx.send(
+                peer,
+                Count {
+                    number: 0,
+                    at: cx.now(),
+                },
+            );
+        } else {
+            cx.send(peer, Noted {});
+        }
+    }
+    echo
+}
+
+#[handler("noted")]
+fn noted(_: &Indifferent) {}
+
+#[test]
+fn a_node_needs_no_handler_for_reconnected() {
+    let refusals = |greets| {
+        let test = counting()
+            .rate(20.0)
+            .nemesis(Partition)
+            .links(LinkKind::Tcp);
+        let test = test.judge(|tested| {
+            let mut events = tested.run.journal.all();
+            assert!(events.any(|event| event.body.contains("reconnected")));
+        });
+        let tests = test.run_programs(|_| Program::with(move |_| Indifferent { greets }));
+        let warnings = tests.warnings().join("\n");
+        tests.assert_valid();
+        warnings
+    };
+    assert_eq!(refusals(false), "");
+    assert!(refusals(true).contains("`count`"));
 }
