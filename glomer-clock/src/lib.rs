@@ -32,6 +32,7 @@
 //! | clocks, even through the vDSO, `rdtsc` and `/proc/uptime` | the time of the current turn |
 //! | sleeps, waits with a timeout, timers of all kinds | wake-ups in virtual time, at a multiple of [`GRID`] |
 //! | loops that poll without sleeping, and whose iterations change nothing | the next turn, as if they slept |
+//! | loops that read the clock | a pause whenever their clock is 2 ms ahead of the turn |
 //! | loops without a sleep around `select` or `read` | a pause that doubles up to 16 ms while the program is silent, and that input ends |
 //! | `getrandom`, `/dev/urandom`, the random bytes of a new process | bytes from the seed |
 //! | the id of its first process (`getpid`) | an id from the seed |

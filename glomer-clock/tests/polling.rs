@@ -9,6 +9,7 @@ use glomer_clock::Program;
 use super::support::{build_c, command};
 
 static DOZES: LazyLock<PathBuf> = LazyLock::new(|| build_c("dozes"));
+static DEADLINE: LazyLock<PathBuf> = LazyLock::new(|| build_c("deadline"));
 
 #[derive(Debug)]
 struct Polled {
@@ -83,4 +84,45 @@ fn a_known_poller_pauses_soon_after_each_input() {
 fn a_loop_that_only_watches_the_clock_spins() {
     let mut program = Program::spawn(command(&*DOZES, &["clock alone"]), 1).unwrap();
     assert!(program.turn(Duration::ZERO, b"").unwrap().spins);
+}
+
+/// Gives input to threads that poll a flag and read the clock. Returns how many ms late they see it, and whether a
+/// turn reported a pause.
+fn delay_of_input(threads: u32, is_full_speed: bool) -> (u64, bool) {
+    let arrival = Duration::from_millis(51);
+    let mut program = Program::spawn(command(&*DEADLINE, &[&threads.to_string()]), 1).unwrap();
+    if is_full_speed {
+        program.poll_at_full_speed();
+    }
+    let mut now = Duration::ZERO;
+    let mut has_paused = false;
+    loop {
+        let input: &[u8] = if now == arrival { b"\n" } else { b"" };
+        let turn = program.turn(now, input).unwrap();
+        has_paused |= turn.pauses_poller;
+        if let Ok(millis) = str::from_utf8(&turn.output).unwrap().parse::<u64>() {
+            return (millis - 51, has_paused);
+        }
+        let next = turn.next.unwrap();
+        now = if now < arrival {
+            next.min(arrival)
+        } else {
+            next
+        };
+    }
+}
+
+#[test]
+fn input_soon_reaches_a_loop_that_reads_the_clock() {
+    for threads in [1, 10] {
+        let (delay, has_paused) = delay_of_input(threads, false);
+        assert!(delay <= 4 && !has_paused, "{threads} threads: {delay} ms");
+    }
+}
+
+#[test]
+fn a_longer_delay_is_a_shortcut_that_full_speed_avoids() {
+    assert!(delay_of_input(90, false).1);
+    let (delay, has_paused) = delay_of_input(90, true);
+    assert!(delay <= 4 && !has_paused, "{delay} ms");
 }

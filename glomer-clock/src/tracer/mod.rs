@@ -170,7 +170,7 @@ impl Tracer {
         Ok(Some(Turn {
             spins: self.is_ahead() || waits.any(|wait| matches!(wait.what, For::Loop { .. })),
             output: std::mem::take(&mut self.output.bytes),
-            pauses_poller: self.tasks.iter().any(|task| task.dozes),
+            pauses_poller: self.pauses_poller(),
             polls: std::mem::take(&mut self.polls),
             next: self.next(),
             exit: self.exit,

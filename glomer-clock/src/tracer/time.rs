@@ -35,8 +35,13 @@ use crate::GRID;
 /// a multiple of [`GRID`].
 const SLACK: i64 = GRID.as_nanos() as i64 / 2;
 /// How far the program's time may be ahead of the turn, in nanoseconds. A thread that looks at the
-/// clock again must wait for the next turn.
-const LEAD: i64 = 100_000_000;
+/// clock again must wait for the next turn. No input reaches a thread while it runs ahead, so this is short.
+const LEAD: i64 = 2_000_000;
+/// The time that each further thread may spend on clock reads once the program is that far ahead, in nanoseconds. A
+/// thread that does real work beside a loop needs some reads.
+const LATE_READS: i64 = 100_000;
+/// With a larger lead in nanoseconds, so many threads spin that input reaches them late.
+const HARMLESS_LEAD: i64 = 2 * LEAD;
 /// The time that a system call for the time takes after many such calls in a turn, in nanoseconds.
 const STEP: i64 = 10_000;
 /// By how much that time grows with each call.
@@ -122,6 +127,8 @@ impl Tracer {
         }
         let now = self.now;
         let wall_offset = self.wall_offset;
+        let end_of_lead = self.began.saturating_add(LEAD);
+        let min_span = if self.may_doze { LATE_READS } else { 0 };
         let Some(process) = self.process(pid) else {
             return;
         };
@@ -134,8 +141,9 @@ impl Tracer {
         let now = now.max(shows.unwrap_or(0));
         if shows != Some(now) {
             process.shown = Some(now);
+            let page = vdso::page(now, wall_offset, (end_of_lead - now).max(min_span));
             // Writing fails only if the process has ended.
-            let _ = memory::write(pid, process.page, &vdso::page(now, wall_offset));
+            let _ = memory::write(pid, process.page, &page);
         }
         process.looked = None;
         process.synced = Some(now);
@@ -156,6 +164,12 @@ impl Tracer {
     /// Returns whether the program's time is so far ahead that it must wait.
     pub(super) fn is_ahead(&self) -> bool {
         self.now > self.began.saturating_add(LEAD)
+    }
+
+    /// Returns whether a thread that polls sees its input or its deadline late, to save real time.
+    pub(super) fn pauses_poller(&self) -> bool {
+        self.now > self.began.saturating_add(HARMLESS_LEAD)
+            || self.tasks.iter().any(|task| task.dozes)
     }
 
     /// Returns whether a wait until this time is over.

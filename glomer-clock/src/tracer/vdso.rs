@@ -39,13 +39,13 @@ pub(super) fn clock_value(clock: u64, now: i64, wall_offset: i64) -> i64 {
 }
 
 /// Returns the content of the clock page: the number of reads, the largest permitted number, and
-/// from byte 64 on the values of the clocks 0 to 7.
-pub(super) fn page(now: i64, wall_offset: i64) -> [u8; 192] {
+/// from byte 64 on the values of the clocks 0 to 7. Reads may advance the clocks by up to `span` nanoseconds.
+pub(super) fn page(now: i64, wall_offset: i64, span: i64) -> [u8; 192] {
     let mut page = [0; 192];
     // The code that reads the page does not carry nanoseconds over to the seconds.
     let nanos = |time: i64| time.rem_euclid(1_000_000_000) as u64;
     let nanos = nanos(now).max(nanos(now + wall_offset));
-    let max_reads = READS.min((999_999_999 - nanos) / READ);
+    let max_reads = READS.min((999_999_999 - nanos).min(span as u64) / READ);
     page[8..16].copy_from_slice(&max_reads.to_ne_bytes());
     for clock in 0..8 {
         let at = 64 + 16 * clock as usize;
