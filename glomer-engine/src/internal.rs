@@ -12,7 +12,7 @@ pub use crate::faults::step_kind::StepKind;
 pub use crate::workloads::answer::Answer;
 pub use crate::workloads::cast::SettingExt;
 pub use crate::workloads::erased::AnyWorkload;
-pub use crate::workloads::experiment::{Experiment, Follow, FullSpeed, MessageOnLink};
+pub use crate::workloads::experiment::{Experiment, Follow, MessageOnLink};
 pub use crate::workloads::known::Workloads;
 pub use crate::workloads::recheck::Recheck;
 

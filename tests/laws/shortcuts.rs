@@ -3,7 +3,6 @@
 #[path = "nodes/spin_lock.rs"]
 mod spin_lock;
 
-use glomer_engine::internal::FullSpeed;
 use glomer_engine::internal::drivers::in_process;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
@@ -57,10 +56,7 @@ fn check_lock(seed: u64, rng: &Rng) -> (String, Tally) {
 
     let blamed = tests.refused().filter(|refused| {
         let mut plan = refused.plan.clone();
-        plan.setting.experiment.full_speed = Some(FullSpeed {
-            since: secs(0),
-            max_work: u64::MAX,
-        });
+        plan.setting.experiment.full_speed_since = Some(secs(0));
         let run = in_process::run(plan.clone(), turn_latency, |_| Program::of::<SpinLock>());
         Tested::of(refused.case.clone(), plan, run).validity() != refused.validity()
     });

@@ -302,6 +302,7 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
             });
         }
         engine.limit_work(self.turns + self.polls);
+        engine.limit_phase(now, self.turns);
         if !engine.is_over() {
             nodes.between_rounds(now, engine);
         }

@@ -15,7 +15,6 @@ use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
 use crate::faults::script::Script;
-use crate::workloads::experiment::FullSpeed;
 
 /// Before the run.
 impl Engine {
@@ -78,19 +77,15 @@ impl Engine {
         self.epilogue.shortcuts.paused_poller = true;
     }
 
-    /// Ends a run without shortcuts at its bound. Real time is no part of that, so the seed decides.
+    /// Ends a repetition at its bound. Real time is no part of that, so the seed decides.
     pub(crate) fn limit_work(&mut self, turns_and_polls: u64) {
-        if let Some(FullSpeed { max_work, .. }) = self.plan.setting.experiment.full_speed
+        if let Some(max_work) = self.plan.setting.experiment.max_work
             && turns_and_polls + self.journal.total() > max_work
             && !self.is_over()
         {
-            let headline = format!(
-                "the run without shortcuts exceeded {max_work} turns, message events and polls"
-            );
-            self.stop(Problem {
-                node: None,
-                ..Problem::of("", ProblemKind::past_limit("too-much-work", headline))
-            });
+            let headline = format!("the run exceeded {max_work} turns, message events and polls");
+            let kind = ProblemKind::past_limit("too-much-work", headline);
+            self.stop(Problem::without_node(kind));
         }
     }
 
@@ -169,8 +164,8 @@ impl Engine {
     }
 
     pub(crate) fn takes_shortcuts(&self, now: Duration) -> bool {
-        let full_speed = self.plan.setting.experiment.full_speed;
-        full_speed.is_none_or(|full_speed| now < full_speed.since)
+        let since = self.plan.setting.experiment.full_speed_since;
+        since.is_none_or(|since| now < since)
     }
 
     /// Returns the state of the run.

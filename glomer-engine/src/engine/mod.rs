@@ -10,6 +10,7 @@
 pub mod clients;
 mod driver;
 mod effects;
+mod endless;
 pub mod epilogue;
 mod faults;
 mod kills;
@@ -71,6 +72,7 @@ use self::phases::Phase;
 use self::problem::Problem;
 use self::record::warnings::Warnings;
 use self::watch::Watch;
+use self::watch::phase_length::PhaseLength;
 use self::watch::unread::UnreadNodes;
 use crate::faults::plan::Plan;
 use crate::faults::replay::CHECKED;
@@ -92,6 +94,7 @@ pub struct Engine {
     plan: Plan,
     is_virtual: bool,
     phase: Phase,
+    phase_length: PhaseLength,
     /// Start of the load phase.
     origin: Option<Duration>,
     /// Whether the final phase waits for the driver.
@@ -203,6 +206,7 @@ impl Engine {
         Engine {
             is_virtual: false,
             phase: Phase::Starting,
+            phase_length: PhaseLength::default(),
             origin: None,
             network,
             names,

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use glomer_runtime::internal::LONGEST;
 use glomer_runtime::sim::Latency;
 
 use super::epilogue::probing::Probing;
@@ -10,6 +11,7 @@ use super::epilogue::step::Step;
 use super::problem::Problem;
 use super::traffic::LOOP_ADVICE;
 use super::watch::Event;
+use super::watch::phase_length::PhaseLength;
 use super::{Engine, nanos};
 use crate::faults::NemesisOp;
 use crate::workloads::FinalContext;
@@ -131,8 +133,13 @@ impl Engine {
             Phase::Probing(_) => return self.probe(now),
             _ => return false,
         };
-        self.phase = next;
+        self.enter(now, next);
         true
+    }
+
+    pub(super) fn enter(&mut self, now: Duration, phase: Phase) {
+        self.phase = phase;
+        self.phase_length = PhaseLength::new(now);
     }
 
     fn heals_before_epilogue(&self) -> bool {
@@ -166,9 +173,14 @@ impl Engine {
             match self.workload.final_step(cx) {
                 Ok(FinalChoice::Op(op)) => {
                     *done += 1;
-                    self.invoke(now, thread, op);
+                    if self.admit_step(now) {
+                        self.invoke(now, thread, op);
+                    }
                 }
-                Ok(FinalChoice::Wait(until)) => *next = Some(start + until),
+                Ok(FinalChoice::Wait(until)) => {
+                    *next = Some(start + until.min(LONGEST));
+                    self.admit_step(now);
+                }
                 Ok(FinalChoice::Done) => *next = None,
                 Err(error) => self.stop(Problem::of_workload(error)),
             }
@@ -177,7 +189,8 @@ impl Engine {
             && phase.threads.iter().all(|(_, next)| next.is_none())
             && self.threads.all_free()
         {
-            self.phase = self.close_history(now);
+            let next = self.close_history(now);
+            self.enter(now, next);
         }
         progressed
     }

@@ -67,7 +67,11 @@ impl Engine {
 
         if let Some(thread) = probing.due_thread(now, is_idle, &*self.workload) {
             match probing.next_op(now, thread, &mut *self.workload) {
-                Ok(Some(op)) => self.invoke(now, thread, op),
+                Ok(Some(op)) => {
+                    if self.admit_step(now) {
+                        self.invoke(now, thread, op);
+                    }
+                }
                 Ok(None) => {}
                 Err(error) => self.stop(Problem::of_workload(error)),
             }
@@ -75,7 +79,8 @@ impl Engine {
         }
         if is_idle {
             let has_advanced = probing.has_advanced();
-            self.phase = self.end_step(now, step, has_advanced);
+            let next = self.end_step(now, step, has_advanced);
+            self.enter(now, next);
             if self.is_refuted() {
                 // The checker's reason says what these nodes lack.
                 self.epilogue.stuck.retain(|stuck| stuck.lacks.is_none());

@@ -20,17 +20,10 @@ pub struct Experiment {
     pub has_fresh_reads: bool,
     /// The values that the run follows through the nodes.
     pub follow: Option<Follow>,
-    /// The part of the run without [shortcuts](crate::engine::shortcuts), if any.
-    pub full_speed: Option<FullSpeed>,
-}
-
-/// The part of a run without shortcuts.
-#[derive(Clone, Copy, Debug)]
-pub struct FullSpeed {
-    /// When it begins, since the start of the nodes.
-    pub since: Duration,
+    /// The time since the start of the nodes from which the run takes no [shortcuts](crate::engine::shortcuts).
+    pub full_speed_since: Option<Duration>,
     /// The run ends early after this many turns, message events and polls.
-    pub max_work: u64,
+    pub max_work: Option<u64>,
 }
 
 /// The markers that a replay sends, and when it looks for them. Times are in ns, on the scale of the history.

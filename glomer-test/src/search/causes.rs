@@ -133,7 +133,8 @@ fn passes(
     };
     let mut plan = tested.plan.clone();
     plan.setting.experiment = Experiment {
-        full_speed: plan.setting.experiment.full_speed,
+        full_speed_since: plan.setting.experiment.full_speed_since,
+        max_work: plan.setting.experiment.max_work,
         ..experiment
     };
     let tried = budget.experiment(tested.case.clone(), plan)?;

@@ -13,7 +13,6 @@ use std::time::Duration;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::FullSpeed;
 use glomer_engine::workloads::Asks;
 
 use super::sameness::has_same_failure;
@@ -99,7 +98,8 @@ fn repeat(nodes: &dyn Nodes, first: &Tested, thread: usize, detail: Detail) -> i
     let max_work = max_work(first);
     let at_full_speed = |since| {
         let mut plan = first.plan.clone();
-        plan.setting.experiment.full_speed = Some(FullSpeed { since, max_work });
+        plan.setting.experiment.full_speed_since = Some(since);
+        plan.setting.experiment.max_work = Some(max_work);
         plan
     };
 

@@ -1,6 +1,7 @@
 //! Watches the traffic of a run for message loops and storms, and names the most frequent message.
 //!
-//! Two smaller parts stand beside the [`Watch`]: [`limits`] for memory, and [`unread`] for a quirk of Maelstrom.
+//! Three smaller parts stand beside the [`Watch`]: [`limits`] for memory, [`phase_length`] for phases that never end,
+//! and [`unread`] for a quirk of Maelstrom.
 //!
 //! # Invariants
 //!
@@ -11,6 +12,7 @@
 
 pub mod limits;
 pub mod loops;
+pub(super) mod phase_length;
 mod storm;
 mod tally;
 #[cfg(test)]

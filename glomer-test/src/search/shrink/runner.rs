@@ -15,6 +15,9 @@ use crate::search::budget::Tried;
 use crate::search::sameness::shows_same_bug;
 use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
+/// A candidate is dropped once it has done twice the work of the whole run, and this much more.
+const SPARE_WORK: u64 = 50_000;
+
 /// The settings with which scripts run: those of the run that they come from.
 #[derive(Clone, Debug)]
 pub(crate) struct Base {
@@ -100,6 +103,10 @@ impl Runner<'_> {
             return Ok(Tried::SKIPPED);
         }
         plan.setting.skips_checker = purpose != Purpose::Page && self.failure.outranks_checker();
+        // A smaller cluster may never end the final phase of a correct workload.
+        let run = &self.whole.run;
+        let max_work = 2 * (run.timing.turns() + run.journal.total()) + SPARE_WORK;
+        plan.setting.experiment.max_work.get_or_insert(max_work);
         case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
 
         let Some(tested) = run_unless_check_crashes(self.nodes, case, plan, purpose)? else {

@@ -7,6 +7,7 @@ mod endless;
 mod extended;
 mod failover;
 mod fault_words;
+mod final_phase;
 mod foreign;
 mod inside_turns;
 mod links;

@@ -1,0 +1,74 @@
+//! Ends a run whose phase exceeds its [length](super::watch::phase_length), and says what kept it going.
+
+use std::time::Duration;
+
+use glomer_checkers_core::history::{OpType, Process};
+
+use super::problem::{Problem, ProblemKind};
+use super::{Engine, Phase};
+use crate::workloads::text::excerpt;
+
+impl Engine {
+    /// Counts a step that the workload has chosen after the load phase. Returns whether the run continues.
+    pub(super) fn admit_step(&mut self, now: Duration) -> bool {
+        let extra = self.threads.count().saturating_mul(self.load.entries() + 2);
+        if self.phase_length.add_step(extra as u64) {
+            self.stop_endless_phase(now);
+        }
+        !self.is_over()
+    }
+
+    pub(crate) fn limit_phase(&mut self, now: Duration, turns: u64) {
+        let has_own_end = matches!(self.phase, Phase::Load | Phase::Over);
+        if !has_own_end && (self.phase_length).note_turns(now, self.plan.recovery_time, turns) {
+            self.stop_endless_phase(now);
+        }
+    }
+
+    fn stop_endless_phase(&mut self, now: Duration) {
+        let workload = self.plan.workload.name();
+        let steps = self.phase_length.steps();
+        let seconds = self.phase_length.elapsed(now).as_secs();
+        let length = format!("after {steps} steps and {seconds} s");
+        let last = self.last_operation(now).unwrap_or_default();
+
+        let headline = match self.phase {
+            Phase::Final(_) => format!(
+                "the final phase of workload {workload} had not ended {length}{last}. Let `final_step` return \
+                 `Done` after some tries, by `cx.done` or `cx.elapsed`"
+            ),
+            Phase::Probing(_) => format!(
+                "the probes of workload {workload} had not ended {length}{last}. Let `probe` return `None` after \
+                 a few probes, and give no message a latency of hours"
+            ),
+            _ => format!(
+                "the run was still {} after {seconds} s; give no message a latency of hours, and no request such \
+                 a timeout",
+                self.status(now).phase
+            ),
+        };
+        let kind = ProblemKind::past_limit("endless-phase", headline);
+        self.stop(Problem::without_node(kind));
+    }
+
+    /// Describes the last operation that ended in this phase.
+    fn last_operation(&self, now: Duration) -> Option<String> {
+        let start = self.history_time(now - self.phase_length.elapsed(now));
+        let mut entries = self.history.0.iter().chain(&self.epilogue.history.0);
+        let op = entries.rfind(|op| op.kind != OpType::Invoke && op.time >= start)?;
+        let Process::Client(process) = op.process else {
+            return None;
+        };
+        let node = self.node_name(self.cast.node_index(self.cast.thread(process)?));
+
+        let (how, result) = match &op.error {
+            Some(error) => ("failed with", error),
+            None => ("returned", &op.value),
+        };
+        let result = excerpt(result.to_string().as_bytes());
+        Some(format!(
+            ". Its last operation was `{}` at {node}, which {how} {result}",
+            op.f
+        ))
+    }
+}
