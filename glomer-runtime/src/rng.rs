@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::ops::Range;
+use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
 
@@ -153,6 +154,72 @@ impl Rng {
     pub fn fork(&self) -> Rng {
         Rng::seeded(self.next_u64())
     }
+}
+
+/// A stream of random numbers in a simulation.
+///
+/// A stream that [draws by time](RandomStream::keyed) starts again at each instant, with a seed that follows
+/// from that time. So a draw does not depend on those of earlier instants, and survives the removal of their cause.
+#[derive(Debug)]
+pub struct RandomStream {
+    rng: Rng,
+    /// `None` while the stream is one sequence.
+    key: Cell<Option<u64>>,
+    /// The time of the last draw.
+    instant: Cell<Option<Duration>>,
+}
+
+impl RandomStream {
+    /// Creates a stream that continues the sequence of a generator, whatever the time.
+    pub fn new(rng: Rng) -> RandomStream {
+        RandomStream {
+            rng,
+            key: Cell::new(None),
+            instant: Cell::new(None),
+        }
+    }
+
+    /// Creates a stream that draws by time, if `by_time` is set.
+    pub fn keyed(rng: Rng, by_time: bool) -> RandomStream {
+        let stream = RandomStream::new(rng);
+        if by_time {
+            stream.draw_by_time();
+        }
+        stream
+    }
+
+    /// Keys all further draws by their time, and by their index within that instant.
+    pub(crate) fn draw_by_time(&self) {
+        self.key.set(Some(self.rng.next_u64()));
+        self.instant.set(None);
+    }
+
+    /// Returns the generator for draws at this time.
+    pub fn at(&self, now: Duration) -> &Rng {
+        if let Some(key) = self.key.get()
+            && self.instant.get() != Some(now)
+        {
+            self.instant.set(Some(now));
+            self.rng.reseed(seed_at(key, now));
+        }
+        &self.rng
+    }
+
+    /// Like [`at`](RandomStream::at), for callers that take a generator mutably.
+    pub fn at_mut(&mut self, now: Duration) -> &mut Rng {
+        self.at(now);
+        &mut self.rng
+    }
+
+    /// Returns the generator of the last instant.
+    pub(crate) fn current(&self) -> &Rng {
+        &self.rng
+    }
+}
+
+/// Returns the seed of a stream at an instant.
+pub(crate) fn seed_at(key: u64, now: Duration) -> u64 {
+    splitmix64(&mut (key ^ now.as_nanos() as u64))
 }
 
 /// Returns the next number of splitmix64 (Steele, Lea and Flood), which is made for initial states.

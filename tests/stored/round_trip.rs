@@ -40,8 +40,22 @@ fn each_stored_schedule_survives_the_round_trip() {
     assert!(files.len() > 30, "{files:?}");
     for file in files {
         let schedule = Schedule::open(&file).unwrap();
-        let mut again = Schedule::from(Script::decode(&schedule).unwrap());
-        again.set_command(schedule.command().to_vec());
-        assert_eq!(again, schedule, "{}", file.display());
+        let script = Script::decode(&schedule).unwrap();
+        let mut again = Schedule::from(script.clone());
+        again.set_command(schedule.command());
+        let json = again.to_json().unwrap();
+        assert_eq!(Schedule::from_json(&json).unwrap(), again, "{json}");
+        let serialized = serde_json::to_value(&again).unwrap();
+        assert_eq!(
+            serde_json::from_value::<Schedule>(serialized).unwrap(),
+            again
+        );
+
+        // The order of links moves from the tag of version 11 to a key.
+        if schedule.to_json().unwrap().contains(":any-order? true") {
+            assert_eq!(Script::decode(&again).unwrap(), script);
+        } else {
+            assert_eq!(again, schedule, "{}", file.display());
+        }
     }
 }

@@ -74,6 +74,9 @@ pub fn run_observed(
     let known = plan.seed;
     let seed = !plan.seed;
     let mut host = Host::new(seed, names.map(|(number, name)| (name, program(number))));
+    if plan.draws_by_time() {
+        host.draw_by_time();
+    }
     host.set_known_seed(known);
     host.set_log_level(Level::Error);
     host.set_invariants(invariants);
@@ -192,7 +195,7 @@ struct InProcess<'a> {
 
 impl VirtualNodes for InProcess<'_> {
     fn start(&mut self, now: Duration, node: usize) -> Result<(), ProblemKind> {
-        self.host.start(node).map_err(|error| {
+        self.host.start_at(now, node).map_err(|error| {
             let error = error.to_string();
             ProblemKind::NotStarted { error }
         })?;

@@ -29,8 +29,14 @@ impl Engine {
     /// Prepares a run in virtual time, in which a node handles each message after a random delay of up
     /// to `turn_latency`.
     pub(crate) fn use_virtual_time(&mut self, turn_latency: Duration) {
+        let draws_by_time = self.plan.draws_by_time();
+        if draws_by_time {
+            self.network.draw_by_time();
+            self.services.draw_by_time();
+        }
         // The network uses the seed itself.
-        self.inboxes.use_virtual_time(!self.plan.seed, turn_latency);
+        self.inboxes
+            .use_virtual_time(!self.plan.seed, draws_by_time, turn_latency);
         self.crashes.use_virtual_time(&self.plan);
         self.watch.use_virtual_time(self.nodes.len());
         self.is_virtual = true;

@@ -256,6 +256,7 @@ impl Engine {
         }
         // In real time, the pipe of a paused process keeps the order of its messages.
         self.script.shuffles_links &= self.is_virtual;
+        self.script.draws_by_count |= !self.is_virtual;
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
         }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::plan::{Fault, Plan, Strike};
 use super::schedule::Schedule;
 use super::schedule::check::ScheduleError;
+use super::schedule::codec::DRAWS_BY_COUNT;
 use super::script::Script;
 use super::{Effect, FailingDisk, Faults, LyingDisk, NemesisOp, PowerLoss, SlowDisk};
 
@@ -24,6 +25,15 @@ impl Script {
             *names = nodes.map(|node| self.cast.nodes()[*node].clone()).collect();
         }
         Arc::new(Schedule::from(self)).plan(&plan)
+    }
+}
+
+impl Plan {
+    /// Returns whether the run keys its draws by time, if that is virtual. The replay of an old schedule does not.
+    #[doc(hidden)]
+    pub fn draws_by_time(&self) -> bool {
+        let schedule = self.schedule.as_ref();
+        !schedule.is_some_and(|schedule| schedule.has_flag(DRAWS_BY_COUNT))
     }
 }
 

@@ -5,7 +5,8 @@
 //!
 //! ```json
 //! {
-//!   "version": 1,
+//!   "version": 12,
+//!   "keeps-order": true,
 //!   "workload": "broadcast",
 //!   "seed": 7,
 //!   "nodes": ["n0", "n1", "n2"],
@@ -53,8 +54,8 @@ use self::file::ScheduleFile;
 use crate::workloads::Notation;
 
 /// The operations and faults of a run, with its seed. See the [module](self).
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(from = "ScheduleFile", rename_all = "kebab-case")]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(from = "ScheduleFile")]
 pub struct Schedule {
     /// Name of the workload.
     pub workload: String,
@@ -65,10 +66,9 @@ pub struct Schedule {
     /// Number of threads that perform operations.
     pub concurrency: usize,
     /// Duration of the load phase.
-    #[serde(with = "seconds")]
     pub time_limit: Duration,
-    /// Arguments of the command that created the schedule, if one did.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// Arguments of the command that created the schedule, if one did. Flags may follow that say how the schedule
+    /// replays: `--keeps-order`, `--shuffles-links` and `--draws-by-count`. Keep these if you replace the arguments.
     pub arguments: Vec<String>,
     /// Operations, ordered by their times.
     pub operations: Vec<Planned>,

@@ -36,6 +36,9 @@ pub struct Script {
     pub keeps_order: bool,
     /// Whether a node reads its links in any order after a pause. Schedules before version 11 keep the order of arrival.
     pub shuffles_links: bool,
+    /// Whether a random draw depends on the number of earlier draws instead of its time, as in real time and in schedules
+    /// before version 12.
+    pub draws_by_count: bool,
     /// Operations, ordered by their times.
     pub operations: Vec<Planned>,
     /// The values of the nodes' options, unless these are their first ones.
@@ -87,6 +90,7 @@ impl Script {
             keeps_order: plan.delivery == Delivery::InTurn
                 && followed.is_none_or(|script| script.keeps_order),
             shuffles_links: followed.is_none_or(|script| script.shuffles_links),
+            draws_by_count: !plan.draws_by_time(),
             message_changes: followed.map_or(Vec::new(), |script| script.message_changes.clone()),
             ..Script::default()
         }
@@ -152,8 +156,8 @@ impl Script {
             || effects.any(|effect| matches!(effect, Effect::PowerLoss(_)))
     }
 
-    /// Returns whether a resumed node reads its links in any order. A schedule says that in the entries of its pauses,
-    /// so without one of these, a replay would not know it.
+    /// Returns whether a resumed node reads its links in any order. Only a schedule with a pause says so,
+    /// and without one, a replay would not know it.
     pub(crate) fn shuffles_links_now(&self) -> bool {
         let mut effects = self.faults.iter().flat_map(|fault| &fault.effects);
         self.shuffles_links && effects.any(|effect| matches!(effect, Effect::Pause(_)))

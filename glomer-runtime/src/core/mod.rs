@@ -52,7 +52,7 @@ use crate::hooks::{Hooks, TraceEvent};
 use crate::log::self_waking;
 use crate::message::Message;
 use crate::panic;
-use crate::rng::Rng;
+use crate::rng::{RandomStream, Rng};
 
 /// The state of a node apart from that of its handlers.
 ///
@@ -69,7 +69,7 @@ pub(crate) struct Core {
     pub(crate) hooks: Hooks,
     /// Never goes back.
     now: Cell<Duration>,
-    rng: Rng,
+    random: RandomStream,
     scopes: Rc<Scopes>,
     service_keys: RefCell<ServiceKeys>,
 }
@@ -86,7 +86,7 @@ impl Core {
             log: Log::default(),
             hooks: Hooks::default(),
             now: Cell::default(),
-            rng: Rng::seeded(seed),
+            random: RandomStream::new(Rng::seeded(seed)),
             scopes,
             service_keys: RefCell::default(),
         });
@@ -95,14 +95,19 @@ impl Core {
     }
 
     pub(crate) fn reseed(&self, seed: u64) {
-        self.rng.reseed(seed);
+        let rng = self.random.current();
+        rng.reseed(seed);
         // The message numbers of each start begin elsewhere, so that a node does not take late
         // replies to its previous incarnation for its own.
-        self.rpcs.set_next_msg_id(1 + self.rng.below(1 << 32));
+        self.rpcs.set_next_msg_id(1 + rng.below(1 << 32));
+    }
+
+    pub(crate) fn draw_by_time(&self) {
+        self.random.draw_by_time();
     }
 
     pub(crate) fn rng(&self) -> &Rng {
-        &self.rng
+        self.random.at(self.now())
     }
 
     pub(crate) fn scopes(&self) -> &Scopes {

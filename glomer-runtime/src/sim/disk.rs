@@ -3,7 +3,7 @@
 use super::crash::{Crash, CrashCause};
 use super::latency::Latency;
 use crate::core::{Action, Contents, Output};
-use crate::rng::Rng;
+use crate::rng::{RandomStream, Rng};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -55,7 +55,7 @@ pub(super) struct SimulatedDisk {
     pub(super) latency: Latency,
     pub(super) health: Health,
     pub(super) used: DiskUse,
-    rng: Rng,
+    pub(super) random: RandomStream,
 }
 
 /// A sync in progress.
@@ -83,7 +83,7 @@ impl SimulatedDisk {
             latency,
             health: Health::default(),
             used: DiskUse::default(),
-            rng: Rng::seeded(seed),
+            random: RandomStream::new(Rng::seeded(seed)),
         }
     }
 
@@ -121,9 +121,11 @@ impl SimulatedDisk {
         while self.sync.is_none() && !self.held.is_empty() {
             self.used.syncs += 1;
             self.used.highest_latency = self.used.highest_latency.max(self.latency.mean());
+            // A crash draws what it keeps from the same instant.
+            let rng = self.random.at_mut(now);
             let lasts = match self.health {
                 Health::Lying => Duration::ZERO,
-                Health::Well | Health::Failing => self.latency.sample(&mut self.rng),
+                Health::Well | Health::Failing => self.latency.sample(rng),
             };
             self.sync = Some(PendingSync {
                 due: now.saturating_add(lasts),
@@ -200,7 +202,7 @@ impl SimulatedDisk {
         written.append(&mut self.held);
         let kept = match written.len() {
             0 => 0,
-            steps => self.rng.below(steps as u64 + 1) as usize,
+            steps => self.random.current().below(steps as u64 + 1) as usize,
         };
         for step in written.drain(..kept) {
             keep(&mut self.durable, &step);

@@ -3,7 +3,7 @@
 use super::clock::Clock;
 use super::crash::{Crash, CrashCause};
 use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
-use super::latency::Latency;
+use super::latency::{Latency, nanos};
 use super::program::Program;
 use crate::core::{Contents, Output};
 use crate::hooks::{
@@ -29,6 +29,12 @@ const HANDLER_TIMEOUT: Duration = Duration::from_secs(10);
 /// own. It has 53 bits, so that JSON parsers of all languages read it exactly.
 pub fn node_seed(seed: u64, node: &str, incarnation: u64) -> u64 {
     Rng::named(seed.wrapping_add(incarnation), &[node]).next_u64() >> 11
+}
+
+/// Returns the number of an incarnation in a run that draws by time: the time of its start, unless that is below the
+/// `next` unused number. So the removal of an earlier restart leaves its [seed](node_seed) unchanged.
+pub fn incarnation_at(now: Duration, next: u64) -> u64 {
+    nanos(now).max(next)
 }
 
 /// Returns the seed of a node's disk, which has its own random numbers.
@@ -79,6 +85,7 @@ fn disk_seed(seed: u64, node: &str) -> u64 {
 /// ```
 pub struct Host {
     seed: u64,
+    draws_by_time: bool,
     /// Reports handlers that take real time.
     watch: Watch,
     names: Rc<[String]>,
@@ -121,7 +128,7 @@ struct Member {
     program: Program,
     /// `None` while the node is down.
     node: Option<AnyNode>,
-    /// The number of starts.
+    /// The number of the next start, which its seed follows from.
     incarnation: u64,
     paused: bool,
     /// The lines that arrived during the pause.
@@ -187,6 +194,7 @@ impl Host {
 
         Host {
             seed,
+            draws_by_time: false,
             watch: Watch {
                 prefix: "\nglomer warning: ",
                 limit: HANDLER_TIMEOUT,
@@ -250,6 +258,9 @@ impl Host {
         member.ended_after_panic = false;
         member.incarnation += 1;
         let mut started = (member.program.make)(seed)?;
+        if self.draws_by_time {
+            started.core.draw_by_time();
+        }
         started.set_log_level(self.log_level);
         started.set_max_line(self.max_line);
         started.share_names(Rc::clone(&self.names));
@@ -689,6 +700,15 @@ impl Host {
 
 /// The methods of [`Host`] that are not part of the API.
 pub trait HostExt {
+    /// Keys the random numbers of nodes and their disks by time. Call this before the first start.
+    fn draw_by_time(&mut self);
+
+    /// Like [`start`](Host::start). If the host draws by time, the node's seed follows from `now`.
+    ///
+    /// # Errors
+    /// As `start`.
+    fn start_at(&mut self, now: Duration, node: usize) -> Result<(), StartError>;
+
     /// Follows the states of nodes from their next start, for [`changed_state`](Host::changed_state).
     fn follow_states(&mut self, budget: StateBudget);
 
@@ -722,6 +742,21 @@ pub trait HostExt {
 }
 
 impl HostExt for Host {
+    fn draw_by_time(&mut self) {
+        self.draws_by_time = true;
+        for member in &self.members {
+            member.disk.random.draw_by_time();
+        }
+    }
+
+    fn start_at(&mut self, now: Duration, node: usize) -> Result<(), StartError> {
+        if self.draws_by_time {
+            let member = &mut self.members[node];
+            member.incarnation = incarnation_at(now, member.incarnation);
+        }
+        self.start(node)
+    }
+
     fn follow_states(&mut self, budget: StateBudget) {
         self.state_budget = Some(budget);
     }

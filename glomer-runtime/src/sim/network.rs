@@ -5,7 +5,7 @@ use super::connections::Connections;
 use super::holds::{Holds, Waiting};
 use super::latency::{Latency, nanos};
 use super::passage::{Address, Dropped, Fate, MessageId, Passage};
-use crate::rng::Rng;
+use crate::rng::{Rng, seed_at};
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap, VecDeque};
 use std::fmt;
@@ -141,6 +141,7 @@ pub struct Network<T> {
     /// The probability that a message is late, and its longest delay.
     tail_latency: (f64, Duration),
     seed: u64,
+    draws_by_time: bool,
     next_id: MessageId,
     next_order: u64,
     /// Messages in flight that are due in the order of sending. With a constant latency, these are
@@ -180,6 +181,9 @@ struct Link {
     latency: Option<Latency>,
     /// The seed of the last message. Each message has the next seed.
     seed: u64,
+    /// The first seed, and the time of the last message. If the network draws by time, each instant starts from these.
+    key: u64,
+    instant: Option<Duration>,
 }
 
 /// A fast hash, since every message looks up its ends and its link. Collisions are no risk, since no
@@ -268,6 +272,7 @@ impl<T> Network<T> {
             duplicate: 0.0,
             tail_latency: (0.0, Duration::ZERO),
             seed: rng.next_u64(),
+            draws_by_time: false,
             next_id: 0,
             next_order: 0,
             in_order: VecDeque::new(),
@@ -282,6 +287,12 @@ impl<T> Network<T> {
             last: Treatment::default(),
             was_disconnected: false,
         }
+    }
+
+    /// Keys the random properties of each message by its link, its time, and its number within that instant.
+    #[doc(hidden)]
+    pub fn draw_by_time(&mut self) {
+        self.draws_by_time = true;
     }
 
     /// Adds a participant.
@@ -812,9 +823,12 @@ impl<T> Network<T> {
     fn link(&mut self, src: Address, dest: Address) -> &mut Link {
         self.links.entry((src, dest)).or_insert_with(|| {
             let name = |address: Address| &*self.endpoints[address.index()].seed_name;
+            let key = Rng::named(self.seed, &[name(src), name(dest)]).next_u64();
             Link {
                 latency: None,
-                seed: Rng::named(self.seed, &[name(src), name(dest)]).next_u64(),
+                seed: key,
+                key,
+                instant: None,
             }
         })
     }
@@ -825,7 +839,7 @@ impl<T> Network<T> {
     }
 
     /// Draws the random properties of the next message on a link.
-    fn draw(&mut self, src: Address, dest: Address) -> Draws {
+    fn draw(&mut self, now: Duration, src: Address, dest: Address) -> Draws {
         let latency = self.latency;
         let stretch = self.stretch;
         let loss = self.loss;
@@ -835,7 +849,12 @@ impl<T> Network<T> {
             return Draws::default();
         }
 
+        let draws_by_time = self.draws_by_time;
         let link = self.link(src, dest);
+        if draws_by_time && link.instant != Some(now) {
+            link.instant = Some(now);
+            link.seed = seed_at(link.key, now);
+        }
         link.seed = link.seed.wrapping_add(1);
         let latency = match link.latency {
             None if client => Latency::default(),
@@ -967,7 +986,7 @@ impl<T: Clone> Network<T> {
     ) -> MessageId {
         let id = self.take_id(src, dest);
         self.changes.deliver(id);
-        self.draw(src, dest);
+        self.draw(now, src, dest);
         self.last = Treatment::default();
         let flight = InFlight {
             id,
@@ -1008,7 +1027,7 @@ impl<T: Clone> Network<T> {
             lost,
             latency,
             again,
-        } = self.draw(src, dest);
+        } = self.draw(now, src, dest);
         let tail = self.draw_tail_latency(src, dest);
         self.last = Treatment {
             is_lost: lost,

@@ -43,6 +43,8 @@ struct TurnBody {
     #[serde(default)]
     sync: bool,
     #[serde(default)]
+    draws_by_time: bool,
+    #[serde(default)]
     follow: Vec<u64>,
 }
 
@@ -58,6 +60,7 @@ pub(super) struct Greeting {
     /// The name of the node. The clock knows it before `init`.
     name: String,
     seed: u64,
+    draws_by_time: bool,
     /// The time of the first turn. The node's time counts from it, as from the start of a process.
     origin: Duration,
     /// Whether the clock asks for the states of the node.
@@ -74,6 +77,7 @@ impl Greeting {
         Some(Self {
             name: turn.dest.into_owned(),
             seed: turn.body.seed?,
+            draws_by_time: turn.body.draws_by_time,
             origin: Duration::from_nanos(turn.body.now),
             state: turn.body.state,
             chooser: turn.body.choose,
@@ -109,6 +113,9 @@ pub(super) fn serve(
     greeting: &Greeting,
 ) -> Result<(), BoxError> {
     node.reseed(greeting.seed);
+    if greeting.draws_by_time {
+        node.core.draw_by_time();
+    }
     let mut reporter = TurnReporter::new(node, greeting.chooser.clone(), greeting.state);
     input.watch(&greeting.name);
     // All nodes have started before the first turn.

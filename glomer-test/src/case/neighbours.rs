@@ -50,7 +50,7 @@ impl Case {
         }
         if !drawn.is_empty() {
             let mut neighbour = Schedule::from(script);
-            neighbour.set_command(schedule.command().to_vec());
+            neighbour.set_command(schedule.command());
             case.schedule = Some(Arc::new(neighbour));
             case.drawn = drawn;
         }

@@ -53,7 +53,7 @@ impl Case {
                 .collect(),
             ..Case::default()
         };
-        for (name, text) in options_in(words) {
+        for (name, text) in options_in(&words) {
             let wrong = |error: String| format!("arguments: {name:?}: {text:?}: {error}");
             match name {
                 "bin" => case.program.bin = Some(text),

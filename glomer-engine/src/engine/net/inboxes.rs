@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::internal::Cast;
 use glomer_runtime::Rng;
+use glomer_runtime::internal::RandomStream;
 use glomer_runtime::sim::{Address, Passage};
 use rustc_hash::FxHashMap;
 
@@ -47,6 +48,7 @@ struct Inbox {
 /// The random delays. Each link has its own random numbers, so other messages have no influence.
 struct Delay {
     seed: u64,
+    draws_by_time: bool,
     max: Duration,
     links: FxHashMap<(Sender, usize), Link>,
 }
@@ -74,7 +76,7 @@ impl Sender {
 }
 
 struct Link {
-    rng: Rng,
+    random: RandomStream,
     /// The end of the last message's delay.
     last: Duration,
 }
@@ -119,9 +121,13 @@ impl Inboxes {
     }
 
     /// Delays each message by up to `max`, and holds the messages for paused nodes.
-    pub(crate) fn use_virtual_time(&mut self, seed: u64, max: Duration) {
-        let links = FxHashMap::default();
-        self.delay = Some(Delay { seed, max, links });
+    pub(crate) fn use_virtual_time(&mut self, seed: u64, draws_by_time: bool, max: Duration) {
+        self.delay = Some(Delay {
+            seed,
+            draws_by_time,
+            max,
+            links: FxHashMap::default(),
+        });
     }
 
     /// Holds the messages for a node until it has handled the `init` of this client.
@@ -175,14 +181,16 @@ impl Inboxes {
         };
         let link = delay.links.entry(link).or_insert_with(|| {
             let [sender, receiver] = names();
+            let rng = Rng::named(delay.seed, &[&sender, &receiver]);
             Link {
-                rng: Rng::named(delay.seed, &[&sender, &receiver]),
+                random: RandomStream::keyed(rng, delay.draws_by_time),
                 last: Duration::ZERO,
             }
         });
 
         let max = u64::try_from(delay.max.as_nanos()).unwrap_or(u64::MAX - 1);
-        let wait = Duration::from_nanos(link.rng.below(max + 1)) + extra.unwrap_or_default();
+        let wait =
+            Duration::from_nanos(link.random.at(now).below(max + 1)) + extra.unwrap_or_default();
         link.last = now.saturating_add(wait).max(link.last);
         link.last
     }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_runtime::Rng;
+use glomer_runtime::internal::RandomStream;
 use glomer_runtime::sim::service::{self, Service};
 use glomer_runtime::sim::{Address, Network, Passage, Role};
 use rustc_hash::FxHashMap;
@@ -14,8 +15,9 @@ use rustc_hash::FxHashMap;
 pub(crate) struct Services {
     services: FxHashMap<Address, Box<dyn Service>>,
     /// By service and sender.
-    rngs: FxHashMap<(Address, Address), Rng>,
+    streams: FxHashMap<(Address, Address), RandomStream>,
     seed: u64,
+    draws_by_time: bool,
 }
 
 impl Services {
@@ -30,9 +32,14 @@ impl Services {
         }
         Services {
             services,
-            rngs: FxHashMap::default(),
+            streams: FxHashMap::default(),
             seed,
+            draws_by_time: false,
         }
+    }
+
+    pub(crate) fn draw_by_time(&mut self) {
+        self.draws_by_time = true;
     }
 
     pub(crate) fn stored_bytes(&self) -> usize {
@@ -49,9 +56,11 @@ impl Services {
     ) -> Option<String> {
         let Passage { src, dest, .. } = *request;
         let sender = &names[src.index()];
-        let rng = self.rngs.entry((dest, src));
-        let rng = rng.or_insert_with(|| Rng::named(self.seed, &[&names[dest.index()], sender]));
+        let stream = self.streams.entry((dest, src)).or_insert_with(|| {
+            let rng = Rng::named(self.seed, &[&names[dest.index()], sender]);
+            RandomStream::keyed(rng, self.draws_by_time)
+        });
         let service = self.services.get_mut(&dest)?;
-        service.answer(now, sender, &request.message, rng)
+        service.answer(now, sender, &request.message, stream.at_mut(now))
     }
 }

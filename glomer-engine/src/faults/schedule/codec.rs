@@ -20,13 +20,16 @@
 //! | 9 | `:never` in `:from-step`, and `?` for one letter, digit or underscore of a path |
 //! | 10 | shapes such as `?{8}.tmp` in `:from-step` |
 //! | 11 | the tag `#glomer/timing`, with `:tail-latency` or `:any-order?` |
+//! | 12 | draws by time, unless the key `draws-by-count` is set; the key `shuffles-links` in place of `:any-order?` |
 //!
 //! Old files replay as they were recorded:
 //!
 //! - Messages keep their recorded order, except that `init` always comes first. So below version 4, `--turn-latency`
 //!   reorders the messages of different senders even with `--delivery in-turn`. From version 5 on, the key
 //!   `keeps-order` says which of the two orders applies.
-//! - After a pause, messages keep their order of arrival, unless any pause of the schedule has `:any-order? true`.
+//! - After a pause, messages keep their order of arrival, unless the file has `shuffles-links`, or any pause has
+//!   `:any-order? true`.
+//! - Below version 12, a random draw depends on the number of earlier draws in its stream.
 //! - A plain `:after-probes` kills the nodes after the turn that acknowledged the last write, and keeps unsynced
 //!   writes. The later forms kill them at the acknowledgement.
 //! - A kill without `:from-step` lands and tears as in version 7: it counts neither syncs nor received messages, and
@@ -56,11 +59,22 @@ use crate::faults::script::{Episode, FinalCrash, Script};
 use crate::faults::{Aimed, Effect, Fault, Hold, LateCopy, PowerLoss, TimeJump, limits};
 
 /// Newest version of the format.
-pub(super) const VERSION: u64 = 11;
+pub(super) const VERSION: u64 = 12;
 
-/// The last of the arguments of a schedule that [keeps the order](Script::keeps_order). A file has its version or
-/// a key instead.
+/// The *flags* of a schedule: words after its arguments that stand for the fields of [`Script`] with the same names. A file
+/// has its version or a key instead. Most new schedules have none.
+pub(super) const FLAGS: [&str; 3] = [KEEPS_ORDER, SHUFFLES_LINKS, DRAWS_BY_COUNT];
 pub(super) const KEEPS_ORDER: &str = "--keeps-order";
+pub(super) const SHUFFLES_LINKS: &str = "--shuffles-links";
+pub(in crate::faults) const DRAWS_BY_COUNT: &str = "--draws-by-count";
+
+/// Returns those [`FLAGS`] that are set.
+pub(super) fn flags(are_set: [bool; 3]) -> impl Iterator<Item = String> {
+    let flags = FLAGS.into_iter().zip(are_set);
+    flags
+        .filter(|(_, is_set)| *is_set)
+        .map(|(flag, _)| flag.to_owned())
+}
 
 const CHOICE: &str = "choice";
 const MESSAGE: &str = "message";
@@ -119,7 +133,9 @@ impl Script {
             seed: schedule.seed,
             cast: Cast::new(schedule.nodes.clone(), schedule.concurrency),
             time_limit: schedule.time_limit,
-            keeps_order: schedule.keeps_order(),
+            keeps_order: schedule.has_flag(KEEPS_ORDER),
+            shuffles_links: schedule.has_flag(SHUFFLES_LINKS),
+            draws_by_count: schedule.has_flag(DRAWS_BY_COUNT),
             ..Script::default()
         };
         let nodes = schedule.node_indices();
@@ -188,6 +204,11 @@ impl Script {
 /// The schedule has no settings, and so does not name the nodes that serve clients.
 impl From<Script> for Schedule {
     fn from(script: Script) -> Schedule {
+        let flags = flags([
+            script.keeps_order,
+            script.shuffles_links_now(),
+            script.draws_by_count,
+        ]);
         let choices = script
             .choices
             .iter()
@@ -209,11 +230,7 @@ impl From<Script> for Schedule {
             while let Some(write) = triggers.next_if(|write| write.end < fault.begin) {
                 faults.push(trigger(write));
             }
-            faults.push(effects::encode(
-                fault,
-                script.cast.nodes(),
-                script.shuffles_links,
-            ));
+            faults.push(effects::encode(fault, script.cast.nodes()));
         }
         faults.extend(triggers.map(trigger));
 
@@ -223,7 +240,7 @@ impl From<Script> for Schedule {
             nodes: script.cast.nodes().to_vec(),
             concurrency: script.cast.threads(),
             time_limit: script.time_limit,
-            arguments: Vec::from_iter(script.keeps_order.then(|| KEEPS_ORDER.to_owned())),
+            arguments: flags.collect(),
             operations: script.operations,
             faults,
         }
@@ -430,14 +447,16 @@ impl Schedule {
         size
     }
 
-    pub(super) fn keeps_order(&self) -> bool {
-        self.arguments
-            .last()
-            .is_some_and(|word| word == KEEPS_ORDER)
+    /// A program may have added arguments after the flags.
+    pub(in crate::faults) fn has_flag(&self, flag: &str) -> bool {
+        self.arguments.iter().any(|word| word == flag)
     }
 
     /// Returns the lowest version that has all entries, so that older versions of Glomer can read the file.
     pub(super) fn version(&self) -> u64 {
+        if !self.has_flag(DRAWS_BY_COUNT) || self.has_flag(SHUFFLES_LINKS) {
+            return 12;
+        }
         let versions = self.faults.iter().map(|fault| match fault.meaning() {
             _ if effects::has_timing(&fault.value) => 11,
             Meaning::Trigger | Meaning::TimeJump => 6,
@@ -448,7 +467,7 @@ impl Schedule {
             Meaning::Message => 2,
             Meaning::Plain => 1,
         });
-        versions.fold(if self.keeps_order() { 4 } else { 1 }, u64::max)
+        versions.fold(if self.has_flag(KEEPS_ORDER) { 4 } else { 1 }, u64::max)
     }
 
     fn node_indices(&self) -> NodeIndices<'_> {

@@ -3,9 +3,9 @@
 use std::io::{self, Write};
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
-use super::codec::{KEEPS_ORDER, VERSION};
+use super::codec::{DRAWS_BY_COUNT, FLAGS, KEEPS_ORDER, SHUFFLES_LINKS, VERSION, flags};
 use super::{Planned, PlannedFault, Schedule, integer, seconds};
 use crate::version;
 
@@ -27,6 +27,9 @@ pub(super) struct ScheduleFile {
     arguments: Vec<String>,
     pub(super) shrunk: Option<bool>,
     keeps_order: Option<bool>,
+    #[serde(default)]
+    shuffles_links: bool,
+    draws_by_count: Option<bool>,
     operations: Vec<Planned>,
     faults: Vec<PlannedFault>,
 }
@@ -43,10 +46,53 @@ impl From<ScheduleFile> for Schedule {
             operations: file.operations,
             faults: file.faults,
         };
-        if file.keeps_order.unwrap_or(file.version >= 4) && !schedule.keeps_order() {
-            schedule.arguments.push(KEEPS_ORDER.to_owned());
+        for flag in flags([
+            file.keeps_order.unwrap_or(file.version >= 4),
+            file.shuffles_links,
+            file.draws_by_count.unwrap_or(file.version < 12),
+        ]) {
+            if !schedule.has_flag(&flag) {
+                schedule.arguments.push(flag);
+            }
         }
         schedule
+    }
+}
+
+/// A schedule as serde writes it. It has no version, so it must say that it draws by time.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct SerializedSchedule<'a> {
+    workload: &'a str,
+    seed: u64,
+    nodes: &'a [String],
+    concurrency: usize,
+    #[serde(with = "seconds")]
+    time_limit: Duration,
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    arguments: &'a [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    draws_by_count: Option<bool>,
+    operations: &'a [Planned],
+    faults: &'a [PlannedFault],
+}
+
+impl Serialize for Schedule {
+    fn serialize<S: Serializer>(&self, output: S) -> Result<S::Ok, S::Error> {
+        let mut arguments = self.arguments.clone();
+        arguments.retain(|word| word != DRAWS_BY_COUNT);
+        let schedule = SerializedSchedule {
+            workload: &self.workload,
+            seed: self.seed,
+            nodes: &self.nodes,
+            concurrency: self.concurrency,
+            time_limit: self.time_limit,
+            arguments: &arguments,
+            draws_by_count: (!self.has_flag(DRAWS_BY_COUNT)).then_some(false),
+            operations: &self.operations,
+            faults: &self.faults,
+        };
+        schedule.serialize(output)
     }
 }
 
@@ -57,7 +103,7 @@ impl Schedule {
     /// If a number is not finite.
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
-        self.write_json(self.command(), false, &mut text)
+        self.write_json(&self.command(), false, &mut text)
             .map_err(serde_json::Error::io)?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
@@ -75,7 +121,7 @@ fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<
 /// The methods of [`Schedule`] that are not part of the API.
 pub trait ScheduleExt {
     /// Returns the arguments of the command that created the schedule, as its file has them.
-    fn command(&self) -> &[String];
+    fn command(&self) -> Vec<String>;
 
     /// Sets the arguments that [`command`](ScheduleExt::command) returns.
     fn set_command(&mut self, words: Vec<String>);
@@ -97,12 +143,17 @@ pub trait ScheduleExt {
 }
 
 impl ScheduleExt for Schedule {
-    fn command(&self) -> &[String] {
-        &self.arguments[..self.arguments.len() - usize::from(self.keeps_order())]
+    fn command(&self) -> Vec<String> {
+        let words = self.arguments.iter();
+        words
+            .filter(|word| !FLAGS.contains(&word.as_str()))
+            .cloned()
+            .collect()
     }
 
     fn set_command(&mut self, words: Vec<String>) {
-        self.arguments.splice(..self.command().len(), words);
+        self.arguments.retain(|word| FLAGS.contains(&word.as_str()));
+        self.arguments.splice(..0, words);
     }
 
     fn changes_messages(&self) -> bool {
@@ -128,7 +179,13 @@ impl ScheduleExt for Schedule {
         let version = self.version();
         writeln!(output, "{{\n  \"version\": {version},")?;
         if version >= 5 {
-            writeln!(output, "  \"keeps-order\": {},", self.keeps_order())?;
+            writeln!(output, "  \"keeps-order\": {},", self.has_flag(KEEPS_ORDER))?;
+        }
+        if self.has_flag(SHUFFLES_LINKS) {
+            writeln!(output, "  \"shuffles-links\": true,")?;
+        }
+        if version >= 12 && self.has_flag(DRAWS_BY_COUNT) {
+            writeln!(output, "  \"draws-by-count\": true,")?;
         }
         if is_shrunk {
             writeln!(output, "  \"shrunk\": true,")?;

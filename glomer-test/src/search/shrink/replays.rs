@@ -240,7 +240,7 @@ impl<'a> Replays<'a> {
             .collect();
         script.cast = smallest.plan.setting.cast();
         let mut schedule = Schedule::from(script.clone());
-        schedule.set_command(smallest.run.schedule.command().to_vec());
+        schedule.set_command(smallest.run.schedule.command());
 
         let base = self.base(&smallest);
         let run = || {

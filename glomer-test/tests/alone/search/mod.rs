@@ -3,6 +3,7 @@
 mod aimed;
 mod cases;
 mod choices;
+mod draws;
 mod endless;
 mod extended;
 mod failover;

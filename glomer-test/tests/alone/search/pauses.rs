@@ -99,7 +99,7 @@ fn a_new_run_shuffles_its_links_and_its_schedule_replays_that() {
         let schedules =
             per_run::<Listening, _>(test.clone(), |tested| tested.run.schedule.to_json());
         let json = schedules[0].as_ref().unwrap();
-        assert!(json.contains(r#""version": 11"#), "{json}");
+        assert!(json.contains(r#""shuffles-links": true"#), "{json}");
 
         let original = handled(test.clone());
         let replay = test.schedule(Schedule::from_json(json).unwrap());
@@ -107,6 +107,21 @@ fn a_new_run_shuffles_its_links_and_its_schedule_replays_that() {
         shuffled += original.iter().filter(|node| is_shuffled(node)).count();
     }
     assert!(shuffled > 0);
+}
+
+#[test]
+fn a_pause_has_the_same_plain_value_as_in_the_history() {
+    let new = steady().nemesis(Pause).nemesis_interval(secs(1));
+    let tagged = paused(0, "#glomer/timing {:target :one, :any-order? true}");
+    for test in [new, tagged] {
+        let runs = per_run::<Listening, _>(test, |tested| tested.run.schedule.faults.clone());
+        let pauses = runs.concat();
+        assert!(!pauses.is_empty());
+        assert!(
+            pauses.iter().all(|pause| pause.value.name().is_some()),
+            "{pauses:?}"
+        );
+    }
 }
 
 #[test]

@@ -98,7 +98,7 @@ impl CheckOptions {
             });
         }
         let (file, words) = if folder::has_file(dir, SCHEDULE)? {
-            (SCHEDULE, schedule(dir)?.schedule.arguments)
+            (SCHEDULE, schedule(dir)?.schedule.command())
         } else {
             (JEPSEN_LOG, maelstrom_command(dir)?)
         };

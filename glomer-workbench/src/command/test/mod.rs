@@ -147,7 +147,8 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
             &recorded,
             Style::Options,
         );
-        notes.extend(options.unknown_in(schedule.command()).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
+        let words = schedule.command();
+        notes.extend(options.unknown_in(&words).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
         notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
         let checks = recorded.state_checks().map(|(name, _)| name);

@@ -98,7 +98,7 @@ impl Job<'_> {
         {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
             small.write_with(SCHEDULE, |file| {
-                schedule.write_json(schedule.command(), true, file)
+                schedule.write_json(&schedule.command(), true, file)
             })?;
         }
         Ok(dir.path().to_owned())

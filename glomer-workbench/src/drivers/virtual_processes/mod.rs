@@ -138,6 +138,7 @@ fn run_as(
         (states.eventually).map(|program| Eventually::start(program, &plan.setting.nodes));
     let mut nodes = ProcessNodes {
         seed,
+        draws_by_time: plan.draws_by_time(),
         support,
         launch,
         notes: SearchNotes::default(),

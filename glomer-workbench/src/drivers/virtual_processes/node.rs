@@ -46,6 +46,7 @@ pub(super) enum Halt {
 /// What the first turn tells a node.
 pub(super) struct Greeting<'a> {
     pub(super) seed: u64,
+    pub(super) draws_by_time: bool,
     pub(super) shows_state: bool,
     pub(super) syncs: bool,
     pub(super) chooser: &'a Chooser,
@@ -55,7 +56,7 @@ pub(super) struct Greeting<'a> {
 pub(super) struct NodeSlot {
     pub(super) name: String,
     pub(super) process: Option<VirtualProcess>,
-    /// Number of times that the node was started.
+    /// The number of the next start, which its seed follows from.
     pub(super) incarnation: u64,
     pub(super) clock: Clock,
     /// How far the wall clock is ahead, in ms. Like the clock, it outlasts a restart.
@@ -141,6 +142,7 @@ impl NodeSlot {
         }
         let Greeting {
             seed,
+            draws_by_time,
             shows_state,
             syncs,
             chooser,
@@ -165,6 +167,9 @@ impl NodeSlot {
             format!(r#"{{"type":"clock","msg_id":{turn},"now":{nanos},"messages":{messages}"#);
         if is_first_turn {
             body += &format!(r#","seed":{seed}"#);
+            if draws_by_time {
+                body += r#","draws_by_time":true"#;
+            }
             if shows_state {
                 body += r#","state":true"#;
             }

@@ -17,6 +17,7 @@ use glomer_engine::internal::engine::sightings::Lookout;
 use glomer_engine::internal::engine::{CrashDetails, Engine, wire};
 use glomer_engine::internal::text::excerpt;
 use glomer_runtime::internal::FollowedTurn;
+use glomer_runtime::internal::incarnation_at;
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -56,6 +57,7 @@ const ROUNDS_UNSEEN: u32 = 64;
 
 pub(super) struct ProcessNodes<'a> {
     pub(super) seed: u64,
+    pub(super) draws_by_time: bool,
     pub(super) support: ClockSupport,
     pub(super) launch: &'a Launch,
     pub(super) logs: NodeLogs,
@@ -100,7 +102,10 @@ impl VirtualNodes for ProcessNodes<'_> {
     fn start(&mut self, now: Duration, node: usize) -> Result<(), ProblemKind> {
         // `between_rounds` handles failures of the checker.
         let _ = self.show_state(now, node, String::new());
-        let slot = &self.slots[node];
+        let slot = &mut self.slots[node];
+        if self.draws_by_time {
+            slot.incarnation = incarnation_at(now, slot.incarnation);
+        }
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
         let spawned = self.logs.open(node).and_then(|log| {
             let launch = self.launch;
@@ -229,6 +234,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             let slot = &mut self.slots[*node];
             let greeting = Greeting {
                 seed: node_seed(self.seed, &slot.name, slot.incarnation - 1),
+                draws_by_time: self.draws_by_time,
                 shows_state: self.lines.is_some(),
                 syncs: self.crashes.drops_unsynced,
                 chooser: &self.chooser,

@@ -41,11 +41,11 @@ const DROP: &str = "drop-next";
 const DELAY: &str = "delay-next";
 const HOLD: &str = "hold-next";
 
-pub(super) fn encode(fault: Episode, nodes: &[String], shuffles_links: bool) -> PlannedFault {
+pub(super) fn encode(fault: Episode, nodes: &[String]) -> PlannedFault {
     let effects = || fault.effects.iter();
     let one_message = effects().find_map(|effect| one_message_value(effect, nodes));
     let target = one_message.unwrap_or(fault.target);
-    let target = timing::encode(target, &fault.effects, shuffles_links);
+    let target = timing::encode(target, &fault.effects);
     PlannedFault {
         fault: fault.name,
         value: with_crash_details(target, &fault.effects),

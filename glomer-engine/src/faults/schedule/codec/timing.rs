@@ -1,4 +1,4 @@
-//! The tagged value that says how a fault changes the timing of messages: `#glomer/timing {:target :one, :any-order? true}`.
+//! The tagged value that says how a fault changes the timing of messages: `#glomer/timing {:tail-latency [0.05 300]}`.
 
 use std::time::Duration;
 
@@ -16,22 +16,18 @@ const TAIL_LATENCY: &str = "tail-latency";
 pub(super) struct TimingValue {
     /// The value for the history.
     pub(super) target: Edn,
-    /// See [`Script::shuffles_links`](crate::faults::script::Script::shuffles_links).
+    /// See [`Script::shuffles_links`](crate::faults::script::Script::shuffles_links). Only version 11 has it here.
     pub(super) shuffles_links: bool,
     pub(super) tail_latency: Option<Effect>,
 }
 
 /// Adds the tag to the target of a fault whose effects need it.
-pub(super) fn encode(target: Edn, effects: &[Effect], shuffles_links: bool) -> Edn {
+pub(super) fn encode(target: Edn, effects: &[Effect]) -> Edn {
     let mut details = Vec::new();
     for effect in effects {
-        match effect {
-            Effect::Pause(_) if shuffles_links => details.push((ANY_ORDER, Edn::Bool(true))),
-            Effect::TailLatency(p, max) => {
-                let millis = Edn::from(max.as_millis() as u64);
-                details.push((TAIL_LATENCY, Edn::vector([Edn::from(*p), millis])));
-            }
-            _ => {}
+        if let Effect::TailLatency(p, max) = effect {
+            let millis = Edn::from(max.as_millis() as u64);
+            details.push((TAIL_LATENCY, Edn::vector([Edn::from(*p), millis])));
         }
     }
     tagged(TIMING, target, details)
