@@ -1,143 +1,27 @@
 //! Accounts for the runs that shrink and explain a failure.
-//!
-//! The budget counts [work](Hosting::work) instead of time, so that a seed has the same smallest run and the same explanation on every machine.
-//! Real time is only a backstop.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
-use std::{fmt, io};
 
-use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::Script;
 use glomer_runtime::internal::find_first_on;
 
-use super::{Nodes, Purpose, locked, run_unless_check_crashes};
+use super::limits::{Headway, Limits, SHARES};
+use super::lock::locked;
+use super::nodes::{Nodes, Purpose, run_unless_check_crashes};
 use crate::case::Case;
 use crate::results::tested::Tested;
 
-/// The default limit.
-pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(30);
-/// Minimum limit of real time for nodes without the tracer. They reach it only if their handlers block or are slow.
-const MIN_TIME: Duration = Duration::from_secs(300);
-/// The experiments on the smallest run get one of this many shares of the limit, and shrinking gets the others.
-const SHARES: u32 = 10;
 /// However large its runs, shrinking gives up only after this number of them without progress.
 const PATIENT_RUNS: u64 = 4;
-
-/// How nodes are started, which decides the cost of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hosting {
-    /// As values in the process of a `Test`.
-    InProcess,
-    /// As processes.
-    Processes,
-    /// As processes under `glomer-clock`.
-    Traced,
-}
-
-impl Hosting {
-    /// Returns the work that one second of the user's limit allows. Most nodes need more than a second for it.
-    fn work_per_second(self) -> u64 {
-        match self {
-            Hosting::InProcess => 1_000_000,
-            Hosting::Processes => 100_000,
-            Hosting::Traced => 20_000,
-        }
-    }
-
-    /// Returns the work of a run: one for each turn and message event, and more for starts and for large messages.
-    pub(super) fn work(self, tested: &Tested) -> u64 {
-        let (work_per_start, bytes_per_work) = match self {
-            Hosting::InProcess => (30, 500),
-            Hosting::Processes => (100, 2_000),
-            Hosting::Traced => (1_000, 2_000),
-        };
-        let journal = &tested.run.journal;
-        let starts = tested.plan.setting.nodes.len() + journal.crashes().len();
-        let bytes: usize = journal.events().iter().map(|event| event.body.len()).sum();
-        tested.run.timing.turns()
-            + journal.total()
-            + starts as u64 * work_per_start
-            + bytes as u64 / bytes_per_work
-    }
-}
-
-/// The limits of shrinking, in units of work: about one for each turn and message event.
-#[derive(Clone, Copy, Debug)]
-pub struct Limits {
-    /// The maximum for all runs.
-    pub work: u64,
-    /// The maximum without progress.
-    pub patience: u64,
-    /// The maximum for each strategy in the first round. It does not depend on the user's limit.
-    pub first_slice: u64,
-    /// Whether shrinking ends as soon as the run is easy to read.
-    pub ends_when_readable: bool,
-    /// Maximum duration in real time.
-    pub time: Duration,
-    /// Number of parallel runs.
-    pub threads: usize,
-}
-
-impl Limits {
-    /// Returns the limits for a time that the user gave.
-    pub fn within(limit: Duration, host: Hosting, threads: usize) -> Limits {
-        // The command's patience is 10 to 20 s. With a quarter of it, the tutorial's `kv_store` keeps 47 operations instead of 4.
-        let (first_slice, patience) = match host {
-            Hosting::InProcess => (50_000, 1_700_000.0),
-            Hosting::Processes => (15_000, 680_000.0),
-            Hosting::Traced => (15_000, 200_000.0),
-        };
-        Limits {
-            work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
-            patience: (patience * limit.div_duration_f64(USUAL_LIMIT).max(1.0)) as u64,
-            first_slice,
-            ends_when_readable: true,
-            // A traced program may be a virtual machine, which takes seconds to start.
-            time: match host {
-                Hosting::Traced => limit,
-                Hosting::InProcess | Hosting::Processes => limit.saturating_mul(10).max(MIN_TIME),
-            },
-            threads,
-        }
-    }
-
-    /// Returns the share of the experiments that follow shrinking.
-    pub(super) fn after_shrinking(self) -> u64 {
-        self.work / u64::from(SHARES)
-    }
-}
-
-/// How far shrinking has come.
-#[derive(Clone, Copy, Debug)]
-pub struct Headway {
-    /// Real time since shrinking began.
-    pub elapsed: Duration,
-    runs: u64,
-    /// The size of the smallest failing run so far.
-    operations: usize,
-    faults: usize,
-}
-
-impl fmt::Display for Headway {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "shrinking: {} and {} left after {} in {} s",
-            counted(self.operations, "operation"),
-            counted(self.faults, "fault"),
-            counted(self.runs as usize, "run"),
-            self.elapsed.as_secs()
-        )
-    }
-}
 
 /// The result of a run.
 #[derive(Debug)]
 pub(super) struct Tried<T> {
-    /// Its [work](Hosting::work).
+    /// Its [work](super::limits::Hosting::work).
     pub(super) work: u64,
     /// Result of the run, if it fails in the same way.
     pub(super) outcome: Option<T>,
@@ -340,7 +224,7 @@ impl Milestone {
 
     /// Returns whether this script is progress. It then becomes the milestone.
     pub(super) fn advance(&mut self, script: &Script) -> bool {
-        let size = super::shrink::parts(script) + script.cast.nodes().len();
+        let size = script.operations.len() + script.removable_faults() + script.cast.nodes().len();
         let is_progress = size <= self.0 - self.0.div_ceil(5);
         if is_progress {
             self.0 = size;

@@ -15,8 +15,8 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::workloads::Asks;
 
+use super::nodes::{Detail, Nodes};
 use super::sameness::has_same_failure;
-use super::{Detail, Nodes};
 use crate::checks::finding::Kind;
 use crate::explanation::words::sentences;
 use crate::results::tested::Tested;

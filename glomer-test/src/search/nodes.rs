@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
-use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::drivers::run::{CrashedCheck, Run};
 
-use super::budget::{Headway, Hosting, Limits};
+use super::limits::{Headway, Hosting, Limits};
 use crate::case::Case;
 use crate::results::tested::Tested;
 
@@ -112,5 +112,27 @@ pub trait Nodes: Sync {
     /// Returns whether the user wants to stop.
     fn is_interrupted(&self) -> bool {
         false
+    }
+}
+
+/// Repeats a run with a change. Returns `None` if the program that checks states crashes, which may only
+/// expect more data.
+pub(super) fn run_unless_check_crashes(
+    nodes: &dyn Nodes,
+    case: Case,
+    mut plan: Plan,
+    purpose: Purpose,
+) -> io::Result<Option<Tested>> {
+    plan.log_net_send = false;
+    plan.log_net_recv = false;
+    match nodes.run(case, plan, purpose) {
+        Err(error)
+            if error
+                .get_ref()
+                .is_some_and(|error| error.is::<CrashedCheck>()) =>
+        {
+            Ok(None)
+        }
+        tested => tested.map(Some),
     }
 }

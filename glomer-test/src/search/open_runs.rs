@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Condvar, Mutex};
 
-use super::locked;
+use super::lock::locked;
 
 /// The indices of the runs that have begun and not ended.
 #[derive(Default)]

@@ -7,8 +7,9 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Asks;
 
-use super::nodes::{Detail, Recording};
-use super::{Hosting, Nodes, difference, sameness};
+use super::limits::Hosting;
+use super::nodes::{Detail, Nodes, Recording};
+use super::{difference, sameness};
 use crate::checks::finding::Finding;
 use crate::results::tested::Tested;
 

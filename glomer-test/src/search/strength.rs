@@ -11,7 +11,9 @@ use std::{fmt, io};
 use glomer_checkers_core::internal::counted;
 use glomer_runtime::internal::find_first_on;
 
-use super::{Inputs, Purpose, Search, Step, Threads, locked, run_unless_check_crashes};
+use super::lock::locked;
+use super::nodes::{Purpose, run_unless_check_crashes};
+use super::seeds::{Inputs, Search, Step, Threads};
 
 /// No variant starts after this much real time.
 const TIME_LIMIT: Duration = Duration::from_secs(10);

@@ -28,7 +28,7 @@ use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
 };
 use crate::results::tested::Tested;
-use crate::search::budget::USUAL_LIMIT;
+use crate::search::limits::USUAL_LIMIT;
 use crate::stored::schedule::StoredSchedule;
 
 pub(crate) use nodes::Programs;

@@ -1,5 +1,5 @@
 //! Finds the timeouts, copies, overtaken messages and kills that may have caused the failure of a small run.
-//! An explanation names only those that an experiment of `search::causes` has confirmed.
+//! An explanation names only those that an experiment of `search::experiments::causes` has confirmed.
 
 use std::collections::{BTreeMap, BTreeSet};
 

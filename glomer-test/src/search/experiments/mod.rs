@@ -1,18 +1,22 @@
 //! Runs the experiments that explain a failure. None of them changes its verdict.
 
+mod causes;
+mod routine_errors;
 mod stall;
+mod trail;
 mod turns;
+pub mod what_if;
 
 use std::io;
 
 use glomer_checkers_core::verdict::Validity;
 
+use self::causes::causes;
+use self::routine_errors::routine_errors;
 use self::stall::stall;
+use self::trail::trails;
 use self::turns::turns;
 use super::budget::Budget;
-use super::causes::causes;
-use super::routine_errors::routine_errors;
-use super::trail::trails;
 use crate::explanation::experiments::Experiments;
 use crate::results::tested::Tested;
 

@@ -8,11 +8,11 @@ use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
+use super::trail::replay;
 use crate::checks::finding::Finding;
 use crate::explanation::experiments::Stall;
 use crate::results::tested::Tested;
 use crate::search::budget::Budget;
-use crate::search::trail::replay;
 
 /// Also returns the replay, which has the turns, too. Returns `None` if no node is stuck, or the replay differs.
 pub(super) fn stall(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Option<(Stall, Run)>> {

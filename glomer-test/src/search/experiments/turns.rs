@@ -9,6 +9,7 @@ use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
+use super::trail::replay;
 use crate::explanation::collect::{cited, incident};
 use crate::explanation::draft::Focus;
 use crate::explanation::index::{Index, MAX_EVENTS};
@@ -17,7 +18,6 @@ use crate::explanation::turns::choose::{Failure, MAX_ROWS, choose, choose_few};
 use crate::explanation::turns::{Turns, read};
 use crate::results::tested::Tested;
 use crate::search::budget::Budget;
-use crate::search::trail::replay;
 
 /// Returns `None` if the run needs no turns, is too large for them, or its replay differs. `replayed` is an earlier
 /// replay with all states, if there is one.

@@ -26,6 +26,7 @@
 //! first failing one in their order wins. So for deterministic nodes, the result depends on neither the thread count nor
 //! the machine, unless the user or the real-time limit interrupts the search.
 
+mod cache;
 mod frequency;
 mod passes;
 pub mod replays;
@@ -40,10 +41,8 @@ use glomer_engine::internal::Script;
 
 use self::passes::Shrinker;
 pub use self::result::{NotShrunk, Shrunk, Smallest, is_complete};
-pub(super) use self::runner::Base;
-pub(crate) use self::short_runs::Origin;
 use super::budget::Budget;
-pub use super::budget::{Headway, Limits};
+pub use super::limits::{Headway, Limits};
 
 /// Number of operations and faults up to which a run is easy to read.
 const READABLE_SIZE: usize = 6;

@@ -7,18 +7,19 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{ScheduleExt, Script, SettingExt};
 use glomer_engine::workloads::Asks;
 
+use super::cache::{CachedSearch, SearchCache};
 use super::passes::{Candidate, Failing, Shrinker};
-use super::runner::{Base, Runner};
+use super::runner::Runner;
 use super::short_runs::{Origin, ShortRuns};
 use super::suspects::Suspects;
 use super::{Limits, NotShrunk, Shrunk, Smallest, frequency, parts, shrink};
 use crate::results::Ending;
 use crate::results::tested::Tested;
+use crate::search::base::Base;
 use crate::search::budget::Budget;
-use crate::search::cache::{CachedSearch, SearchCache};
+use crate::search::experiments::what_if::saving_change;
 use crate::search::experiments::with_experiments;
-use crate::search::what_if::saving_change;
-use crate::search::{Nodes, Purpose};
+use crate::search::nodes::{Nodes, Purpose};
 
 /// A failed run, and the nodes that can run it again. All errors are those of the nodes.
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]

@@ -5,50 +5,16 @@ use std::sync::Arc;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::Script;
-use glomer_engine::workloads::Asks;
 
 use crate::case::Case;
 use crate::checks::finding::Finding;
 use crate::results::tested::Tested;
 use crate::search::budget::Tried;
+use crate::search::nodes::{Nodes, Purpose, run_unless_check_crashes};
 use crate::search::sameness::shows_same_bug;
-use crate::search::{Nodes, Purpose, run_unless_check_crashes};
 
 /// A candidate is dropped once it has done twice the work of the whole run, and this much more.
 const SPARE_WORK: u64 = 50_000;
-
-/// The settings with which scripts run: those of the run that they come from.
-#[derive(Clone, Debug)]
-pub(crate) struct Base {
-    case: Case,
-    plan: Plan,
-}
-
-impl Base {
-    pub(crate) fn new(tested: &Tested) -> Base {
-        Base {
-            case: tested.case.clone(),
-            plan: tested.plan.clone(),
-        }
-    }
-
-    pub(super) fn asking(mut self, asks: Asks) -> Base {
-        self.plan.setting.asks = asks;
-        self
-    }
-
-    /// Returns `None` if the script has too few nodes or clients for the workload.
-    pub(crate) fn input(&self, script: Script) -> Option<(Case, Plan)> {
-        let plan = script.plan(&self.plan).ok()?;
-        let case = Case {
-            schedule: plan.schedule.clone(),
-            client_nodes: plan.setting.named_client_nodes.clone(),
-            ..self.case.clone()
-        };
-        Some((case, plan))
-    }
-}
 
 /// A failed run, and the nodes that can run it again. All errors are those of the nodes.
 #[derive(Clone, Copy)]

@@ -5,12 +5,12 @@ use std::io;
 
 use glomer_engine::internal::Script;
 
-use super::budget::Budget;
-use super::sameness::cited_operations;
-use super::shrink::Base;
 use crate::explanation::experiments::ErrorKind;
 use crate::results::Ending;
 use crate::results::tested::Tested;
+use crate::search::base::Base;
+use crate::search::budget::Budget;
+use crate::search::sameness::cited_operations;
 
 /// Tries a few similar runs, and returns the kinds of errors that the run shares with the valid ones.
 pub(super) fn routine_errors(

@@ -11,8 +11,6 @@ use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
 
-use super::budget::Budget;
-use super::sameness::keeps_results;
 use crate::explanation::collect::suspects::suspects;
 use crate::explanation::draft::Focus;
 use crate::explanation::experiments::{Cause, Experiments};
@@ -20,6 +18,8 @@ use crate::explanation::facts::Suspect;
 use crate::explanation::index::{Index, is_small};
 use crate::results::Ending;
 use crate::results::tested::Tested;
+use crate::search::budget::Budget;
+use crate::search::sameness::keeps_results;
 
 /// Returns the causes of a failure, at most one of each kind, and the events that proved harmless.
 pub(super) fn causes(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Experiments> {

@@ -8,24 +8,26 @@ use std::{fs, process};
 use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use super::shrink::{Origin, Smallest, is_complete};
+use super::result::{Smallest, is_complete};
+use super::short_runs::Origin;
 use crate::checks::finding::Identity;
 
 /// The version of the shrinker: its source, since nobody would remember to raise a number.
 const SHRINKER: &[&str] = &[
-    include_str!("budget.rs"),
-    include_str!("shrink/frequency.rs"),
-    include_str!("shrink/mod.rs"),
-    include_str!("shrink/passes.rs"),
-    include_str!("shrink/replays.rs"),
-    include_str!("shrink/result.rs"),
-    include_str!("shrink/runner.rs"),
-    include_str!("shrink/short_runs.rs"),
-    include_str!("shrink/suspects.rs"),
+    include_str!("../budget.rs"),
+    include_str!("../limits.rs"),
+    include_str!("frequency.rs"),
+    include_str!("mod.rs"),
+    include_str!("passes.rs"),
+    include_str!("replays.rs"),
+    include_str!("result.rs"),
+    include_str!("runner.rs"),
+    include_str!("short_runs.rs"),
+    include_str!("suspects.rs"),
 ];
 
 /// The file with the smallest run of a test, and the failure that the run must have.
-pub(crate) struct SearchCache {
+pub(super) struct SearchCache {
     file: PathBuf,
     /// Hash of the failure, the whole schedule, the limit of the search and the version of the shrinker.
     failure: u64,
@@ -33,18 +35,18 @@ pub(crate) struct SearchCache {
 
 /// The result of a search.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct CachedSearch {
+pub(super) struct CachedSearch {
     failure: u64,
     /// Whether no further part of the run can be left out.
-    pub(crate) is_smallest: bool,
+    pub(super) is_smallest: bool,
     /// The smallest run; `None` if no part of the run could be left out.
-    pub(crate) schedule: Option<Schedule>,
-    pub(crate) origin: Option<Origin>,
+    pub(super) schedule: Option<Schedule>,
+    pub(super) origin: Option<Origin>,
 }
 
 impl SearchCache {
     /// Returns the cache in a file, for a run of the schedule `whole` with this failure, and a search with this much `work`.
-    pub(crate) fn new(
+    pub(super) fn new(
         file: PathBuf,
         whole: &Schedule,
         failure: &Identity,
@@ -64,14 +66,14 @@ impl SearchCache {
     }
 
     /// Returns the result of an earlier search for the same failure.
-    pub(crate) fn get(&self) -> Option<CachedSearch> {
+    pub(super) fn get(&self) -> Option<CachedSearch> {
         let text = fs::read(&self.file).ok()?;
         let found: CachedSearch = serde_json::from_slice(&text).ok()?;
         (found.failure == self.failure).then_some(found)
     }
 
     /// Stores the result of a search. If the folder is not writable, the next run searches again.
-    pub(crate) fn store(&self, smallest: &Smallest) {
+    pub(super) fn store(&self, smallest: &Smallest) {
         let shrunk = smallest.as_ref().ok();
         let found = CachedSearch {
             failure: self.failure,
@@ -118,7 +120,9 @@ mod tests {
             let file = file.unwrap().path();
             let source = fs::read_to_string(&file).unwrap();
             assert!(
-                SHRINKER.contains(&source.as_str()) || file.ends_with("tests.rs"),
+                SHRINKER.contains(&source.as_str())
+                    || file.ends_with("tests.rs")
+                    || file.ends_with("cache.rs"),
                 "add {} to SHRINKER",
                 file.display()
             );

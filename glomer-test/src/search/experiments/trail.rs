@@ -10,12 +10,12 @@ use glomer_engine::internal::Follow;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Markers;
 
-use super::budget::Budget;
-use super::sameness::has_same_events;
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::trail::writes::{CitedWrite, cited_writes};
 use crate::explanation::trail::{Trail, rows};
 use crate::results::tested::Tested;
+use crate::search::budget::Budget;
+use crate::search::sameness::has_same_events;
 
 /// Returns the trails of the writes that the failure cites. That takes one replay, or two for large states.
 pub(super) fn trails(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Vec<Trail>> {

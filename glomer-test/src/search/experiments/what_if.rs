@@ -7,21 +7,21 @@ use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::Run;
 
-use super::budget::Budget;
-use super::sameness::{cited_operations, keeps_results};
-use super::shrink::Base;
 use crate::explanation::index::is_small;
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::results::Ending;
 pub use crate::results::saving_change::SavingChange;
 use crate::results::saving_change::changes;
 use crate::results::tested::Tested;
+use crate::search::base::Base;
+use crate::search::budget::Budget;
+use crate::search::sameness::{cited_operations, keeps_results};
 
 /// Maximum number of messages whose other fate is tried.
 const MAX_TRIED: usize = 50;
 
 /// Looks for a change to a single message that makes a smallest run valid.
-pub(super) fn saving_change(
+pub(in crate::search) fn saving_change(
     smallest: &Tested,
     base: Base,
     budget: &mut Budget<'_>,
