@@ -151,7 +151,7 @@ impl<'a> Group<'a> {
             .find(['{', '[', '(', '"'])
             .filter(|offset| !text[*offset..].starts_with('"'))?;
         let inner = text[open + 1..].strip_suffix(['}', ']', ')'])?;
-        let items = split(inner, ',')?.into_iter().map(str::trim);
+        let items = split(inner, b',')?.into_iter().map(str::trim);
         Some(Group {
             start: &text[..=open],
             items: items.filter(|item| !item.is_empty()).collect(),
@@ -162,7 +162,7 @@ impl<'a> Group<'a> {
     /// Returns the names and values of the items, if all have a name.
     fn fields(&self) -> Option<Vec<(&'a str, &'a str)>> {
         let field = |item: &&'a str| {
-            let name = *split(item, ':')?.first()?;
+            let name = *split(item, b':')?.first()?;
             Some((name, item.get(name.len() + 1..)?.trim()))
         };
         self.items.iter().map(field).collect()
@@ -171,26 +171,29 @@ impl<'a> Group<'a> {
 
 /// Splits a string at a character outside of brackets and strings. Returns `None` if brackets do
 /// not match.
-fn split(text: &str, at: char) -> Option<Vec<&str>> {
+fn split(text: &str, at: u8) -> Option<Vec<&str>> {
     let mut parts = Vec::new();
     let mut start = 0;
     let mut depth = 0_usize;
     let mut in_string = false;
-    let mut is_escaped = false;
-    for (index, c) in text.char_indices() {
-        match c {
-            _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = true,
-            '"' => in_string = !in_string,
+
+    // Users do not optimise this crate. With an iterator, this loop took nearly half the time of some failing tests.
+    let bytes = text.as_bytes();
+    let mut index = 0;
+    while index < bytes.len() {
+        match bytes[index] {
+            b'\\' => index += 1,
+            b'"' => in_string = !in_string,
             _ if in_string => {}
-            '{' | '[' | '(' => depth += 1,
-            '}' | ']' | ')' => depth = depth.checked_sub(1)?,
-            _ if c == at && depth == 0 => {
+            b'{' | b'[' | b'(' => depth += 1,
+            b'}' | b']' | b')' => depth = depth.checked_sub(1)?,
+            byte if byte == at && depth == 0 => {
                 parts.push(&text[start..index]);
                 start = index + 1;
             }
             _ => {}
         }
+        index += 1;
     }
     parts.push(&text[start..]);
     (depth == 0 && !in_string).then_some(parts)
