@@ -1,13 +1,14 @@
 //! Accounts for the runs that shrink and explain a failure.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::Script;
 use glomer_runtime::internal::find_first_on;
+use serde::{Deserialize, Serialize};
 
 use super::limits::{Headway, Limits, SHARES};
 use super::lock::locked;
@@ -15,8 +16,27 @@ use super::nodes::{Nodes, Purpose, run_unless_check_crashes};
 use crate::case::Case;
 use crate::results::tested::Tested;
 
-/// However large its runs, shrinking gives up only after this number of them without progress.
-const PATIENT_RUNS: u64 = 4;
+/// However large its runs, shrinking gives up only after this number of them without progress. Delta
+/// debugging needs as many to get down to sixteenths.
+const PATIENT_RUNS: u64 = 30;
+
+/// Why shrinking ended while further removals were untried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum EarlyStop {
+    Limit,
+    NoProgress,
+    Interruption,
+}
+
+impl fmt::Display for EarlyStop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            EarlyStop::Limit => "the search reached its limit",
+            EarlyStop::NoProgress => "the search gave up",
+            EarlyStop::Interruption => "the search was interrupted",
+        })
+    }
+}
 
 /// The result of a run.
 #[derive(Debug)]
@@ -54,8 +74,9 @@ pub(super) struct Budget<'a> {
     allowed: u64,
     /// The spent work at which shrinking ends, unless it makes progress.
     end: u64,
-    /// The size of the smallest script when shrinking last made progress.
-    milestone: Milestone,
+    /// The size of the smallest script at the last progress, which is the removal of a fifth of its operations, faults
+    /// and nodes.
+    milestone: usize,
     end_in_real_time: Duration,
     /// Whether the user has interrupted shrinking, and now waits for the explanation.
     was_interrupted: bool,
@@ -78,7 +99,7 @@ impl<'a> Budget<'a> {
             spent: 0,
             allowed: 0,
             end: 0,
-            milestone: Milestone::NONE,
+            milestone: usize::MAX,
             end_in_real_time: limits.time - limits.time / SHARES,
             was_interrupted: false,
             error: None,
@@ -87,6 +108,10 @@ impl<'a> Budget<'a> {
 
     pub(super) fn limits(&self) -> Limits {
         self.limits
+    }
+
+    pub(super) fn spent(&self) -> u64 {
+        self.spent
     }
 
     pub(super) fn runs(&self) -> u64 {
@@ -101,10 +126,14 @@ impl<'a> Budget<'a> {
             headway.faults = script.faults.len();
         }
 
-        if self.milestone.advance(script) {
+        let size = script.operations.len() + script.removable_faults() + script.cast.nodes().len();
+        if size <= self.milestone - self.milestone.div_ceil(5) {
+            self.milestone = size;
             let patience = self.limits.patience.max(PATIENT_RUNS * work);
-            let limit = self.limits.work - self.limits.after_shrinking();
-            self.end = self.spent.saturating_add(patience).min(limit);
+            self.end = self
+                .spent
+                .saturating_add(patience)
+                .min(self.limits.of_shrinking());
         }
     }
 
@@ -133,6 +162,17 @@ impl<'a> Budget<'a> {
             || self.began.elapsed() >= self.end_in_real_time
             || self.error.is_some()
             || self.nodes.is_interrupted()
+    }
+
+    /// Returns why the budget is exhausted.
+    pub(super) fn stop(&self) -> EarlyStop {
+        if self.nodes.is_interrupted() {
+            EarlyStop::Interruption
+        } else if (self.end..self.limits.of_shrinking()).contains(&self.spent) {
+            EarlyStop::NoProgress
+        } else {
+            EarlyStop::Limit
+        }
     }
 
     /// Returns the error that ended shrinking, if any.
@@ -212,23 +252,5 @@ impl<'a> Budget<'a> {
             }
         }
         None
-    }
-}
-
-/// The size of a script at the last progress, which is the removal of a fifth of its operations, faults and nodes.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Milestone(usize);
-
-impl Milestone {
-    pub(super) const NONE: Milestone = Milestone(usize::MAX);
-
-    /// Returns whether this script is progress. It then becomes the milestone.
-    pub(super) fn advance(&mut self, script: &Script) -> bool {
-        let size = script.operations.len() + script.removable_faults() + script.cast.nodes().len();
-        let is_progress = size <= self.0 - self.0.div_ceil(5);
-        if is_progress {
-            self.0 = size;
-        }
-        is_progress
     }
 }

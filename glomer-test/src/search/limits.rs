@@ -62,8 +62,8 @@ pub struct Limits {
     pub work: u64,
     /// The maximum without progress.
     pub patience: u64,
-    /// The maximum for each strategy in the first round. It does not depend on the user's limit.
-    pub first_slice: u64,
+    /// The work that a user hardly notices: about half a second. It does not depend on the user's limit.
+    pub unit: u64,
     /// Whether shrinking ends as soon as the run is easy to read.
     pub ends_when_readable: bool,
     /// Maximum duration in real time.
@@ -75,8 +75,8 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for a time that the user gave.
     pub fn within(limit: Duration, host: Hosting, threads: usize) -> Limits {
-        // The command's patience is 10 to 20 s. With a quarter of it, the tutorial's `kv_store` keeps 47 operations instead of 4.
-        let (first_slice, patience) = match host {
+        // The patience is 10 to 20 s.
+        let (unit, patience) = match host {
             Hosting::InProcess => (50_000, 1_700_000.0),
             Hosting::Processes => (15_000, 680_000.0),
             Hosting::Traced => (15_000, 200_000.0),
@@ -84,7 +84,7 @@ impl Limits {
         Limits {
             work: (limit.as_secs_f64() * host.work_per_second() as f64) as u64,
             patience: (patience * limit.div_duration_f64(USUAL_LIMIT).max(1.0)) as u64,
-            first_slice,
+            unit,
             ends_when_readable: true,
             // A traced program may be a virtual machine, which takes seconds to start.
             time: match host {
@@ -93,6 +93,10 @@ impl Limits {
             },
             threads,
         }
+    }
+
+    pub(super) fn of_shrinking(self) -> u64 {
+        self.work - self.after_shrinking()
     }
 
     /// Returns the share of the experiments that follow shrinking.

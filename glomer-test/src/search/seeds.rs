@@ -251,7 +251,7 @@ impl Search<'_> {
         let host = nodes.host(&step.tested);
         let usual = Limits::within(USUAL_LIMIT, host, 1);
         let defers = step.is_shrunk
-            && host.work(&step.tested) > usual.first_slice
+            && host.work(&step.tested) > usual.unit
             && step.tested.case.what_if.is_empty()
             && !nodes.is_interrupted();
         if is_shown && !defers && !nodes.is_interrupted() {

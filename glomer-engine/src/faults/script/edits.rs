@@ -11,14 +11,14 @@ use crate::faults::Effect;
 use crate::workloads::{AnyWorkload, Notation};
 
 impl Script {
-    /// Returns the script without these operations, and without the operations that depend on them.
-    pub fn without_operations(&self, removed: Range<usize>, workload: &AnyWorkload) -> Script {
+    /// Returns the script without the operations with these ascending indices, and without those that depend on them.
+    pub fn without_operations(&self, removed: &[usize], workload: &AnyWorkload) -> Script {
         let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
         let operations: Vec<(usize, Notation)> = operations.collect();
         let mut kept = BTreeSet::new();
         for (index, needed) in workload.dependencies(&operations).into_iter().enumerate() {
             let has_needed = needed.is_none_or(|needed| kept.contains(&needed));
-            if has_needed && !removed.contains(&index) {
+            if has_needed && removed.binary_search(&index).is_err() {
                 kept.insert(index);
             }
         }
@@ -76,22 +76,6 @@ impl Script {
                 .retain(|effect| !matches!(effect, Effect::InRestart(_)) || stays());
             is_kept
         });
-        smaller.without_idle_triggers()
-    }
-
-    /// Returns the threads that have operations.
-    pub fn used_threads(&self) -> Vec<usize> {
-        let threads: BTreeSet<usize> = self.operations.iter().map(|op| op.thread).collect();
-        threads.into_iter().collect()
-    }
-
-    /// Returns the script without the operations of some [used](Script::used_threads) threads.
-    pub fn without_threads(&self, removed: Range<usize>) -> Script {
-        let removed = &self.used_threads()[removed];
-        let mut smaller = self.clone();
-        smaller
-            .operations
-            .retain(|op| !removed.contains(&op.thread));
         smaller.without_idle_triggers()
     }
 

@@ -8,9 +8,10 @@ use std::{fs, process};
 use glomer_engine::faults::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use super::result::{Smallest, is_complete};
+use super::result::Smallest;
 use super::short_runs::Origin;
 use crate::checks::finding::Identity;
+use crate::search::budget::EarlyStop;
 
 /// The version of the shrinker: its source, since nobody would remember to raise a number.
 const SHRINKER: &[&str] = &[
@@ -37,8 +38,7 @@ pub(super) struct SearchCache {
 #[derive(Serialize, Deserialize)]
 pub(super) struct CachedSearch {
     failure: u64,
-    /// Whether no further part of the run can be left out.
-    pub(super) is_smallest: bool,
+    pub(super) stop: Option<EarlyStop>,
     /// The smallest run; `None` if no part of the run could be left out.
     pub(super) schedule: Option<Schedule>,
     pub(super) origin: Option<Origin>,
@@ -77,7 +77,9 @@ impl SearchCache {
         let shrunk = smallest.as_ref().ok();
         let found = CachedSearch {
             failure: self.failure,
-            is_smallest: is_complete(smallest),
+            stop: smallest
+                .as_ref()
+                .map_or_else(|whole| whole.stop, |shrunk| shrunk.stop),
             schedule: shrunk.map(|shrunk| shrunk.schedule.clone()),
             origin: shrunk.and_then(|shrunk| shrunk.origin),
         };
@@ -103,7 +105,7 @@ mod tests {
         let cache = |shrinker| SearchCache::with_key(dir.path().join("run.json"), 7, shrinker);
         let found = CachedSearch {
             failure: cache(SHRINKER).failure,
-            is_smallest: true,
+            stop: None,
             schedule: None,
             origin: None,
         };

@@ -1,4 +1,4 @@
-//! The strategies that shrink one failing script. Each gets a slice of the budget, and another one after each progress.
+//! The passes that shrink one failing script.
 
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -10,23 +10,17 @@ use glomer_engine::internal::{AnyWorkload, Script};
 use super::short_runs::Origin;
 use super::suspects::{Reduction, Suspects};
 use super::{READABLE_SIZE, REMAINING_TIME, parts};
-use crate::search::budget::{Budget, Milestone, Tried};
+use crate::search::budget::{Budget, Tried};
 
 /// The sizes of the clusters that are tried first, if they have at most half of the nodes.
 const FEW_NODES: [usize; 3] = [2, 3, 5];
 /// Number of operations and faults up to which each removal is tried with other seeds.
 const SMALL_SIZE: usize = 15;
-/// Number of chunks into which the first steps split the operations and the faults.
-const LARGE_CHUNKS: usize = 8;
-/// Number of seeds with which a smaller script must pass before it counts as passing.
-const REDRAWS: usize = 8;
-/// Maximum number of seeds for the cited operations alone.
-const RACE_SEEDS: usize = 2_000;
+/// Number of seeds with which such a removal must pass before it counts as passing.
+const REDRAWS: u64 = 8;
 /// The shortest prefix that is tried has the length of the run, halved this many times, or more often if it would still
 /// be large.
 const HALVINGS: u32 = 6;
-/// Number of runs that then bisect the end.
-const BISECTIONS: usize = 3;
 
 /// A run that fails in the same way.
 #[derive(Debug)]
@@ -68,10 +62,10 @@ pub(super) struct Shrinker<'a, T> {
     attempt: Attempt<'a, T>,
     /// The fingerprints of all candidates that have run.
     tried: HashSet<u64>,
-    /// The number of seeds that the current strategy tries for each script.
-    seeds: usize,
-    slice: u64,
-    milestone: Milestone,
+    /// The number of seeds that the current pass tries for each script.
+    seeds: u64,
+    /// Whether [`cut`](Shrinker::cut) has had the budget to finish.
+    is_cut: bool,
 }
 
 impl<'a, T: Send> Shrinker<'a, T> {
@@ -89,8 +83,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
             attempt,
             tried: HashSet::from([fingerprint]),
             seeds: 1,
-            slice: 0,
-            milestone: Milestone::NONE,
+            is_cut: false,
         }
     }
 
@@ -102,50 +95,56 @@ impl<'a, T: Send> Shrinker<'a, T> {
         parts(self.script())
     }
 
-    fn begin(&mut self, budget: &mut Budget<'_>, slice: u64, seeds: usize) {
-        self.slice = slice;
-        self.seeds = seeds;
-        self.milestone = Milestone::NONE;
-        self.milestone.advance(&self.smallest.script);
-        budget.allow(slice);
-    }
-
-    /// Gives each way of removing things its turn.
-    pub(super) fn round(&mut self, budget: &mut Budget<'_>, slice: u64) {
-        self.cut(budget, slice);
-        self.remove(budget, slice.saturating_mul(2));
-
-        // The failure may need something only with this seed, because it decides the latencies of the rest. For the
-        // planted bug `counter-loses-adds`, other seeds halve the operations.
-        if self.is_minimal && self.size() <= SMALL_SIZE {
-            let slices = if self.size() > READABLE_SIZE { 4 } else { 1 };
-            self.begin(budget, slice.saturating_mul(slices), REDRAWS);
-            self.leave_out_all(budget);
+    /// Removes all that the failure does not need, within this much work.
+    pub(super) fn reduce(&mut self, budget: &mut Budget<'_>, work: u64) {
+        budget.allow(work);
+        if !self.is_cut {
+            self.cut(budget);
+            self.is_cut = !budget.is_over();
         }
+        self.leave_out_uncited(budget);
+        self.leave_out_all(budget);
     }
 
-    /// Removes what the reason does not point to, and the end of the run. Each step takes a few runs at most.
-    fn cut(&mut self, budget: &mut Budget<'_>, slice: u64) {
-        self.begin(budget, slice, 1);
+    /// Tries each removal from a small script with other seeds. The failure may need a part only because that decides
+    /// a latency. Returns whether the script has changed.
+    pub(super) fn redraw(&mut self, budget: &mut Budget<'_>, work: u64) -> bool {
+        if !self.is_minimal || self.size() > SMALL_SIZE {
+            return false;
+        }
+        let before = self.script().clone();
+        budget.allow(work);
+        self.seeds = REDRAWS;
+        self.leave_out_all(budget);
+        self.seeds = 1;
+        *self.script() != before
+    }
 
+    /// Removes what the reason does not point to, and the end of the run. Each step takes a few runs at most, and those
+    /// with the smallest runs come first.
+    fn cut(&mut self, budget: &mut Budget<'_>) {
         let nodes = self.script().cast.nodes().len();
-        let counts = FEW_NODES.into_iter().filter(|count| 2 * count <= nodes);
-        let suspects = &self.smallest.suspects;
-        let clusters =
-            Vec::from_iter(counts.map(|count| suspects.with_nodes(count, self.script())));
+        let clusters: Vec<Script> = FEW_NODES
+            .into_iter()
+            .filter(|count| 2 * count <= nodes)
+            .map(|count| self.smallest.suspects.with_nodes(count, self.script()))
+            .collect();
         self.adopt_first(budget, clusters.into_iter());
 
         // The user's own operations explain a failure better than the probes do.
         let cited = self.reduced(Reduction::OtherOperations);
         self.adopt(budget, cited.into_iter().enumerate(), false);
-        self.reduce(budget, Reduction::Everything);
-        self.reduce(budget, Reduction::OtherOperations);
+        self.apply(budget, Reduction::Everything);
+        self.apply(budget, Reduction::OtherOperations);
+        self.apply(budget, Reduction::OtherKeys);
+        self.apply(budget, Reduction::LaterTime);
 
+        // A prefix may cite other operations, and need no probes.
         self.find_prefix(budget);
         self.adopt(budget, iter::once((0, self.script().clone())), false);
-        for reduction in Reduction::AFTER_PREFIX {
-            self.reduce(budget, reduction);
-        }
+        self.apply(budget, Reduction::OtherOperations);
+        self.apply(budget, Reduction::OtherKeys);
+        self.apply(budget, Reduction::FailedOperations);
     }
 
     fn reduced(&self, reduction: Reduction) -> Option<Script> {
@@ -153,7 +152,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
         suspects.reduce(reduction, self.script(), self.workload)
     }
 
-    fn reduce(&mut self, budget: &mut Budget<'_>, reduction: Reduction) {
+    fn apply(&mut self, budget: &mut Budget<'_>, reduction: Reduction) {
         self.adopt_first(budget, self.reduced(reduction).into_iter());
     }
 
@@ -161,72 +160,41 @@ impl<'a, T: Send> Shrinker<'a, T> {
     /// same bug may show at any earlier end. The prefixes double, so together they cost one whole run.
     fn find_prefix(&mut self, budget: &mut Budget<'_>) {
         if self.size() <= READABLE_SIZE {
-            return self.reduce(budget, Reduction::LaterTime);
-        }
-        let whole = self.script().clone();
-        let max = HALVINGS.max((self.size() / LARGE_CHUNKS).max(1).ilog2());
-        let halved = (1..=max).map(|halvings| whole.time_limit / (1 << halvings));
-        let at_violation = self.reduced(Reduction::LaterTime);
-        let mut ends = Vec::from_iter(halved.chain(at_violation.map(|script| script.time_limit)));
-        ends.sort();
-        self.adopt_first(budget, ends.into_iter().map(|end| whole.until(end)));
-
-        let mut passes = self.script().time_limit / 2;
-        for _ in 0..BISECTIONS {
-            let middle = (passes + self.script().time_limit) / 2;
-            let prefix = self.script().until(middle);
-            // A shorter time alone is no progress, and would give the next round new prefixes.
-            if parts(&prefix) == self.size()
-                || self.adopt_first(budget, iter::once(prefix)).is_none()
-            {
-                passes = middle;
-            }
-        }
-    }
-
-    /// Tries the cited operations alone with many seeds. A rare race needs the other operations only because they
-    /// decide its latencies.
-    pub(super) fn redraw_cited(&mut self, budget: &mut Budget<'_>, slice: u64) {
-        let cited = self.smallest.suspects.as_race(self.script());
-        if let Some(cited) = cited.filter(|cited| parts(cited) < self.size()) {
-            self.begin(budget, slice, RACE_SEEDS);
-            self.adopt_first(budget, iter::once(cited));
-        }
-    }
-
-    /// Removes chunks, with the seed of the smallest script. The run then stays the same up to the removed chunk.
-    fn remove(&mut self, budget: &mut Budget<'_>, slice: u64) {
-        // The strategies with cheaper runs come first.
-        if self.smallest.work > slice {
             return;
         }
-        self.begin(budget, slice, 1);
-
-        // Halves of both come first, since each run without them is faster.
-        self.leave_out_faults(budget, 2);
-        self.leave_out_operations(budget, 2);
-        while self.size() > READABLE_SIZE {
-            let before = self.size();
-            self.leave_out_faults(budget, LARGE_CHUNKS);
-            self.leave_out_operations(budget, LARGE_CHUNKS);
-            if self.size() == before {
-                break;
-            }
-        }
-        self.leave_out_all(budget);
+        let whole = self.script().clone();
+        let max = HALVINGS.max((self.size() / READABLE_SIZE).ilog2());
+        let prefixes = (1..=max)
+            .rev()
+            .map(|halvings| whole.until(whole.time_limit / (1 << halvings)));
+        self.adopt_first(budget, prefixes);
     }
 
-    /// Leaves out faults, clients, operations, nodes and the time after them, until no more can be left out.
-    fn leave_out_all(&mut self, budget: &mut Budget<'_>) {
-        while !budget.is_over() {
-            let before = self.script().clone();
-            let threads = |script: &Script| script.used_threads().len();
-            let nodes = |script: &Script| script.cast.nodes().len();
-            self.leave_out_faults(budget, usize::MAX);
-            self.leave_out(budget, usize::MAX, threads, Script::without_threads);
-            self.leave_out_operations(budget, usize::MAX);
-            self.leave_out(budget, usize::MAX, nodes, Script::without_nodes);
+    /// Leaves out operations that the reason does not cite. Each chunk with a cited one would be a wasted run, and
+    /// without this pass, shrinking takes two fifths more work.
+    fn leave_out_uncited(&mut self, budget: &mut Budget<'_>) {
+        let workload = self.workload;
+        let cited = self.smallest.suspects.operations.clone();
+        let uncited = |script: &Script| -> Vec<usize> {
+            let indices = 0..script.operations.len();
+            indices
+                .filter(|index| !cited.contains(&script.operations[*index]))
+                .collect()
+        };
+        let without = |script: &Script, chunk: Range<usize>| {
+            script.without_operations(&uncited(script)[chunk], workload)
+        };
+        self.leave_out(budget, |script| uncited(script).len(), without);
+    }
 
+    /// Leaves out the idle end, faults, operations and nodes, until no more can be left out.
+    fn leave_out_all(&mut self, budget: &mut Budget<'_>) {
+        let workload = self.workload;
+        let without_operations = |script: &Script, chunk: Range<usize>| {
+            script.without_operations(&chunk.collect::<Vec<_>>(), workload)
+        };
+
+        while !budget.is_over() {
             let end = self.script().last() + REMAINING_TIME;
             if end < self.script().time_limit {
                 let shorter = Script {
@@ -235,6 +203,15 @@ impl<'a, T: Send> Shrinker<'a, T> {
                 };
                 self.adopt_first(budget, iter::once(shorter));
             }
+
+            let before = self.script().clone();
+            self.leave_out(budget, Script::removable_faults, Script::without_faults);
+            self.leave_out(budget, |script| script.operations.len(), without_operations);
+            self.leave_out(
+                budget,
+                |script| script.cast.nodes().len(),
+                Script::without_nodes,
+            );
             if *self.script() == before && !budget.is_over() {
                 self.is_minimal = true;
                 return;
@@ -242,54 +219,30 @@ impl<'a, T: Send> Shrinker<'a, T> {
         }
     }
 
-    fn leave_out_faults(&mut self, budget: &mut Budget<'_>, chunks: usize) {
-        let count = Script::removable_faults;
-        self.leave_out(budget, chunks, count, Script::without_faults);
-    }
-
-    fn leave_out_operations(&mut self, budget: &mut Budget<'_>, chunks: usize) {
-        let workload = self.workload;
-        let without = |script: &Script, removed| script.without_operations(removed, workload);
-        self.leave_out(budget, chunks, |script| script.operations.len(), without);
-    }
-
-    /// Leaves out as many items as possible: first all, then halves, quarters and so on, down to this number
-    /// of chunks.
+    /// Leaves out as many items as possible: first all, then halves, quarters and so on. Late chunks go first, since
+    /// the run before them stays the same.
     fn leave_out(
         &mut self,
         budget: &mut Budget<'_>,
-        chunks: usize,
         count: impl Fn(&Script) -> usize,
         without: impl Fn(&Script, Range<usize>) -> Script + Sync,
     ) {
-        // With the same seed, late chunks go first, since the run before them stays the same.
-        let is_backwards = self.seeds == 1;
         let mut length = count(self.script());
-        let min_length = (length / chunks).max(1);
-        while length >= min_length && !budget.is_over() {
-            let mut from = 0;
-            let mut has_removed = false;
+        while length > 0 && !budget.is_over() {
+            // The number of items at the end that have had their try.
+            let mut kept = 0;
             loop {
                 let whole = self.script().clone();
-                let all = count(&whole);
-                let scripts = (from..all).step_by(length).map(|begin| {
-                    let end = (begin + length).min(all);
-                    let removed = if is_backwards {
-                        all - end..all - begin
-                    } else {
-                        begin..end
-                    };
-                    without(&whole, removed)
-                });
-                let Some(index) = self.adopt_first(budget, scripts) else {
-                    break;
-                };
-                from += index * length;
-                has_removed = true;
+                let ends = (1..=count(&whole).saturating_sub(kept))
+                    .rev()
+                    .step_by(length);
+                let scripts = ends.map(|end| without(&whole, end.saturating_sub(length)..end));
+                match self.adopt_first(budget, scripts) {
+                    Some(index) => kept += index * length,
+                    None => break,
+                }
             }
-            if length > 1 || !has_removed {
-                length /= 2;
-            }
+            length = if length == 1 { 0 } else { length.div_ceil(2) };
         }
     }
 
@@ -299,7 +252,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
         budget: &mut Budget<'_>,
         scripts: impl Iterator<Item = Script> + Send,
     ) -> Option<usize> {
-        let seeds = self.seeds as u64;
+        let seeds = self.seeds;
         let current = self.script().clone();
         let smaller = scripts.enumerate().filter(|(_, script)| *script != current);
         let redrawn = smaller.flat_map(|(index, script)| {
@@ -351,9 +304,6 @@ impl<'a, T: Send> Shrinker<'a, T> {
 
         let (number, failing) = found?;
         budget.note(&failing.script, failing.work);
-        if self.milestone.advance(&failing.script) {
-            budget.allow(self.slice);
-        }
         self.smallest = failing;
         self.is_minimal = false;
         Some(number)

@@ -16,7 +16,7 @@ use super::{Limits, NotShrunk, Shrunk, Smallest, frequency, parts, shrink};
 use crate::results::Ending;
 use crate::results::tested::Tested;
 use crate::search::base::Base;
-use crate::search::budget::Budget;
+use crate::search::budget::{Budget, EarlyStop};
 use crate::search::experiments::what_if::saving_change;
 use crate::search::experiments::with_experiments;
 use crate::search::nodes::{Nodes, Purpose};
@@ -119,7 +119,7 @@ impl<'a> Replays<'a> {
     fn remembered(&self, cached: CachedSearch) -> io::Result<Option<Smallest>> {
         let whole = &self.runner.whole.run.schedule;
         let Some(schedule) = cached.schedule else {
-            return Ok(Some(Err(NotShrunk::new(whole, cached.is_smallest))));
+            return Ok(Some(Err(NotShrunk::new(whole, cached.stop))));
         };
         let began = Instant::now();
         let input = self.runner.stored(&schedule);
@@ -128,35 +128,32 @@ impl<'a> Replays<'a> {
             Ok(Shrunk {
                 runs: 1,
                 took: began.elapsed(),
-                is_smallest: cached.is_smallest,
                 is_remembered: true,
                 origin: cached.origin,
-                ..Shrunk::new(whole, schedule, outcome)
+                ..Shrunk::new(whole, schedule, outcome, cached.stop)
             })
         }))
     }
 
     fn search(&self, budget: &mut Budget<'_>) -> io::Result<Smallest> {
         let began = Instant::now();
-        let Runner { whole, nodes, .. } = self.runner;
+        let whole = self.runner.whole;
         let own = self.shrinker(whole, self.script.clone());
         let mut drawn = 0;
-        let best = shrink(own, budget, |budget| {
-            self.next_short_run(budget, &mut drawn)
+        let best = shrink(own, budget, |budget, best| {
+            self.next_short_run(budget, best, &mut drawn)
         });
         budget.check()?;
 
-        let is_smallest = best.is_minimal;
+        let stop = (!best.is_minimal).then(|| budget.stop());
         let runs = budget.runs();
         let Some(outcome) = best.smallest.outcome else {
-            return Ok(Err(NotShrunk::new(&whole.run.schedule, is_smallest)));
+            return Ok(Err(NotShrunk::new(&whole.run.schedule, stop)));
         };
-        let found = self.for_page(best.smallest.script, outcome, is_smallest, budget)?;
+        let found = self.for_page(best.smallest.script, outcome, stop, budget)?;
         Ok(found.map(|found| Shrunk {
             runs,
             took: began.elapsed(),
-            is_smallest,
-            is_interrupted: nodes.is_interrupted(),
             origin: best.origin,
             ..found
         }))
@@ -199,6 +196,7 @@ impl<'a> Replays<'a> {
     fn next_short_run(
         &self,
         budget: &mut Budget<'_>,
+        best: &Shrinker<'_, Tested>,
         drawn: &mut usize,
     ) -> Option<Shrinker<'a, Tested>> {
         let runner = self.runner;
@@ -210,6 +208,12 @@ impl<'a> Replays<'a> {
             given: runner.nodes.given()?,
             whole: runner.whole,
             keeps_nodes: runner.keeps_nodes(),
+            // While the best run still shrinks, only a much shorter one can overtake it.
+            max_length: if best.is_minimal {
+                self.script.time_limit
+            } else {
+                best.script().time_limit / 4
+            },
         };
 
         let runs_before = budget.runs();
@@ -230,7 +234,7 @@ impl<'a> Replays<'a> {
         &self,
         mut script: Script,
         smallest: Tested,
-        is_smallest: bool,
+        stop: Option<EarlyStop>,
         budget: &mut Budget<'_>,
     ) -> io::Result<Smallest> {
         let Runner { whole, failure, .. } = self.runner;
@@ -249,11 +253,11 @@ impl<'a> Replays<'a> {
                 .failing(base.input(script.clone()), Purpose::Page)
         };
         let whole = &whole.run.schedule;
-        let mut found = Shrunk::new(whole, schedule, smallest);
+        let mut found = Shrunk::new(whole, schedule, smallest, stop);
         if self.runner.runs_differ() {
             budget.begin_experiments(self.limits.after_shrinking());
             let Some((outcome, frequency)) = frequency::count(budget, run)? else {
-                return Ok(Err(NotShrunk::new(whole, is_smallest)));
+                return Ok(Err(NotShrunk::new(whole, stop)));
             };
             found.outcome = outcome;
             found.frequency = Some(frequency);
@@ -261,7 +265,7 @@ impl<'a> Replays<'a> {
             found.outcome = outcome;
         } else if failure.outranks_checker() {
             // The checker ends this run before the probe in which the node failed.
-            return Ok(Err(NotShrunk::new(whole, false)));
+            return Ok(Err(NotShrunk::new(whole, Some(EarlyStop::Limit))));
         }
         Ok(Ok(found))
     }

@@ -9,6 +9,7 @@ use glomer_engine::faults::schedule::Schedule;
 use super::frequency::Frequency;
 use super::short_runs::Origin;
 use crate::results::tested::Tested;
+use crate::search::budget::EarlyStop;
 
 /// The smallest run (shrunk counterexample) that shrinking found.
 #[derive(Clone, Debug)]
@@ -24,14 +25,13 @@ pub struct Shrunk<T> {
     pub runs: u64,
     /// Duration of the search in real time.
     pub took: Duration,
-    /// Whether no further part can be left out. Otherwise, the search reached its limit.
+    /// Whether no further part can be left out. Otherwise, the search ended early.
     pub is_smallest: bool,
     /// Whether an earlier run of the same test found it.
     pub is_remembered: bool,
     /// Number of nodes in the original schedule.
     pub(super) nodes_before: usize,
-    /// Whether the user ended the search.
-    pub(super) is_interrupted: bool,
+    pub(super) stop: Option<EarlyStop>,
     /// How often runs with the schedule failed, if they differ.
     pub(super) frequency: Option<Frequency>,
     /// The short run that shrinking began with, unless it began with the original one.
@@ -45,7 +45,12 @@ impl<T> Shrunk<T> {
         self.origin.is_some()
     }
 
-    pub(super) fn new(whole: &Schedule, schedule: Schedule, outcome: T) -> Shrunk<T> {
+    pub(super) fn new(
+        whole: &Schedule,
+        schedule: Schedule,
+        outcome: T,
+        stop: Option<EarlyStop>,
+    ) -> Shrunk<T> {
         Shrunk {
             schedule,
             outcome,
@@ -53,9 +58,9 @@ impl<T> Shrunk<T> {
             nodes_before: whole.nodes.len(),
             runs: 0,
             took: Duration::ZERO,
-            is_smallest: false,
+            is_smallest: stop.is_none(),
             is_remembered: false,
-            is_interrupted: false,
+            stop,
             frequency: None,
             origin: None,
         }
@@ -73,15 +78,8 @@ impl<T> Shrunk<T> {
         } else {
             cost
         };
-        let end = if self.is_interrupted {
-            "the search was interrupted"
-        } else {
-            "the search reached its limit"
-        };
-        let notes = source
-            .into_iter()
-            .chain((!self.is_smallest).then(|| end.to_owned()));
-        let notes: Vec<String> = notes.collect();
+        let stop = self.stop.map(|stop| stop.to_string());
+        let notes: Vec<String> = source.into_iter().chain(stop).collect();
 
         let mut text = format!("{} → {}", self.before, self.schedule.size());
         let nodes = self.schedule.nodes.len();
@@ -122,24 +120,27 @@ pub fn is_complete(smallest: &Smallest) -> bool {
 #[derive(Clone, Debug)]
 pub struct NotShrunk {
     size: String,
-    /// Whether no part can be left out. Otherwise, the search reached its limit.
+    pub(super) stop: Option<EarlyStop>,
+    /// Whether no part can be left out. Otherwise, the search ended early.
     pub is_smallest: bool,
 }
 
 impl NotShrunk {
-    pub(crate) fn new(schedule: &Schedule, is_smallest: bool) -> NotShrunk {
-        let size = schedule.size();
-        NotShrunk { size, is_smallest }
+    pub(super) fn new(schedule: &Schedule, stop: Option<EarlyStop>) -> NotShrunk {
+        NotShrunk {
+            size: schedule.size(),
+            stop,
+            is_smallest: stop.is_none(),
+        }
     }
 }
 
 impl fmt::Display for NotShrunk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let why = if self.is_smallest {
-            "Found no smaller run that fails in the same way"
-        } else {
-            "Not shrunk: the search reached its limit before it could remove anything"
-        };
-        write!(f, "{why} ({}).", self.size)
+        match self.stop {
+            None => write!(f, "Found no smaller run that fails in the same way")?,
+            Some(stop) => write!(f, "Not shrunk: {stop} before it could remove anything")?,
+        }
+        write!(f, " ({}).", self.size)
     }
 }

@@ -11,7 +11,7 @@ use crate::results::tested::Tested;
 
 /// Long enough for a few elections, even with Maelstrom's timeouts.
 const LENGTH: Duration = Duration::from_secs(8);
-/// Number of runs with that length. Later ones are twice as long, which `raft-counts-older-terms` needs.
+/// Number of runs with that length. Later ones are twice as long, which `primary-adds-lagging-backup` needs.
 const SHORTEST: usize = 40;
 /// The smallest cluster with a majority that can spare a node.
 const FEW_NODES: usize = 3;
@@ -44,6 +44,7 @@ pub(super) struct ShortRuns<'a> {
     pub(super) given: Case,
     pub(super) whole: &'a Tested,
     pub(super) keeps_nodes: bool,
+    pub(super) max_length: Duration,
 }
 
 impl ShortRuns<'_> {
@@ -82,11 +83,13 @@ impl ShortRuns<'_> {
             ),
             concurrency => concurrency,
         };
+        // The command takes only whole seconds.
+        let max_length = Duration::from_secs(self.max_length.as_secs() + 1).min(plan.time_limit);
         Case {
             nodes: Some(nodes.to_vec()),
             node_count: None,
             concurrency,
-            time_limit: Some(length.min(plan.time_limit)),
+            time_limit: Some(length.min(max_length)),
             schedule: None,
             ..case
         }

@@ -2,8 +2,10 @@
 //! keep only them.
 
 use std::collections::BTreeSet;
+use std::iter;
 use std::time::Duration;
 
+use glomer_checkers_core::history::OpType;
 use glomer_engine::faults::schedule::Planned;
 use glomer_engine::internal::{AnyWorkload, Script};
 
@@ -16,6 +18,8 @@ use crate::search::sameness::cited_operations;
 pub(super) struct Suspects {
     /// The operations of the script that the reason cites.
     pub(super) operations: Vec<Planned>,
+    /// The threads and times of the other operations that definitely failed.
+    pub(super) failed: BTreeSet<(usize, Duration)>,
     /// The time of the turn that failed, or at which the last of these operations ended.
     pub(super) end: Option<Duration>,
     /// Whether smaller runs have probes, which may show the failure alone.
@@ -29,58 +33,35 @@ pub(super) enum Reduction {
     Everything,
     OtherOperations,
     LaterTime,
-    /// A later fault may have lost what an operation stored.
-    LaterOperations,
     OtherKeys,
-    OtherClients,
-}
-
-impl Reduction {
-    /// The reductions that are cheaper once the run is short. A prefix may also cite other operations.
-    pub(super) const AFTER_PREFIX: [Reduction; 4] = [
-        Reduction::OtherOperations,
-        Reduction::LaterOperations,
-        Reduction::OtherKeys,
-        Reduction::OtherClients,
-    ];
+    /// Most of them had no effect, and a cluster without a leader refuses hundreds.
+    FailedOperations,
 }
 
 impl Suspects {
     pub(super) fn new(tested: &Tested) -> Suspects {
         let run = &tested.run;
         let cited = cited_operations(tested);
-        // Later operations belong to the final phase.
-        let scheduled = run.history.pairs().into_iter();
-        let scheduled = scheduled.zip(&run.schedule.operations);
-        let (ends, operations): (Vec<i64>, Vec<Planned>) = scheduled
-            .filter(|((begun, _), _)| cited.contains(&begun.index))
-            .map(|((begun, ended), planned)| (ended.unwrap_or(begun).time, planned.clone()))
-            .unzip();
-        let turn = run.violation.as_ref().or(run.first_error.as_ref());
-        let end = ends.into_iter().max().or(turn.map(|turn| turn.time));
-        let end = end.map(|end| Duration::from_nanos(end.max(0).unsigned_abs()));
-        Suspects {
-            operations,
-            end,
+        let mut suspects = Suspects {
             has_probes: run.epilogue.has_probed,
-        }
-    }
-
-    /// Returns the cited operations alone, moved to the start and without faults. One operation is no race.
-    pub(super) fn as_race(&self, script: &Script) -> Option<Script> {
-        let [first, .., last] = &self.operations[..] else {
-            return None;
+            ..Suspects::default()
         };
-        let moved = self.operations.iter().map(|op| Planned {
-            at: op.at - first.at,
-            ..op.clone()
-        });
-        Some(Script {
-            operations: moved.collect(),
-            time_limit: last.at - first.at + REMAINING_TIME,
-            choices: script.choices.clone(),
-            ..script.without_faults(0..script.removable_faults())
-        })
+
+        // Later operations belong to the final phase.
+        let mut end = None;
+        for ((begun, ended), planned) in iter::zip(run.history.pairs(), &run.schedule.operations) {
+            if cited.contains(&begun.index) {
+                suspects.operations.push(planned.clone());
+                end = end.max(Some(ended.unwrap_or(begun).time));
+            } else if ended.is_some_and(|op| op.kind == OpType::Fail) {
+                suspects.failed.insert((planned.thread, planned.at));
+            }
+        }
+
+        let turn = run.violation.as_ref().or(run.first_error.as_ref());
+        let end = end.or(turn.map(|turn| turn.time));
+        suspects.end = end.map(|end| Duration::from_nanos(end.max(0).unsigned_abs()));
+        suspects
     }
 
     /// Returns the script with this number of nodes: those of the cited operations, and then the first ones.
@@ -121,17 +102,12 @@ impl Suspects {
             }),
             Reduction::OtherOperations => only(&|op| self.operations.contains(op)),
             Reduction::LaterTime => Some(script.until(end?.min(script.time_limit))),
-            Reduction::LaterOperations => only(&|op| Some(op.at) < end),
             Reduction::OtherKeys => {
                 let keys = |op: &Planned| workload.keys(&op.notation());
                 let cited: Vec<_> = self.operations.iter().flat_map(keys).collect();
                 only(&|op| keys(op).iter().any(|key| cited.contains(key)))
             }
-            Reduction::OtherClients => only(&|op| {
-                self.operations
-                    .iter()
-                    .any(|planned| planned.thread == op.thread)
-            }),
+            Reduction::FailedOperations => only(&|op| !self.failed.contains(&(op.thread, op.at))),
         }
     }
 }

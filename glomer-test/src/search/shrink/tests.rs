@@ -16,7 +16,7 @@ use super::*;
 use crate::case::Case;
 use crate::prelude::*;
 use crate::results::tested::Tested;
-use crate::search::budget::Tried;
+use crate::search::budget::{EarlyStop, Tried};
 use crate::search::{Detail, Hosting, Nodes, Purpose, Recording};
 
 fn second(number: u64) -> Duration {
@@ -53,7 +53,7 @@ const WORK: u64 = 1_000_000;
 const LIMITS: Limits = Limits {
     work: WORK,
     patience: WORK,
-    first_slice: 1_000,
+    unit: 1_000,
     ends_when_readable: true,
     time: Duration::MAX,
     threads: 2,
@@ -129,18 +129,17 @@ fn shrink_script(
     let mut budget = Budget::new(&NoNodes, limits);
     let first = failing(whole.clone(), suspects, None);
     let original = Shrinker::new(first, workload, Box::new(attempt));
-    let best = shrink(original, &mut budget, |_| None);
+    let best = shrink(original, &mut budget, |_, _| None);
 
     let whole = Schedule::from(whole);
-    let is_smallest = best.is_minimal;
+    let stop = (!best.is_minimal).then(|| budget.stop());
     let Failing {
         script, outcome, ..
     } = best.smallest;
-    outcome.ok_or(NotShrunk::new(&whole, is_smallest))?;
+    outcome.ok_or(NotShrunk::new(&whole, stop))?;
     Ok(Shrunk {
         runs: budget.runs(),
-        is_smallest,
-        ..Shrunk::new(&whole, script.into(), ())
+        ..Shrunk::new(&whole, script.into(), (), stop)
     })
 }
 
@@ -285,7 +284,7 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
 
 #[test]
 fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
-    // As with a probe, the reason cites nothing. Any removal from the prefix hides the failure.
+    // As with a probe, the reason cites nothing. Any removal from the prefix hides the failure. It needs a quarter of the run.
     let is_prefix = |script: &Script| {
         let prefix = self::script().until(script.time_limit);
         (&script.operations, &script.faults) == (&prefix.operations, &prefix.faults)
@@ -295,20 +294,22 @@ fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
         ..LIMITS
     };
     let shrunk = shrunk_within(limits, |script| is_prefix(script) && has(script, 100));
-    assert_eq!(shrunk.unwrap().schedule.operations.len(), 102);
+    assert_eq!(shrunk.unwrap().schedule.operations.len(), 125);
 }
 
 #[test]
 fn an_accepted_candidate_is_cut_at_its_violation() {
-    // Without faults, the run fails earlier. No later operation may be tried after that.
+    // Without its last operation, the run fails earlier. No later operation may be tried after that.
     let sizes = Mutex::new(Vec::new());
     let attempt = |script: &Script| {
-        let needed = if script.faults.is_empty() { 20 } else { 399 };
-        if script.faults.is_empty() {
-            sizes.lock().unwrap().push(script.operations.len());
+        let mut sizes = sizes.lock().unwrap();
+        let is_prefix = script.time_limit < second(500);
+        if sizes.is_empty() && (is_prefix || has(script, 399)) || !has(script, 20) {
+            return None;
         }
-        has(script, needed).then(|| Suspects {
-            end: Some(second(needed as u64)),
+        sizes.push(script.operations.len());
+        Some(Suspects {
+            end: Some(second(20)),
             ..Suspects::default()
         })
     };
@@ -318,7 +319,7 @@ fn an_accepted_candidate_is_cut_at_its_violation() {
         ..LIMITS
     };
     shrink_script(script(), Suspects::default(), &workload, limits, attempt).unwrap();
-    assert_eq!(sizes.into_inner().unwrap()[..2], [400, 21]);
+    assert_eq!(sizes.into_inner().unwrap()[..2], [200, 21]);
 }
 
 #[test]
@@ -334,7 +335,8 @@ fn shrinking_without_progress_gives_up_long_before_the_limit() {
     });
     assert!(shrunk.is_none());
     let runs = runs.into_inner().unwrap();
-    assert!((4..30).contains(&runs), "{runs}");
+    // The limit would allow thousands.
+    assert!((30..60).contains(&runs), "{runs}");
 }
 
 #[test]
@@ -399,6 +401,7 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
         operations: vec![cited.clone()],
         end: Some(cited.at),
         has_probes: true,
+        ..Suspects::default()
     };
     let tried = Mutex::new(Vec::new());
     let attempt = |script: &Script| {
@@ -419,15 +422,56 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
     let tried = tried.into_inner().unwrap();
     // The cited operation runs without probes and with them, and the probes run alone.
     assert_eq!(tried[..3], [(1, 14), (0, 0), (1, 14)]);
-    // The prefixes grow until the one that ends at the violation.
-    let cut = tried.iter().position(|size| *size == (101, 11)).unwrap();
-    assert!(tried[3..=cut].is_sorted(), "{tried:?}");
-    assert!(
-        tried
-            .windows(4)
-            .any(|sizes| sizes == [(1, 11), (21, 11), (4, 11), (4, 0)]),
-        "{tried:?}"
-    );
+    // One run keeps the cited key, and the next ends at the violation.
+    assert_eq!(tried[3..5], [(80, 14), (21, 11)]);
+    // Only then do the prefixes grow.
+    assert!(tried[5..10].is_sorted(), "{tried:?}");
+}
+
+#[test]
+fn failed_operations_are_removed_in_one_run() {
+    let failed = || (1..399).map(|number| (number % 6, second(number as u64)));
+    let suspects = || Suspects {
+        failed: failed().collect(),
+        ..Suspects::default()
+    };
+    // Delta debugging cannot remove them in pieces.
+    let attempt = |script: &Script| {
+        let is_whole = [2, 400].contains(&script.operations.len());
+        (is_whole && has(script, 0) && has(script, 399)).then(suspects)
+    };
+    let workload = AnyWorkload::new(Broadcast::default());
+    let shrunk = shrink_script(script(), suspects(), &workload, LIMITS, attempt);
+    assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
+}
+
+#[test]
+fn a_search_that_gives_up_does_not_blame_its_limit() {
+    let stop = |patience, work| {
+        let limits = Limits {
+            patience,
+            work,
+            ..LIMITS
+        };
+        let workload = AnyWorkload::new(Broadcast::default());
+        let shrunk = shrink_script(script(), Suspects::default(), &workload, limits, |_| None);
+        shrunk.unwrap_err().stop
+    };
+    assert_eq!(stop(1_000, WORK), Some(EarlyStop::NoProgress));
+    assert_eq!(stop(WORK, 5_000), Some(EarlyStop::Limit));
+}
+
+#[test]
+fn a_costly_run_is_split_into_chunks_smaller_than_halves() {
+    // One run costs far more than the patience, and each eighth has an operation that the failure needs.
+    let limits = Limits {
+        patience: 10,
+        unit: 10,
+        ..LIMITS
+    };
+    let needs_each_eighth = |script: &Script| (1..=8).all(|eighth| has(script, eighth * 50 - 1));
+    let shrunk = shrunk_within(limits, needs_each_eighth).unwrap();
+    assert_eq!(shrunk.schedule.operations.len(), 8);
 }
 
 #[test]
@@ -487,30 +531,6 @@ fn threads_stay_with_their_client_nodes_when_another_node_is_removed() {
 }
 
 #[test]
-fn a_rare_race_shrinks_to_its_cited_operations_with_another_seed() {
-    let cited = script().operations[398..].to_vec();
-    let suspects = Suspects {
-        operations: cited,
-        ..Suspects::default()
-    };
-    let attempt = |script: &Script| {
-        (script.seed == 500 && script.operations.len() == 2).then(Suspects::default)
-    };
-    let workload = AnyWorkload::new(Broadcast::default());
-    let smallest = shrink_script(script(), suspects, &workload, LIMITS, attempt)
-        .unwrap()
-        .schedule;
-    let operations = Vec::from_iter(
-        smallest
-            .operations
-            .iter()
-            .map(|op| (op.at, op.value.as_int())),
-    );
-    assert_eq!(operations, [(second(0), Some(398)), (second(1), Some(399))]);
-    assert_eq!(smallest.faults, []);
-}
-
-#[test]
 fn the_highest_limit_shrinks_to_the_end() {
     let limits = Limits::within(Duration::MAX, Hosting::Processes, 1);
     let shrunk = shrunk_within(limits, |script| has(script, 100));
@@ -547,7 +567,7 @@ fn a_higher_limit_never_gives_a_larger_result() {
 fn no_script_runs_twice() {
     let tried = Mutex::new(BTreeSet::new());
     let limits = Limits {
-        first_slice: 10,
+        unit: 2,
         threads: 1,
         ..LIMITS
     };
@@ -577,8 +597,9 @@ fn a_short_run_gets_its_turn_while_the_original_is_far_from_its_end() {
         Shrinker::new(failing(script), &workload, Box::new(attempt))
     };
     let original = shrinker(script(), |_| false);
-    let short_run =
-        |_: &mut Budget<'_>| Some(shrinker(script().until(second(9)), |script| has(script, 3)));
+    let short_run = |_: &mut Budget<'_>, _: &Shrinker<'_, ()>| {
+        Some(shrinker(script().until(second(9)), |script| has(script, 3)))
+    };
     let mut budget = Budget::new(&NoNodes, LIMITS);
     assert_eq!(shrink(original, &mut budget, short_run).size(), 1);
     assert!(budget.runs() < 100, "{}", budget.runs());
@@ -588,7 +609,7 @@ fn a_short_run_gets_its_turn_while_the_original_is_far_from_its_end() {
 fn only_the_command_shrink_continues_once_the_run_is_readable() {
     let size = |ends_when_readable| {
         let limits = Limits {
-            first_slice: 2,
+            unit: 1,
             ends_when_readable,
             ..LIMITS
         };
