@@ -41,6 +41,10 @@ impl Engine {
     }
 
     fn nemesis_ops(&mut self, now: Duration, passed: Duration) -> bool {
+        // An operation may have waited until the time limit, at which a replay would not perform it.
+        if passed >= self.plan.time_limit && !self.load.is_replay() {
+            return false;
+        }
         let mut progressed = false;
         while self.next_nemesis_op().is_some_and(|due| due <= passed)
             && let Some(at) = self.nemesis.next()
