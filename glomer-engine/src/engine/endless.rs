@@ -3,16 +3,21 @@
 use std::time::Duration;
 
 use glomer_checkers_core::history::{OpType, Process};
+use glomer_checkers_core::internal::counted;
 
 use super::problem::{Problem, ProblemKind};
+use super::watch::phase_length::{MAX_FINAL_STEPS, MAX_PROBES};
 use super::{Engine, Phase};
 use crate::workloads::text::excerpt;
 
 impl Engine {
     /// Counts a step that the workload has chosen after the load phase. Returns whether the run continues.
     pub(super) fn admit_step(&mut self, now: Duration) -> bool {
-        let extra = self.threads.count().saturating_mul(self.load.entries() + 2);
-        if self.phase_length.add_step(extra as u64) {
+        let max_steps = match self.phase {
+            Phase::Probing(_) => MAX_PROBES,
+            _ => MAX_FINAL_STEPS,
+        };
+        if self.phase_length.add_step(max_steps, self.history_bytes) {
             self.stop_endless_phase(now);
         }
         !self.is_over()
@@ -27,15 +32,16 @@ impl Engine {
 
     fn stop_endless_phase(&mut self, now: Duration) {
         let workload = self.plan.workload.name();
-        let steps = self.phase_length.steps();
+        let steps = counted(self.phase_length.steps() as usize, "step");
         let seconds = self.phase_length.elapsed(now).as_secs();
-        let length = format!("after {steps} steps and {seconds} s");
-        let last = self.last_operation(now).unwrap_or_default();
+        let length = format!("after {steps} and {seconds} s");
+        let last = self.last_operation(now);
+        let last = last.as_deref().unwrap_or(", in which no operation ended");
 
         let headline = match self.phase {
             Phase::Final(_) => format!(
-                "the final phase of workload {workload} had not ended {length}{last}. Let `final_step` return \
-                 `Done` after some tries, by `cx.done` or `cx.elapsed`"
+                "the final phase of workload {workload} had not ended {length}{last}. If that is a bug of the nodes, let \
+                 `final_step` return `Done` after some tries or some time, so that `check` sees it"
             ),
             Phase::Probing(_) => format!(
                 "the probes of workload {workload} had not ended {length}{last}. Let `probe` return `None` after \

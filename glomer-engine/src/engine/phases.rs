@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use glomer_runtime::internal::LONGEST;
 use glomer_runtime::sim::Latency;
 
 use super::epilogue::probing::Probing;
@@ -139,7 +138,8 @@ impl Engine {
 
     pub(super) fn enter(&mut self, now: Duration, phase: Phase) {
         self.phase = phase;
-        self.phase_length = PhaseLength::new(now);
+        let clients = self.threads.count();
+        self.phase_length = PhaseLength::new(now, clients, self.load.entries(), self.history_bytes);
     }
 
     fn heals_before_epilogue(&self) -> bool {
@@ -178,7 +178,7 @@ impl Engine {
                     }
                 }
                 Ok(FinalChoice::Wait(until)) => {
-                    *next = Some(start + until.min(LONGEST));
+                    *next = Some(start + until);
                     self.admit_step(now);
                 }
                 Ok(FinalChoice::Done) => *next = None,

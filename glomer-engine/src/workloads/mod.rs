@@ -236,7 +236,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Returns the next step of a free thread in the final phase.
     ///
     /// The phase ends when each thread is [`Done`](FinalStep::Done). All threads together may take 100,000 steps,
-    /// and each thread two more for each operation of the main phase. Beyond that, the run ends without a verdict.
+    /// and more after a long main phase. Beyond that, or if the results fill 128 MiB, the run ends without a verdict.
     fn final_step(&mut self, _: FinalContext<'_>) -> FinalStep<Self::Op> {
         FinalStep::Done
     }
@@ -247,7 +247,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Probes check liveness at the end of a run, on a healed network. After a failure, the run
     /// calls this function again. A node is *stuck* if no probe passes for 30 s. So probe each kind
     /// of operation, in a way that can succeed after any history. A replay does not call
-    /// [`next`](Workload::next). Probes have the same limit as the steps of the [final phase](Workload::final_step).
+    /// [`next`](Workload::next). A run ends without a verdict after about 10,000 probes in one round.
     ///
     /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the
     /// workload has no final phase, a second call also gets the probes, marked as final.

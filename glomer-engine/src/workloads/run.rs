@@ -11,6 +11,7 @@ use glomer_checkers_core::history::typed::{Moment, Operation, Outcome};
 use glomer_checkers_core::internal::{Cast, SENT_TO};
 use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Rng;
+use glomer_runtime::internal::up_to_a_year;
 
 use super::answer::UNFINISHED;
 use super::cast::SettingExt;
@@ -392,7 +393,11 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         let thread = cx.thread;
         Ok(match self.workload.final_step(cx) {
             FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, Stage::Final)?),
-            FinalStep::Wait(until) => FinalChoice::Wait(until),
+            FinalStep::Wait(until) => {
+                FinalChoice::Wait(up_to_a_year(until).map_err(|error| {
+                    format!("`final_step` of workload {} waits: {error}", W::NAME)
+                })?)
+            }
             FinalStep::Done => FinalChoice::Done,
         })
     }

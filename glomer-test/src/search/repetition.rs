@@ -38,7 +38,8 @@ pub fn check(nodes: &dyn Nodes, mut tested: Tested, thread: usize, needs_states:
     let mut has_new_logs = false;
     let repeated = match nodes.repeat(&tested.case, plan, thread, detail) {
         Ok(second) if host == Hosting::InProcess || !is_aborted(&second.run) => {
-            if needs_states && second.took >= SLOW && nodes.limits(host).is_some() {
+            let would_shrink = tested.can_run_again() && nodes.limits(host).is_some();
+            if needs_states && second.took >= SLOW && would_shrink {
                 tested = explain_slowness(nodes, tested, second.took);
             }
             if let Some(why) = nondeterminism(nodes, &tested, &second) {

@@ -1,11 +1,18 @@
 //! Limits on the phases that follow the load. A custom workload or fault decides when these end, and may never do so.
 //!
-//! Invariant: a phase ends after a bounded number of steps of the workload, and of turns in virtual time.
+//! Invariant: the steps of a workload in a phase and the memory of their results are bounded, and so are the turns in
+//! virtual time.
 
 use std::time::Duration;
 
-/// The steps that any phase may take. A longer run allows more, since each client may read all that it has written.
-const MAX_STEPS: u64 = 100_000;
+/// The operations and waits that any final phase may take.
+pub(crate) const MAX_FINAL_STEPS: u64 = 100_000;
+/// The operations that any round of probes may take.
+pub(crate) const MAX_PROBES: u64 = 10_000;
+/// The operations that each client adds to these limits, beside two for each one of the main phase.
+const STEPS_PER_CLIENT: u64 = 100;
+/// The memory that the results of any phase may take, in bytes.
+const MAX_BYTES: usize = 128 << 20;
 /// After this time beside the recovery time, a phase is overdue.
 const LONG_PHASE: Duration = Duration::from_secs(3_600);
 /// The turns that an overdue phase may take. A long wait costs few turns unless the nodes have timers.
@@ -16,25 +23,37 @@ const MAX_OVERDUE_TURNS: u64 = 5_000_000;
 pub(crate) struct PhaseLength {
     start: Duration,
     steps: u64,
+    /// A longer run allows more, since each client may read all that the run has written.
+    extra_steps: u64,
+    /// The size of the history at which the phase ends.
+    max_bytes: usize,
     /// The turns of the run before the phase was overdue.
     turns_in_time: Option<u64>,
 }
 
 impl PhaseLength {
-    pub(crate) fn new(start: Duration) -> PhaseLength {
+    /// Begins a phase. The load has made this many `entries` in the history, whose values take this many `bytes`.
+    pub(crate) fn new(
+        start: Duration,
+        clients: usize,
+        entries: usize,
+        bytes: usize,
+    ) -> PhaseLength {
         PhaseLength {
             start,
+            extra_steps: clients as u64 * (entries as u64 + STEPS_PER_CLIENT),
+            max_bytes: bytes.saturating_mul(clients + 1).saturating_add(MAX_BYTES),
             ..PhaseLength::default()
         }
     }
 
-    /// Counts an operation or a wait. Returns whether it exceeds the limit, which is higher by `extra`.
-    pub(crate) fn add_step(&mut self, extra: u64) -> bool {
+    /// Counts an operation or a wait, when the history takes this many bytes. Returns whether the phase is too long.
+    pub(crate) fn add_step(&mut self, max_steps: u64, bytes: usize) -> bool {
         self.steps += 1;
-        self.steps > MAX_STEPS.saturating_add(extra)
+        self.steps > max_steps + self.extra_steps || bytes > self.max_bytes
     }
 
-    /// Notes the turns of the run so far. Returns whether they exceed the limit.
+    /// Notes the turns of the run so far. Returns whether the phase is too long.
     pub(crate) fn note_turns(
         &mut self,
         now: Duration,

@@ -30,6 +30,7 @@ enum Repeats {
     UntilSuccess,
     UntilEmpty,
     WaitsInThePast,
+    WaitsForEver,
     Probes,
 }
 
@@ -74,6 +75,7 @@ impl Workload for Drain {
         match (self.repeats, self.last_size) {
             (Repeats::UntilSuccess, Some(_)) | (_, Some(0)) => FinalStep::Done,
             (Repeats::WaitsInThePast, _) => FinalStep::Wait(Duration::ZERO),
+            (Repeats::WaitsForEver, _) => FinalStep::Wait(Duration::MAX),
             _ => FinalStep::Invoke(Op::Size),
         }
     }
@@ -129,8 +131,54 @@ fn a_final_phase_that_only_waits_ends() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_probes_that_never_end_name_their_operation() {
+fn a_wait_without_an_end_is_refused() {
+    let tests = draining(Repeats::WaitsForEver).run::<Witnessed>();
+    let problem = tests.refused().unwrap().run.problem.as_ref().unwrap();
+    assert!(problem.headline().contains("`final_step`"), "{problem}");
+}
+
+/// Reads a large value again and again.
+#[derive(Clone)]
+struct Rereading;
+
+impl Workload for Rereading {
+    const NAME: &'static str = "rereading";
+    const ABOUT: &'static str = "The final phase never ends";
+    type Op = Op;
+    type Output = String;
+    type Session = ();
+
+    fn next(&mut self, _: &mut OpContext<'_, Self>) -> Option<Op> {
+        None
+    }
+
+    async fn perform(_: &mut (), client: &Client, _: &Op) -> Result<String, Error> {
+        client.call(Size {}).await?;
+        Ok("x".repeat(1 << 20))
+    }
+
+    fn has_final_phase(&self) -> bool {
+        true
+    }
+
+    fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
+        assert!(cx.done < 200, "the results fill the memory");
+        FinalStep::Invoke(Op::Size)
+    }
+
+    fn check(&self, _: &TypedHistory<Op, String>) -> Verdict {
+        Verdict::new(true)
+    }
+}
+
+#[test]
+fn large_results_end_a_final_phase_sooner() {
+    let test = Test::new(Rereading).nodes(2).time_limit(secs(1)).seeds([0]);
+    endless_phase(&test.run::<Witnessed>());
+}
+
+#[test]
+fn probes_that_never_end_name_their_operation() {
     let headline = endless_phase(&draining(Repeats::Probes).run::<Witnessed>());
     for part in ["`probe`", "`size` at n"] {
         assert!(headline.contains(part), "{headline}");
