@@ -31,7 +31,7 @@ fn exchanged(workload: &str) -> BTreeSet<String> {
     let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
     command
         .args(["test", "-w", workload, "--clock", "virtual", "--seed", "1"])
-        .args(["--node-count", "1", "--time-limit", "1", "--rate", "100"])
+        .args(["--node-count", "1", "--time-limit", "3", "--rate", "100"])
         .args(["--log-net-send", "--bin"])
         .current_dir(store.path());
     if workload == "broadcast" {

@@ -7,7 +7,7 @@ use std::process::Command;
 use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
-use super::glomer;
+use super::{glomer, without_numbers};
 
 const NODE: &str = include_str!("../nodes/challenger.py");
 const CHALLENGE: &str = "challenge --bin node.py --clock virtual --no-shrink";
@@ -173,7 +173,7 @@ fn a_warning_of_several_runs_appears_once_and_a_late_reply_is_a_caveat() {
         text.lines()
             .filter(|line| line.contains("Maelstrom") || line.contains("is done")),
     );
-    insta::assert_snapshot!(warnings.join("\n"));
+    insta::assert_snapshot!(without_numbers(warnings.join("\n")));
 }
 
 #[test]

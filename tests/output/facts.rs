@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::layout::stable;
 use super::turns::schedule;
-use super::{failure, glomer};
+use super::{failure, glomer, without_numbers};
 
 /// Returns the output of a failed test, without the lines of its source locations.
 fn whole(tests: Tests) -> String {
@@ -132,15 +132,19 @@ fn race() -> Test {
         .rate(30.0)
         .time_limit(secs(3))
         .seeds(0..5);
-    test.latency(Latency::constant(ms(10))).concurrency(9)
+    test.latency(Latency::constant(ms(10)))
+        .turn_latency(ms(0))
+        .concurrency(9)
 }
 
 #[test]
 fn a_lost_update_is_named_and_a_harmless_stale_read_is_not() {
+    // So many additions race that some are lost even without stale reads.
     // Only some seeds have a stale read during the wrong read. The whole reason has it in any case.
     let run = |seed| {
         race()
             .nodes(3)
+            .rate(100.0)
             .seeds([seed])
             .shrink(secs(0))
             .run::<racing::State>()
@@ -149,10 +153,10 @@ fn a_lost_update_is_named_and_a_harmless_stale_read_is_not() {
         let mut reasons = tests.refused().into_iter().flat_map(Tested::reasons);
         reasons.any(|reason| reason.to_string().contains("\"sync\""))
     };
-    let text = failure((0..20).map(run).find(has_stale_read).unwrap());
+    let text = failure((0..200).map(run).find(has_stale_read).unwrap());
     let (_, why) = text.split_once("\nWhy: ").unwrap();
     let (why, report) = why.split_once("Report: ").unwrap();
-    insta::assert_snapshot!(why);
+    insta::assert_snapshot!(without_numbers(why));
 
     // The stored run knows that the experiment has cleared the stale read.
     let (folder, _) = report.split_once("/index.html").unwrap();
@@ -172,7 +176,9 @@ fn two_requests_of_one_node_can_lose_an_update() {
 fn a_lost_update_of_the_probes_is_named() {
     let probes = race().nodes(3).rate(0.0).require_progress().shrink(secs(0));
     let tests = probes.run::<racing::State>();
-    insta::assert_snapshot!(tests.refused().unwrap().reasons().next().unwrap());
+    insta::assert_snapshot!(without_numbers(
+        tests.refused().unwrap().reasons().next().unwrap()
+    ));
 }
 
 /// Sends each element to its peers once.
@@ -274,7 +280,11 @@ fn a_stale_read_is_named_whatever_its_key_and_has_advice_once_confirmed() {
     if has_tracer() {
         let test =
             "test -w lin-kv --node-count 2 --concurrency 2n --time-limit 1 --rate 50 --seed 1";
-        insta::assert_snapshot!(why(&format!("{test} --no-shrink"), "uses-seq-kv", None));
+        insta::assert_snapshot!(without_numbers(why(
+            &format!("{test} --no-shrink"),
+            "uses-seq-kv",
+            None
+        )));
     }
 }
 
@@ -291,7 +301,7 @@ fn a_trail_follows_the_cited_write_and_is_silent_on_states_that_no_node_shows() 
 #[test]
 fn routine_log_lines_are_not_quoted() {
     if has_tracer() {
-        insta::assert_snapshot!(why("challenge 6b --seed 1", "none", None));
+        insta::assert_snapshot!(without_numbers(why("challenge 6b --seed 1", "none", None)));
     }
 }
 

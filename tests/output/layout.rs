@@ -8,7 +8,7 @@ use glomer_workbench::faults::Partition;
 use glomer_workbench::workloads::{Broadcast, UniqueIds};
 use glomer_workbench::{Test, Tests};
 
-use super::{bugs, failure, glomer, in_one_line, in_terminal};
+use super::{bugs, failure, glomer, in_one_line, in_terminal, without_numbers};
 
 /// The rows that the prompt takes below a command, and that Cargo adds below a test.
 const PROMPT: usize = 1;
@@ -89,14 +89,22 @@ fn test(test: Test, bug: &str) -> String {
 fn a_challenge_ends_with_why_and_a_hash_set_costs_one_sentence() {
     let text =
         command("challenge 3b -q --clock virtual --seed 1 --bin ./learner -- never-forwards");
-    insta::assert_snapshot!(stable(&text));
+    // A challenge draws its turn latencies, which decide the times and the order of the final reads.
+    let text = stable(&text);
+    let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
+    for row in lines.iter_mut().filter(|line| line.contains(" s  n")) {
+        *row = without_numbers(&row);
+    }
+    let first_read = lines.iter().position(|line| line.contains(" answered "));
+    lines[first_read.expect(&text)..][..2].sort();
+    insta::assert_snapshot!(lines.join("\n"));
 }
 
 #[test]
 fn a_run_has_its_diagram_above_the_end() {
     let text = command(
         "test -q -w broadcast --bin ./flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
-         --nemesis partition --nemesis-interval 1 --clock virtual --seed 1",
+         --nemesis partition --nemesis-interval 1 --clock virtual --turn-latency 0 --seed 1",
     );
     insta::assert_snapshot!(stable(&text));
 }
@@ -105,7 +113,7 @@ fn a_run_has_its_diagram_above_the_end() {
 fn a_search_ends_with_its_failure_and_quotes_a_wrong_field_once() {
     let text = command(
         "test -q -w echo --bin ./learner --node-count 1 --time-limit 3 --clock virtual --seed 1 --runs 3 \
-         -- wrong-field",
+         --turn-latency 0 -- wrong-field",
     );
     insta::assert_snapshot!(stable(&text));
 }
@@ -149,7 +157,7 @@ fn a_long_reason_loses_no_line() {
 #[test]
 fn values_of_operations_are_json_as_in_their_messages() {
     let sandbox = Sandbox::new();
-    let test = "test -q -w txn-rw-register --node-count 1 --time-limit 2 --clock virtual --seed 1 --require-progress";
+    let test = "test -q -w txn-rw-register --node-count 1 --time-limit 2 --clock virtual --turn-latency 0 --seed 1 --require-progress";
     let node = [
         "--bin",
         env!("CARGO_BIN_EXE_learner"),

@@ -58,3 +58,16 @@ fn failure(tests: Tests) -> String {
 fn in_one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
 }
+
+/// Replaces each number by `N`, for a run whose times and values follow from random draws.
+fn without_numbers(text: impl ToString) -> String {
+    let mut masked = String::new();
+    for c in text.to_string().chars() {
+        match c {
+            '0'..='9' if masked.ends_with('N') => {}
+            '0'..='9' => masked.push('N'),
+            _ => masked.push(c),
+        }
+    }
+    masked
+}

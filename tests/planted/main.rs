@@ -191,7 +191,8 @@ fn lock_cluster() -> Test {
 
 #[test]
 fn a_lock_with_two_holders() {
-    let test = lock_cluster();
+    // The command replays the run with processes, whose disks take no virtual time.
+    let test = lock_cluster().disk_latency(Latency::default());
     let smallest = search_finds("lock-has-two-holders", test.clone(), 1_000, 10, 3);
     let options = "--latency 5 --latency-dist exponential --delivery on-time";
     printed::assert_replays_of_command_pass(

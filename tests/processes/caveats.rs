@@ -115,7 +115,7 @@ fn transactions_whose_results_lack_their_reads_are_invalid() {
 
 #[test]
 fn a_search_of_runs_that_end_before_the_first_leader_blames_no_node() {
-    let words = "test -w lin-kv --clock virtual --no-shrink --time-limit 1 --seed 50 --runs 10 --node-count 3 \
+    let words = "test -w lin-kv --clock virtual --no-shrink --time-limit 1 --rate 3 --seed 50 --runs 10 --node-count 3 \
                  --bin";
     let words = words.split_whitespace();
     let words = words.chain([env!("CARGO_BIN_EXE_solution"), "--", "lin_kv"]);

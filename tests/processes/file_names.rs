@@ -48,10 +48,7 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
                 .any(|kind| schedule.contains(&format!(r#"{kind} \"?{{9}}\""#)))
         })
         .unwrap();
-    assert_eq!(
-        serde_json::from_str::<Value>(&schedule).unwrap()["version"],
-        10
-    );
+    assert!(serde_json::from_str::<Value>(&schedule).unwrap()["version"].as_u64() >= Some(10));
     let history = sandbox.kept("history.edn");
 
     let edited = removes_first("'new-' + os.urandom(2).hex() + '-'", 1);

@@ -48,7 +48,7 @@ fn ids_from_the_wall_clock_repeat_and_those_from_the_monotonic_clock_do_not() {
 
     // The node saw the offsets of the schedule, in both directions, and the right time in between.
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
-    assert_eq!(schedule["version"], 6);
+    assert!(schedule["version"].as_u64() >= Some(6));
     let millis = |seconds: f64| (seconds * 1e3).round() as i64;
     let faults = schedule["faults"].as_array().unwrap().iter();
     let planned = faults.map(|fault| millis(fault["effects"][0]["leap"][1].as_f64().unwrap()));

@@ -81,11 +81,12 @@ fn test_with(name: &'static str, way: impl FnOnce(Test) -> Test) -> Tests {
 #[test]
 fn all_ways_to_run_a_test_agree_with_the_reference() {
     let is_unlucky = |seed: &u64| {
-        test("fails all reads in some runs", [*seed])
-            .refused()
-            .is_some()
+        // An exhaustive test has no turn latency, so the node draws at another time.
+        let name = "fails all reads in some runs";
+        let all_runs = |test: Test| test.seeds([*seed]).exhaustive(0).recovery_time(secs(10));
+        test(name, [*seed]).refused().is_some() && test_with(name, all_runs).refused().is_some()
     };
-    let seed = (0..6).find(is_unlucky).expect("an unlucky seed");
+    let seed = (0..50).find(is_unlucky).expect("an unlucky seed");
     let rows = REFERENCE
         .lines()
         .skip_while(|line| !line.starts_with("| the node |"));

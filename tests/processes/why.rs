@@ -9,7 +9,7 @@ const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 fn the_explanation_is_printed_before_the_verdict() {
     let dir = tempfile::tempdir().unwrap();
     let options = "test -w broadcast --node-count 3 --time-limit 10 --rate 10 --nemesis partition \
-                   --nemesis-interval 3 --clock virtual --seed 4 -q --no-shrink";
+                   --nemesis-interval 3 --clock virtual --turn-latency 0 --seed 4 -q --no-shrink";
     let output = Command::new(COMMAND)
         .args(options.split(' '))
         .args(["--bin", FLOOD])
@@ -23,15 +23,15 @@ fn the_explanation_is_printed_before_the_verdict() {
     assert!(ways.ends_with("\nAnalysis invalid!\n"), "{ways}");
     assert_eq!(why, "\
 Why: value 7 is lost.
-  n0 sent it to n2 at 0.002 s, and n1 did at 0.002 s, but the partition from 0.000 s to 4.763 s dropped both messages. Nobody sent it to n2 again.
+  n0 sent it to n2 at 0.000 s, and n1 did at 0.000 s, but the partition from 0.000 s to 4.763 s dropped both messages. Nobody sent it to n2 again.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
 The write of 7 (operation 2):
-   0.002 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14
-   0.002 s  n0 acknowledged it; held by n0        broadcast from c6
-   0.002 s  n2 missed it in a dropped message     broadcast from n0
-   0.002 s  n1 put it into `messages`             broadcast from n0
-  20.001 s  n2 answered operation 203 without it  read from c11      tests/support/flood.rs:24
-  20.001 s  n1 answered operation 202 with it     read from c10
+   0.000 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14
+   0.000 s  n0 acknowledged it; held by n0        broadcast from c6
+   0.000 s  n1 put it into `messages`             broadcast from n0
+   0.000 s  n2 missed it in a dropped message     broadcast from n0
+  20.000 s  n1 answered operation 202 with it     read from c10      tests/support/flood.rs:24
+  20.000 s  n2 answered operation 203 without it  read from c11
 
 ");
     let page = dir.path().join("store/latest/index.html");

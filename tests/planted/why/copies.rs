@@ -41,16 +41,17 @@ fn test() -> Test {
 
 #[test]
 fn names_the_copy_that_a_service_handled() {
-    let texts: Vec<String> = (0..20)
-        .map(|seed| why::<Proxy>(test().seeds([seed])))
-        .collect();
-    for effect in [
+    let mut unseen = vec![
         "lin-kv applied both, with another change of the key in between.",
         "lin-kv refused the first, and applied the second.",
         " first got the error for the second.",
-    ] {
-        assert!(texts.iter().any(|text| text.contains(effect)), "{effect}");
-    }
+    ];
+    let saw_all = (0..200).any(|seed| {
+        let text: String = why::<Proxy>(test().seeds([seed]));
+        unseen.retain(|effect| !text.contains(effect));
+        unseen.is_empty()
+    });
+    assert!(saw_all, "{unseen:?}");
 }
 
 #[test]

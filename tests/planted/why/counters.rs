@@ -112,10 +112,9 @@ fn explains_a_lost_addition() {
     assert_eq!(
         why::<Unreliable>(g_counter().nemesis(Loss).seeds([2])),
         "\
-Why: the sum of n0 is 1 too low.
-  n0 returned 13 at 15.001 s (operation 48).
-  12 additions were acknowledged. Their sum is 14.
-  Another read is wrong, too."
+Why: the sum of n1 is 4 too low.
+  n1 returned 10 at 15.000 s (operation 49).
+  12 additions were acknowledged. Their sum is 14."
     );
 }
 
@@ -124,10 +123,10 @@ fn explains_an_addition_that_counted_twice() {
     assert_eq!(
         why::<Unreliable>(g_counter().nemesis(Duplicate).seeds([3])),
         "\
-Why: the sum of n0 is 1 too high.
-  n0 returned 449 at 15.001 s (operation 56).
+Why: the sum of n1 is 138 too high.
+  n1 returned 586 at 15.000 s (operation 57).
   12 additions were acknowledged. Their sum is 448.
-  Another read is wrong, too."
+  The difference equals the addition of 138 by n0 at 2.869 s (operation 30)."
     );
 }
 
@@ -181,10 +180,10 @@ async fn read_stored(_: &Shared<Trusting>, cx: &Context) -> Result<u64, Error> {
 #[test]
 fn explains_a_stale_read_of_seq_kv() {
     assert_eq!(why::<Trusting>(g_counter().recovery_time(secs(10))), "\
-Why: the sum of n1 is 2 too low.
-  n1 returned 21 at 15.023 s (operation 63).
-  10 additions were acknowledged. Their sum is 23.
-  Nothing is lost: n1 caught up at 16.722 s, after the recovery time of 10 s.
-  seq-kv returned an old value to n1 at 15.012 s: 21 for key \"sum\", which had 23 by then. seq-kv allows stale reads.
+Why: the sum of n0 is 1 too low.
+  n0 returned 13 at 15.020 s (operation 44).
+  12 additions were acknowledged. Their sum is 14.
+  Nothing is lost: n0 caught up at 15.103 s, after the recovery time of 10 s.
+  seq-kv returned an old value to n0 at 15.010 s: 13 for key \"sum\", which had 14 by then. seq-kv allows stale reads.
   Without stale reads, the run passes. A node reads the latest state if it first writes a new value to any key.");
 }

@@ -123,10 +123,10 @@ fn explains_nodes_that_disagree() {
         "\
 Why: offset 0 of key \"10\" has several messages (inconsistent-offsets).
   n0 acknowledged message 1 at offset 0 at 4.507 s (operation 176).
-  n1 acknowledged message 2 at offset 0 at 4.574 s (operation 178). The same holds for 19 other cases.
+  n1 acknowledged message 2 at offset 0 at 4.573 s (operation 178). The same holds for 19 other cases.
 Also: n0 never delivered message 2 of key \"8\" to one of its clients (undelivered).
-  n1 acknowledged it with offset 0 at 0.180 s (operation 6).
-  A client of n0 polled the key from offset 0, up to 24.951 s (operation 412), and never got it. The same holds for 43 other cases."
+  n1 acknowledged it with offset 0 at 0.179 s (operation 6).
+  A client of n0 polled the key from offset 0, up to 24.949 s (operation 412), and never got it. The same holds for 43 other cases."
     );
 }
 
@@ -137,11 +137,11 @@ fn explains_a_lost_message() {
         why,
         "\
 Why: message 6 of key \"7\" is lost (lost-write).
-  n0 acknowledged it with offset 5 at 3.768 s (operation 146).
-  n0 polled message 9 at offset 8 at 4.506 s (operation 174).
+  n0 acknowledged it with offset 5 at 3.766 s (operation 146).
+  n0 polled message 9 at offset 8 at 4.502 s (operation 174).
   No poll ever returned it. The same holds for 3 other cases.
 Also: polls of key \"9\" skipped messages (int-poll-skip).
-  n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.004 s (operation 200).
+  n0 polled message 12 at offset 11 and then message 14 at offset 13 at 15.000 s (operation 200).
   Skipped: 13. Message 13 was sent to n0 at 2.417 s (operation 96). The same holds for 6 other cases.
 Also: acknowledged messages were never polled (unseen).
 Also: polls of key \"7\" skipped messages (poll-skip).
@@ -156,8 +156,8 @@ fn explains_skipped_messages() {
         why,
         "\
 Why: message 1 of key \"10\" is lost (lost-write).
-  n0 acknowledged it with offset 0 at 4.195 s (operation 150).
-  n0 polled message 4 at offset 3 at 15.003 s (operation 180).
+  n0 acknowledged it with offset 0 at 4.192 s (operation 150).
+  n0 polled message 4 at offset 3 at 15.000 s (operation 180).
   No poll ever returned it. The same holds for 3 other cases.
 Also: acknowledged messages were never polled (unseen).
 Also: n0 never delivered message 1 of key \"5\" to one of its clients (undelivered).
@@ -173,8 +173,8 @@ fn explains_polls_that_go_back() {
         why,
         "\
 Why: polls of key \"8\" went back (nonmonotonic-poll).
-  n0 polled message 10 at offset 9 at 3.685 s (operation 144).
-  n0 next polled message 1 at offset 0 at 3.824 s (operation 148)."
+  n0 polled message 10 at offset 9 at 3.681 s (operation 144).
+  n0 next polled message 1 at offset 0 at 3.818 s (operation 148)."
     );
 }
 
@@ -185,8 +185,8 @@ fn explains_a_duplicated_message() {
         why,
         "\
 Why: message 6 of key \"7\" is at several offsets (duplicate).
-  n0 acknowledged message 6 at offset 5 at 3.768 s (operation 146).
-  n0 returned message 6 at offset 6 at 3.820 s (operation 148). The same holds for 3 other cases."
+  n0 acknowledged message 6 at offset 5 at 3.766 s (operation 146).
+  n0 returned message 6 at offset 6 at 3.818 s (operation 148). The same holds for 3 other cases."
     );
 }
 
@@ -198,7 +198,7 @@ fn explains_a_message_of_a_failed_send() {
         "\
 Why: message 6 of key \"9\" was polled, but its send failed (G1a).
   n0 refused it at 0.967 s (operation 36).
-  n0 polled it at 1.053 s (operation 40). The same holds for 9 other cases."
+  n0 polled it at 1.050 s (operation 40). The same holds for 9 other cases."
     );
 }
 
@@ -210,7 +210,7 @@ fn explains_messages_that_a_node_never_delivers() {
         "\
 Why: n0 never delivered message 1 of key \"8\" to one of its clients (undelivered).
   n0 acknowledged it with offset 0 at 0.117 s (operation 4).
-  A client of n0 polled the key from offset 0, up to 24.822 s (operation 284), and never got it. The same holds for 39 other cases.
+  A client of n0 polled the key from offset 0, up to 24.820 s (operation 284), and never got it. The same holds for 39 other cases.
   Maelstrom would accept this.
 Also: polls of key \"8\" skipped messages (poll-skip).
   The report and the results have the rest."

@@ -11,7 +11,7 @@ mod transactions;
 use std::time::Duration;
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Latency, ms, secs};
+use glomer_runtime::sim::{Latency, secs};
 use glomer_workbench::Test;
 use glomer_workbench::verdict::Validity;
 use glomer_workbench::workloads::Workload;
@@ -30,10 +30,10 @@ fn why<S: Default + 'static>(test: Test) -> String {
     why_with(test, |_| S::default())
 }
 
-/// Like [`why`], with a function that creates the state. The delay of nodes is the same for all
-/// seeds.
+/// Like [`why`], with a function that creates the state. Nodes have no turn latency, which a seed
+/// would draw.
 fn why_with<S: 'static>(test: Test, make: fn(&Init) -> S) -> String {
-    let tests = (test.turn_latency(ms(2)).shrink(Duration::ZERO)).run_with(make);
+    let tests = (test.turn_latency(Duration::ZERO).shrink(Duration::ZERO)).run_with(make);
     let tested = tests.refused().expect("all runs are valid");
     assert_eq!(tested.validity(), Validity::False, "{tested}");
     tested.results.why.brief()

@@ -59,11 +59,11 @@ fn explains_a_read_that_is_not_linearizable() {
         .time_limit(secs(5));
     assert_eq!(why::<Hasty>(test), "\
 Why: n0 returned the old value 0 for key 0, after a write of 4 had succeeded.
-  It ended at 0.659 s on n0 (operation 12). It was possible until write 4 to key 0 ended at 0.566 s on n1 (operation 10).
-  It had become possible with write 0 to key 0 at 0.368 s on n0 (operation 8).
+  It ended at 0.658 s on n0 (operation 12). It was possible until write 4 to key 0 ended at 0.564 s on n1 (operation 10).
+  It had become possible with write 0 to key 0 at 0.367 s on n0 (operation 8).
   In every possible order, the state before it is 4.
 Also: n1 returned the old value 1 for key 1, after a write of 4 had succeeded.
-  It ended at 3.255 s on n1 (operation 66). It was possible until write 4 to key 1 ended at 2.970 s on n0 (operation 60).
+  It ended at 3.253 s on n1 (operation 66). It was possible until write 4 to key 1 ended at 2.968 s on n0 (operation 60).
   It had become possible with write 1 to key 1 at 0.961 s on n1 (operation 22).
   In every possible order, the state before it is 4.");
 }

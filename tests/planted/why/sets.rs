@@ -48,9 +48,9 @@ fn explains_a_message_dropped_by_a_partition() {
         why::<Flood>(flood().nemesis(Partition)),
         "\
 Why: value 5 is lost.
-  n0 acknowledged it at 0.001 s (operation 2).
+  n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n2 at 20.000 s (operation 184).
-  n0 sent it to n1 at 0.001 s, and n2 did at 0.011 s, but the partition from 0.000 s to 5.489 s dropped both messages. Nobody sent it to n1 again.
+  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the partition from 0.000 s to 5.489 s dropped both messages. Nobody sent it to n1 again.
   The final read from n1 at 20.000 s (operation 183) lacks it. The same holds for 27 other values."
     );
 }
@@ -60,11 +60,11 @@ fn explains_a_message_lost_by_the_network() {
     assert_eq!(
         why::<Flood>(flood().nemesis(Loss)),
         "\
-Why: value 7 is lost.
-  n1 acknowledged it at 0.054 s (operation 4).
+Why: value 5 is lost.
+  n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n2 at 20.000 s (operation 186).
-  n1 sent it to n0 at 0.054 s, and n2 did at 0.065 s, but the network lost both messages during the loss from 0.000 s to 3.868 s. Nobody sent it to n0 again.
-  The final read from n0 at 20.000 s (operation 184) lacks it. The same holds for 16 other values."
+  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the network lost both messages during the loss from 0.000 s to 3.868 s. Nobody sent it to n1 again.
+  The final read from n1 at 20.000 s (operation 185) lacks it. The same holds for 16 other values."
     );
 }
 
@@ -74,9 +74,9 @@ fn explains_a_value_that_a_killed_node_lost() {
         why::<Flood>(flood().nemesis(Kill).seeds([10])),
         "\
 Why: value 4 is lost.
-  n0 acknowledged it at 0.002 s (operation 2).
+  n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n0 at 20.793 s (operation 200).
-  n2 received it from n0 at 0.012 s, and was killed at 5.778 s. Nobody sent it to n2 again.
+  n2 received it from n0 at 0.010 s, and was killed at 5.778 s. Nobody sent it to n2 again.
   The final read from n2 at 20.793 s (operation 202) lacks it. The same holds for 42 other values."
     );
 }
@@ -107,7 +107,7 @@ fn explains_a_value_that_was_never_sent() {
         why::<Isolated>(test.time_limit(secs(5))),
         "\
 Why: value 5 is lost.
-  n0 acknowledged it at 0.001 s (operation 0).
+  n0 acknowledged it at 0.000 s (operation 0).
   A client read it from n0 at 15.000 s (operation 52).
   n0 sent it to no other node.
   The final read from n1 at 15.000 s (operation 53) lacks it. The same holds for 14 other values."
@@ -141,7 +141,7 @@ fn explains_a_value_that_was_refused_and_is_read() {
         .concurrency(1);
     assert_eq!(why::<Refusing>(test.time_limit(secs(5))), "\
 Why: value 2 was read, but its addition failed.
-  n0 refused it (temporarily-unavailable: later) at 0.514 s (operation 6). A definite error guarantees that nothing changed.
+  n0 refused it (temporarily-unavailable: later) at 0.513 s (operation 6). A definite error guarantees that nothing changed.
   A client read it from n0 at 15.000 s (operation 52).
   Maelstrom would accept this.");
 }

@@ -53,6 +53,17 @@ fn slow_disk() -> Test {
     search().disk_latency(Latency::constant(ms(50)))
 }
 
+/// Kills the node long after its only operation.
+fn killed_between_turns() -> Test {
+    let schedule = r#"{
+        "version": 12, "workload": "unique-ids", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 4,
+        "operations": [{"thread": 0, "at": 1, "f": "generate", "value": "nil"}],
+        "faults": [{"fault": "kill", "value": ":one", "begin": 2, "end": 3, "effects": [{"kill": "n0"}]}]
+    }"#;
+    let schedule = faults::schedule::Schedule::from_json(schedule).unwrap();
+    Test::new(workloads::UniqueIds).schedule(schedule)
+}
+
 #[track_caller]
 fn assert_explains(failure: &Failure, crash: &str, has_hint: bool) {
     failure.assert_shows(&["†", crash], &[crash]);
@@ -139,7 +150,7 @@ fn a_panic_undoes_its_own_write() {
 
 #[test]
 fn a_node_that_never_writes_gets_no_hint() {
-    let test = slow_disk().nemesis(faults::Kill).always(never_goes_back);
+    let test = killed_between_turns().always(never_goes_back);
     let Failure(text) = Failure::new(test.run_with(|_| Ids {
         never_writes: true,
         ..Ids::default()
@@ -179,7 +190,7 @@ fn a_cluster_names_the_undone_turn() {
 
 #[test]
 fn a_broken_invariant_does_not_hide_the_error_of_its_turn() {
-    let test = search().nemesis(faults::Kill).always(never_goes_back);
+    let test = killed_between_turns().always(never_goes_back);
     let tests = test.run_with(|_| Ids {
         loads_text: true,
         ..Ids::default()

@@ -156,7 +156,10 @@ fn in_turn_a_request_stays_behind_the_message_that_it_waited_for_except_in_an_ol
     let replay = |json: &str| overtaking_in(echoes(2).schedule(Schedule::from_json(json).unwrap()));
     assert_eq!(replay(&json), (0, json.clone()));
 
-    let older = json.replace("\"version\": 4", "\"version\": 1");
+    let older = json.replace(
+        "\"version\": 12,\n  \"keeps-order\": true",
+        "\"version\": 1",
+    );
     let (count, again) = replay(&older);
     assert!(count > 0);
     assert!(again.contains("\"version\": 1"), "{again}");

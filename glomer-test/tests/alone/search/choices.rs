@@ -9,7 +9,7 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::{Test, workloads};
 use serde_json::Value;
 
-use super::{echoes, failure};
+use super::{echoes, failure, version_of_entries};
 
 #[derive(Default)]
 struct Configured {
@@ -48,7 +48,7 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
     let whole = &tests.refused().unwrap().run.schedule;
     assert_eq!(whole.choices().count(), 2);
     let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-    assert!(json.contains(r#""version": 3"#), "{json}");
+    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 3);
     let smallest = Schedule::from_json(&json).unwrap();
     assert_eq!(smallest.size(), "1 operation, 0 faults, lies = true");
     let text = failure(tests);

@@ -138,7 +138,7 @@ fn a_new_schedule_replays_its_run_in_each_of_its_forms() {
 fn a_stored_schedule_and_that_of_its_replay_give_the_stored_history() {
     for version in [11, 12] {
         let file = |name: &str| format!("{STORED}/schedule-{version}/{name}");
-        let stored = Schedule::open(file("schedule.json").as_ref()).unwrap();
+        let stored = Schedule::open(file("schedule.json")).unwrap();
         let expected = fs::read_to_string(file("history.edn")).unwrap();
 
         let (recorded, history) = schedule_and_history(replay(stored));

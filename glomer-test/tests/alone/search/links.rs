@@ -12,7 +12,7 @@ use glomer_test::faults::{
 };
 use serde_json::Value;
 
-use super::{echoes, failure};
+use super::{echoes, failure, version_of_entries};
 
 /// Sends numbered messages to its peers for five seconds.
 #[derive(Default)]
@@ -128,7 +128,7 @@ fn a_schedule_replays_holds_and_late_copies() {
     ] {
         let tests = test.clone().run::<Counting>();
         let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-        assert!(json.contains(r#""version": 3"#), "{json}");
+        assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 3);
         let smallest = Schedule::from_json(&json).unwrap();
         assert_eq!(smallest.size(), "0 operations, 1 fault");
         let replay = test.seeds([smallest.seed]).schedule(smallest);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_test::Test;
+use glomer_test::edn::Edn;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{self, Partition, Pause};
 use serde_json::{Value, json};
@@ -115,10 +116,13 @@ fn a_pause_has_the_same_plain_value_as_in_the_history() {
     let tagged = paused(0, "#glomer/timing {:target :one, :any-order? true}");
     for test in [new, tagged] {
         let runs = per_run::<Listening, _>(test, |tested| tested.run.schedule.faults.clone());
-        let pauses = runs.concat();
+        let mut pauses = runs.concat();
+        pauses.retain(|entry| entry.fault == "pause");
         assert!(!pauses.is_empty());
         assert!(
-            pauses.iter().all(|pause| pause.value.name().is_some()),
+            pauses
+                .iter()
+                .all(|pause| !matches!(pause.value, Edn::Tagged(..))),
             "{pauses:?}"
         );
     }

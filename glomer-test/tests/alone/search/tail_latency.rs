@@ -13,7 +13,7 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{self, Effect, Fault, LinkKind, Strike, TailLatency};
 use serde_json::Value;
 
-use super::{echoes, failure, per_run};
+use super::{echoes, failure, per_run, version_of_entries};
 
 /// For two seconds, sends the time to its peers, and writes to a service.
 #[derive(Default)]
@@ -112,7 +112,7 @@ fn a_schedule_replays_the_fault_and_no_set_has_it() {
     });
     let tests = prompt.clone().nemesis(TailLatency).run::<Timing>();
     let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-    assert!(json.contains(r#""version": 11"#), "{json}");
+    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 11);
 
     // The failure lists the late request or reply, with the time that it took.
     let text = failure(tests);
@@ -174,7 +174,7 @@ fn a_custom_fault_of_the_same_name_stays_custom() {
     });
     let schedules = per_run::<Timing, _>(stays_slow.clone(), |tested| tested.run.schedule.clone());
     let json = schedules[0].to_json().unwrap();
-    assert!(json.contains(r#""version": 1,"#), "{json}");
+    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 1);
     let replay = stays_slow.schedule(Schedule::from_json(&json).unwrap());
     replay.run::<Timing>().assert_valid();
 
