@@ -436,12 +436,18 @@ impl Verdict {
     /// [`inconclusive`](Verdict::inconclusive).
     pub fn unknown(error: impl Into<String>) -> Verdict {
         let error: String = error.into();
-        // Kept for compatibility: custom checkers that predate `inconclusive` use these words.
+        // Custom checkers that predate `inconclusive` rely on these words.
         let is_inconclusive = error.trim_end_matches('.').ends_with("shows nothing");
         Verdict {
             lack: is_inconclusive.then_some(Lack::Results),
-            ..Verdict::new(Validity::Unknown).figure(ERROR, error)
+            ..Verdict::cannot_decide(error)
         }
+    }
+
+    /// Creates the verdict `unknown`, whatever the error says. Glomer's checkers use this, because their errors quote users' values.
+    #[doc(hidden)]
+    pub fn cannot_decide(error: impl Into<String>) -> Verdict {
+        Verdict::new(Validity::Unknown).figure(ERROR, error.into())
     }
 
     /// Creates the verdict `unknown` for a history with no violation, but too little evidence to pass.
@@ -456,7 +462,7 @@ impl Verdict {
     /// assert!(!Verdict::unknown("a reply has no token").is_inconclusive());
     /// ```
     pub fn inconclusive(why: impl Into<String>) -> Verdict {
-        Verdict::unknown(why).lacking(Lack::Results)
+        Verdict::cannot_decide(why).lacking(Lack::Results)
     }
 
     /// Returns whether the verdict is unknown only because the history

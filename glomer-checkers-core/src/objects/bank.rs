@@ -79,7 +79,7 @@ pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Ver
         ))
     });
     if let Some((index, wrong)) = wrong {
-        return Verdict::unknown(format!(
+        return Verdict::cannot_decide(format!(
             "a read returned {wrong}, which is not a map or a vector of balances: operation {index} \
              must return an integer for each account"
         ));

@@ -102,7 +102,7 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
             history.is_literal = record.is_literal();
             check(&history)
         }
-        Err(error) => Verdict::unknown(error),
+        Err(error) => Verdict::cannot_decide(error),
     }
 }
 

@@ -253,7 +253,7 @@ impl<W: Workload> Erased for W {
         workload.begin(setting);
         let verdict = match TypedHistory::read(record) {
             Ok(history) => workload.check(&history.with_cast(setting.cast())),
-            Err(error) => Verdict::unknown(error),
+            Err(error) => Verdict::cannot_decide(error),
         };
         objects::advice(W::NAME, record, verdict)
     }

@@ -92,7 +92,7 @@ impl RegisterSearch {
         }
         let verdict = match (confusion, txns.without_writes()) {
             (Some(confusion), _) if findings.valid != Validity::False => {
-                Verdict::unknown(confusion)
+                Verdict::cannot_decide(confusion)
             }
             (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
                 Verdict::inconclusive(reason)

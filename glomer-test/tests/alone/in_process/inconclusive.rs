@@ -167,6 +167,8 @@ fn a_checker_says_in_a_field_that_a_run_is_inconclusive() {
         assert!(tests.count(Validity::Unknown) > 0, "{tests}");
         tests.assert_valid();
     }
+    // The errors of Glomer's own checkers may quote any text.
+    assert!(!Verdict::cannot_decide("a reply says: so it shows nothing").is_inconclusive());
     let text = failure(counted(|count| if_odd(count, Verdict::unknown("too few."))));
     assert!(text.contains("\nWhy: too few.\n"), "{text}");
     assert!(text.contains("`Verdict::inconclusive`"), "{text}");

@@ -131,7 +131,7 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
 /// Withdraws the checker's invalid verdict: without a final phase, values may still be in flight.
 pub(super) fn excuse(checked: &mut Verdicts) {
     if checked.workload.validity() == Validity::False {
-        let unknown = Verdict::unknown("the run ended before the nodes had time to agree");
+        let unknown = Verdict::cannot_decide("the run ended before the nodes had time to agree");
         let figures = checked.workload.figures().iter().cloned();
         checked.workload = figures.fold(unknown, |verdict, (name, value)| {
             verdict.figure(name, value)
