@@ -100,7 +100,8 @@ pub enum Concurrency {
 
 impl Concurrency {
     /// Returns the total number of clients in a cluster of this size.
-    pub(super) fn total(self, nodes: usize) -> usize {
+    #[doc(hidden)]
+    pub fn total(self, nodes: usize) -> usize {
         match self {
             Concurrency::Total(count) => count,
             Concurrency::PerNode(count) => count.saturating_mul(nodes),

@@ -10,7 +10,7 @@ use std::path::Path;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
-use glomer_test::internal::case::{Case, forms, options_in};
+use glomer_test::internal::case::{Case, Concurrency, forms, options_in};
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::save::JEPSEN_LOG;
 use glomer_test::internal::stored::schedule::StoredSchedule;
@@ -69,6 +69,8 @@ pub(crate) struct CheckOptions {
     pub(crate) workload: Option<String>,
     pub(crate) consistency_models: Option<Vec<ConsistencyModel>>,
     pub(crate) availability: Option<Availability>,
+    /// The number of nodes of a run of Maelstrom, and its clients.
+    pub(crate) cluster: Option<(usize, Concurrency)>,
 }
 
 impl CheckOptions {
@@ -95,6 +97,7 @@ impl CheckOptions {
                 } else {
                     None
                 },
+                cluster: None,
             });
         }
         let (file, words) = if folder::has_file(dir, SCHEDULE)? {
@@ -120,10 +123,13 @@ impl CheckOptions {
         };
         let wrong =
             |option: &str, error: &dyn Display| in_file(dir, file, format!("{option}: {error}"));
+        let node_count = value("node-count").and_then(|count| count.parse().ok());
+        let concurrency = value("concurrency").unwrap_or("1n").parse().ok();
         let workload = value("workload").or_else(|| value("w"));
         Ok(CheckOptions {
             file,
             workload: workload.map(str::to_owned),
+            cluster: node_count.zip(concurrency),
             consistency_models: models
                 .transpose()
                 .map_err(|error| wrong("--consistency-models", &error))?,

@@ -6,6 +6,7 @@ use std::{fs, io};
 use glomer_checkers::history::Reader;
 use glomer_checkers_core::input::history_in;
 use glomer_checkers_core::objects::{self, Expected, Object};
+use glomer_checkers_core::verdict::Validity;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
@@ -119,10 +120,23 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         node_names: nodes,
         ..RunSummary::default()
     };
-    let (case, plan) = plan_of_history(name, stored.case(), &summary, &workloads)?;
+    let (case, mut plan) = plan_of_history(name, stored.case(), &summary, &workloads)?;
     super::add_causes(&mut run, &plan.faults, &plan.setting);
-    run.journal
-        .judge(plan.workload.check(&plan.setting, &run.history));
+    let mut verdict = plan.workload.check(&plan.setting, &run.history);
+    // Jepsen assigns its clients to the nodes in turn. That gives the reasons their names, but must not change the verdict.
+    if let Some((node_count, concurrency)) = stored.cluster
+        && node_count == summary.node_names.len()
+        && verdict.validity() == Validity::False
+    {
+        let mut setting = plan.setting.clone();
+        setting.concurrency = concurrency.total(node_count);
+        let named = plan.workload.check(&setting, &run.history);
+        if named.validity() == Validity::False {
+            plan.setting = setting;
+            verdict = named;
+        }
+    }
+    run.journal.judge(verdict);
     let warnings = recording
         .warnings
         .iter()
@@ -149,7 +163,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
     })
 }
 
-/// Returns the names of the nodes that have a log.
+/// Returns the names of the nodes that have a log, with `n10` after `n9`.
 fn nodes_with_logs(dir: &Path) -> Vec<String> {
     let files = fs::read_dir(dir.join(NODE_LOGS))
         .into_iter()
@@ -161,6 +175,6 @@ fn nodes_with_logs(dir: &Path) -> Vec<String> {
         NodeName::of_test(&[name]).is_ok().then(|| name.to_owned())
     });
     let mut names: Vec<String> = names.collect();
-    names.sort();
+    names.sort_by(|one, other| (one.len(), one).cmp(&(other.len(), other)));
     names
 }
