@@ -396,7 +396,7 @@ fn read_greeted(node: &Greeted) -> BTreeSet<u64> {
 #[test]
 fn a_message_from_before_the_cited_operations_is_no_remedy() {
     let text = with_subjects(sets().run::<Greeted>());
-    assert_has(&text, &[" is lost.", "but does not have it."]);
+    assert_has(&text, &[" is lost.", "but its read lacks it."]);
     assert!(!text.contains("the run passes"), "{text}");
 }
 

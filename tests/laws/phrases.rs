@@ -38,8 +38,8 @@ phrases! {
     SENT_LATE = "{} sent it to {} only at {} s" from ["{} sent it to {}{} only at {}"];
     RESENT_LATE = "{} sent it to {} again only at {} s"
         from ["{} sent it to {}{} only at {}", "\" again\""];
-    NOT_RESENT = "obody sent it to {} again.";
-    NOT_SENT_TO = "obody sent it to {}.";
+    NOT_RESENT = "o later message to {} shows it in plain form.";
+    NOT_SENT_TO = "o message to {} shows it in plain form.";
     NOT_SENT_BY = "{} sent it to no other node.";
     OPERATION_AT = " at {} s (operation {})" from [" at {} (operation {})"];
     OPERATION_ON = " at {} s on {} (operation {})" from ["\"on {} \""];

@@ -6,7 +6,8 @@ use std::os::unix::fs::PermissionsExt;
 use glomer_test_machine::{has_tracer, with_clock_protocol};
 use glomer_tests::sandbox::Sandbox;
 
-use super::glomer;
+use super::layout::stable;
+use super::{glomer, without_numbers};
 
 const ECHO: &str =
     "test -w echo --bin node.py --clock virtual --node-count 1 --time-limit 2 --seed 1 --no-shrink";
@@ -55,8 +56,7 @@ fn crashes_are_grouped_by_exception_and_line_and_do_not_hide_invalid_runs() {
         "{text}"
     );
     assert_eq!(
-        text.matches("Why: n0 had an uncaught exception at ")
-            .count(),
+        text.matches("  Its last exception, at ").count(),
         3,
         "{text}"
     );
@@ -137,28 +137,7 @@ worker.join()";
 }
 
 #[test]
-fn the_last_line_of_a_stuck_node_is_quoted_from_a_structured_log() {
-    for line in [
-        r#"json.dumps({"level": "info", "msg": text})"#,
-        r#"f'level=info msg="{text}"'"#,
-        r#"f'time="12:00:00" level=info msg="{text}"'"#,
-        r#"f'[worker] "{text}"'"#,
-    ] {
-        let first = format!("def log(text): print({line}, file=sys.stderr, flush=True)");
-        let each = r#"if count <= 4: log("the pool is exhausted" if count == 4 else f"request {count}")
-    if count >= 4: continue"#;
-        let sandbox = Sandbox::new();
-        sandbox.script(&with_clock_protocol(&echo_node(&first, each)));
-        let (_, text) = glomer(&sandbox, &format!("{ECHO} --require-progress"));
-        assert!(
-            text.contains("the pool is exhausted") && !text.contains("request 3"),
-            "{text}"
-        );
-    }
-}
-
-#[test]
-fn a_process_that_exits_has_its_last_line_and_its_last_message_in_why() {
+fn a_process_that_exits_has_its_log_and_its_last_messages() {
     let each = r#"if count == 2:
         print("got " + "x" * 5000, "token too long", sep="\n", file=sys.stderr)
         sys.exit(1)"#;
@@ -170,13 +149,8 @@ fn a_process_that_exits_has_its_last_line_and_its_last_message_in_why() {
     let long = log.lines().find(|line| line.contains("got x")).expect(log);
     assert!(long.chars().count() <= 2 * 80, "{long}");
     let (why, _) = why.split_once("\nReport: ").expect(why);
-    let digits = |c: char| c.is_ascii_digit();
-    let why = Vec::from_iter(why.split(digits).filter(|part| !part.is_empty())).join("N");
-    insta::assert_snapshot!(why, @r"
-    nN ended by itself: exit code N
-      The last log line of nN is `token too long`.
-      The last message that nN got was the `echo` #N from cN, of N bytes, at N.N s.
-    ");
+    assert!(log.contains("token too long"), "{log}");
+    insta::assert_snapshot!(without_numbers(why));
 }
 
 #[test]
@@ -206,35 +180,66 @@ fn a_long_last_line_keeps_its_end_and_loses_its_colours() {
     let sandbox = Sandbox::new();
     sandbox.script(&with_clock_protocol(&echo_node("", each)));
     let (_, text) = glomer(&sandbox, ECHO);
-    let (_, why) = text.split_once("\nWhy: ").expect(&text);
     assert!(
-        why.contains("`ERROR x") && why.contains("x disk is full`"),
-        "{why}"
+        text.contains(" ERROR x") && text.contains("x disk is full"),
+        "{text}"
     );
 }
 
-/// n0 sends n1 a long `sync` at its first request, after which n1 ignores everything.
-const FALLS_SILENT: &str = r#"
-is_silent, has_synced = False, False
+#[test]
+fn an_exit_comes_before_the_exception_of_a_thread_that_died_earlier() {
+    let first = "import threading
+worker = threading.Thread(target=lambda: 1 / 0)
+worker.start()
+worker.join()";
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(&echo_node(
+        first,
+        "if count == 4: sys.exit(3)",
+    )));
+    insta::assert_snapshot!(why(&glomer(&sandbox, ECHO).1));
+}
+
+#[test]
+fn the_error_of_ruby_is_quoted_without_its_frames() {
+    let sandbox = Sandbox::new();
+    sandbox.script(
+        r#"#!/bin/sh
+printf '%s\n\t%s\n' >&2 \
+    "/src/node.rb:2:in 'require_relative': cannot load such file -- /src/lib/node (LoadError)" \
+    "from /src/node.rb:3:in '<main>'"
+exit 1"#,
+    );
+    let (_, text) = glomer(&sandbox, ECHO);
+    assert!(text.contains("standard error (store/echo/"), "{text}");
+    let lines = why(&text);
+    let exception = lines.lines().nth(1).unwrap();
+    insta::assert_snapshot!(exception.trim(), @"Its last exception, at N.N s: /…/node.rb:N: cannot load such file -- /…/node (LoadError). See node-logs/nN.log.");
+}
+
+/// Returns *Why* without its numbers and paths.
+fn why(text: &str) -> String {
+    let why = &text[text.find("Why: ").expect(text)..text.find("\nReport: ").expect(text)];
+    without_numbers(stable(why))
+}
+
+/// n0 sends n1 two messages in one turn. n1 has no handler for the first.
+const TWO_IN_ONE_TURN: &str = r#"
 for message in map(json.loads, sys.stdin):
     body, me = message["body"], message["dest"]
-    is_silent |= body["type"] == "sync"
-    if me == "n0" and body["type"] == "echo" and not has_synced:
-        has_synced = True
-        print(json.dumps({"src": me, "dest": "n1", "body": {"type": "sync", "data": "x" * 70000}}))
-    if not is_silent:
-        body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
-        print(json.dumps({"src": me, "dest": message["src"], "body": body}), flush=True)
+    if body["type"] == "first":
+        sys.exit(1)
+    if me == "n0" and body["type"] == "echo":
+        for kind in "first", "second", "third", "fourth":
+            print(json.dumps({"src": me, "dest": "n1", "body": {"type": kind}}))
+    body.update(type=body["type"] + "_ok", in_reply_to=body.pop("msg_id"))
+    print(json.dumps({"src": me, "dest": message["src"], "body": body}), flush=True)
 "#;
 
 #[test]
-fn a_process_that_falls_silent_has_the_message_before_that() {
+fn a_process_that_exits_has_all_messages_of_its_last_turn() {
     let sandbox = Sandbox::new();
-    sandbox.script(&with_clock_protocol(FALLS_SILENT));
-    let test = "test -w echo --bin node.py --clock virtual --node-count 2 --time-limit 2 --seed 1 --require-progress --no-shrink";
-    let (_, text) = glomer(&sandbox, test);
-    let (_, rest) = text
-        .split_once("n1 has sent nothing since it got the `sync` #")
-        .expect(&text);
-    assert!(rest.contains(" from n0, of 700"), "{text}");
+    sandbox.script(&with_clock_protocol(TWO_IN_ONE_TURN));
+    let test = "test -w echo --bin node.py --clock virtual --node-count 2 --time-limit 2 --seed 1 --turn-latency 0";
+    insta::assert_snapshot!(why(&glomer(&sandbox, test).1));
 }

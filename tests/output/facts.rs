@@ -1,8 +1,11 @@
 //! A failure shows all of its faults, and states only what was recorded or confirmed.
 
+use std::fs;
+
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test_machine::has_tracer;
 use glomer_tests::sandbox::Sandbox;
+use glomer_workbench::faults::TailLatency;
 use glomer_workbench::workloads::{GCounter, GSet, LinKv, UniqueIds};
 use glomer_workbench::{Test, Tested, Tests};
 use serde_json::{Value, json};
@@ -138,47 +141,239 @@ fn race() -> Test {
 }
 
 #[test]
-fn a_lost_update_is_named_and_a_harmless_stale_read_is_not() {
+fn a_harmless_stale_read_is_not_named() {
     // So many additions race that some are lost even without stale reads.
-    // Only some seeds have a stale read during the wrong read. The whole reason has it in any case.
-    let run = |seed| {
-        race()
-            .nodes(3)
-            .rate(100.0)
-            .seeds([seed])
-            .shrink(secs(0))
-            .run::<racing::State>()
-    };
-    let has_stale_read = |tests: &Tests| {
-        let mut reasons = tests.refused().into_iter().flat_map(Tested::reasons);
-        reasons.any(|reason| reason.to_string().contains("\"sync\""))
-    };
-    let text = failure((0..200).map(run).find(has_stale_read).unwrap());
-    let (_, why) = text.split_once("\nWhy: ").unwrap();
-    let (why, report) = why.split_once("Report: ").unwrap();
-    insta::assert_snapshot!(without_numbers(why));
-
-    // The stored run knows that the experiment has cleared the stale read.
-    let (folder, _) = report.split_once("/index.html").unwrap();
-    let summary = std::fs::read_to_string(format!("{folder}/run.json")).unwrap();
-    let summary: Value = serde_json::from_str(&summary).unwrap();
-    assert_eq!(summary["harmless"], json!(["stale-reads"]));
+    let test = race().nodes(3).rate(100.0).shrink(secs(0));
+    for seed in 0..5 {
+        let tests = test.clone().seeds([seed]).run::<racing::State>();
+        let reason = tests
+            .refused()
+            .unwrap()
+            .reasons()
+            .next()
+            .unwrap()
+            .to_string();
+        assert!(!reason.contains("seq-kv"), "seed {seed}: {reason}");
+    }
 }
 
 #[test]
-fn two_requests_of_one_node_can_lose_an_update() {
-    let tests = race().nodes(1).run::<racing::State>();
-    let smallest = &tests.smallest().unwrap().outcome;
-    insta::assert_snapshot!(smallest.reasons().next().unwrap());
+fn the_turns_of_a_lost_update_have_both_writes() {
+    let text = failure(race().nodes(1).run::<racing::State>());
+    assert_eq!(text.matches(r#"sent write key="sum""#).count(), 2, "{text}");
+}
+
+/// The classic bug of challenge 4: a plain read of `seq-kv`.
+mod plain_read {
+    use glomer_runtime::prelude::*;
+
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[handler("add")]
+    async fn add(_: &Shared<State>, cx: &Context, delta: u64) -> Result<(), Error> {
+        let sum: u64 = cx.seq_kv().read_or("sum", 0).await?;
+        cx.seq_kv().cas_or_create("sum", sum, sum + delta).await
+    }
+
+    #[handler("read", reply = "value")]
+    async fn read(_: &Shared<State>, cx: &Context) -> Result<u64, Error> {
+        cx.seq_kv().read_or("sum", 0).await
+    }
 }
 
 #[test]
-fn a_lost_update_of_the_probes_is_named() {
-    let probes = race().nodes(3).rate(0.0).require_progress().shrink(secs(0));
-    let tests = probes.run::<racing::State>();
-    insta::assert_snapshot!(without_numbers(
-        tests.refused().unwrap().reasons().next().unwrap()
-    ));
+fn a_stale_read_is_named_even_if_another_client_of_its_node_gets_the_new_value() {
+    let test = Test::new(GCounter).recovery_time(secs(10)).shrink(secs(0));
+    let mut failures = 0;
+    for seed in 0..30 {
+        let mut schedule = schedule("g-counter", &[(1, "add", "2")], json!([]));
+        schedule.seed = seed;
+        let tests = test.clone().schedule(schedule).run::<plain_read::State>();
+        let Some(reason) = tests.refused().and_then(Tested::decisive_reason) else {
+            continue;
+        };
+        failures += 1;
+        let lines = reason.lines();
+        insta::allow_duplicates! {
+            insta::assert_snapshot!(without_numbers(lines[lines.len() - 2..].join("\n")), @r#"
+            seq-kv returned an old value to nN at N.N s: no value for key "sum", which had N by then. seq-kv allows stale reads.
+            Without stale reads, the run passes. A node reads the latest state if it first writes a new value to any key.
+            "#);
+        }
+    }
+    assert!(failures >= 10, "{failures}");
+}
+
+/// Sends each value until its peer confirms it. The bug: all values share one slot.
+mod resending {
+    use std::collections::BTreeSet;
+
+    use glomer_runtime::prelude::*;
+
+    #[derive(Debug, Default)]
+    pub(super) struct State {
+        seen: BTreeSet<u64>,
+        unconfirmed: Option<u64>,
+    }
+
+    #[handler("add")]
+    fn add(state: &mut State, element: u64) {
+        state.seen.insert(element);
+        state.unconfirmed = Some(element);
+    }
+
+    #[every("5s")]
+    fn resend(state: &State, cx: &Context) {
+        if let Some(element) = state.unconfirmed {
+            cx.peers().for_each(|peer| cx.send(peer, Offer { element }));
+        }
+    }
+
+    #[handler("offer")]
+    fn offer(state: &mut State, element: u64) {
+        state.seen.insert(element);
+    }
+
+    #[handler("read", reply = "value")]
+    fn read(state: &State) -> BTreeSet<u64> {
+        state.seen.clone()
+    }
+}
+
+#[test]
+fn each_operation_of_a_smallest_run_has_its_turn() {
+    let additions = schedule("g-set", &[(0, "add", "4"), (0, "add", "35")], json!([]));
+    let test = Test::new(GSet::default()).schedule(additions).probes(false);
+    let tests = test.run::<resending::State>();
+    let shown = tests
+        .smallest()
+        .map_or(tests.refused().unwrap(), |smallest| &smallest.outcome);
+    assert_eq!(shown.run.schedule.operations.len(), 2);
+    let rows = shown.results.why.turns.rows.iter();
+    let mut of_second =
+        rows.filter(|turn| turn.cause().is_some_and(|cause| cause.operation == Some(2)));
+    let changes = &of_second
+        .next()
+        .expect("the second addition has a row")
+        .changes;
+    assert!(
+        changes
+            .iter()
+            .any(|(path, _)| path.starts_with("unconfirmed")),
+        "{changes:?}"
+    );
+}
+
+/// The bug: a late total replaces a newer one.
+mod overtaken {
+    use glomer_runtime::prelude::*;
+
+    /// The own total, and that of the peer.
+    #[derive(Debug, Default)]
+    pub(super) struct State([u64; 2]);
+
+    #[handler("add")]
+    fn add(state: &mut State, cx: &Context, delta: u64) {
+        state.0[0] += delta;
+        cx.peers()
+            .for_each(|peer| cx.send(peer, Total { total: state.0[0] }));
+    }
+
+    #[handler("total")]
+    fn total(state: &mut State, total: u64) {
+        state.0[1] = total;
+    }
+
+    #[handler("read", reply = "value")]
+    fn read(state: &State) -> u64 {
+        state.0.iter().sum()
+    }
+}
+
+#[test]
+fn the_faults_list_a_message_that_a_tail_latency_delayed_by_less_than_six_latencies() {
+    let test = Test::new(GCounter)
+        .nodes(2)
+        .rate(20.0)
+        .time_limit(secs(5))
+        .seeds(0..100);
+    let test = test
+        .latency(Latency::constant(ms(100)))
+        .nemesis(TailLatency);
+    let text = failure(test.run::<overtaken::State>());
+    let folder = text
+        .split_once("Report: ")
+        .and_then(|(_, rest)| rest.split_once("/index.html"));
+    let (_, explained) = Sandbox::new().glomer(&["explain", folder.expect(&text).0]);
+    for text in [&text, &explained] {
+        let late = text
+            .lines()
+            .find(|line| line.contains(" takes "))
+            .expect(text);
+        insta::allow_duplicates! {
+            insta::assert_snapshot!(without_numbers(late.trim()), @"N.N s  nN → nN #N takes N.N s: total total=N");
+        }
+    }
+}
+
+#[test]
+fn the_folder_of_maelstrom_names_its_nodes_in_their_order() {
+    let sandbox = Sandbox::new();
+    let folder = sandbox.0.path().join("run");
+    fs::create_dir_all(folder.join("node-logs")).unwrap();
+    for node in 0..11 {
+        fs::write(folder.join(format!("node-logs/n{node}.log")), "").unwrap();
+    }
+    let history = "
+        {:index 0, :time 100000000, :type :invoke, :process 0, :f :broadcast, :value 7}
+        {:index 1, :time 101000000, :type :ok, :process 0, :f :broadcast, :value 7}
+        {:index 2, :time 11000000000, :type :invoke, :process 13, :f :read, :value nil, :final? true}
+        {:index 3, :time 11001000000, :type :ok, :process 13, :f :read, :value [], :final? true}";
+    fs::write(folder.join("history.edn"), history).unwrap();
+
+    let why = |options: &str| {
+        let log = format!(
+            "INFO jepsen.core: Command line:\nlein run test -w broadcast --bin ./node {options}\n"
+        );
+        fs::write(folder.join("jepsen.log"), log).unwrap();
+        let (code, text) = glomer(&sandbox, "explain run");
+        assert_eq!(code, Some(1), "{text}");
+        let why = &text[text.find("Why: ").expect(&text)..];
+        format!("{options}\n{}\n", why.split_once("\n\n").expect(why).0)
+    };
+    // With other logs than nodes, the folder does not say which nodes ran.
+    let options = [
+        "--node-count 11",
+        "--node-count 11 --concurrency 13",
+        "--node-count 12",
+    ];
+    insta::assert_snapshot!(options.map(why).concat());
+}
+
+#[test]
+fn a_message_that_a_client_got_at_another_offset_is_not_called_undelivered() {
+    let sandbox = Sandbox::new();
+    fs::write(
+        sandbox.0.path().join("history.edn"),
+        r#"
+{:type :invoke, :process 0, :f :send, :value [[:send "k" 10]]}
+{:type :ok, :process 0, :f :send, :value [[:send "k" [1 10]]]}
+{:type :invoke, :process 0, :f :send, :value [[:send "k" 11]]}
+{:type :ok, :process 0, :f :send, :value [[:send "k" [1 11]]]}
+{:type :invoke, :process 1, :f :assign, :value ["k"], :seek-to-beginning? true}
+{:type :ok, :process 1, :f :assign, :value ["k"], :seek-to-beginning? true}
+{:type :invoke, :process 1, :f :poll, :value [[:poll]]}
+{:type :ok, :process 1, :f :poll, :value [[:poll {"k" [[0 10] [1 11]]}]]}
+{:type :invoke, :process 1, :f :assign, :value ["k"], :offsets {"k" 1}}
+{:type :ok, :process 1, :f :assign, :value ["k"], :offsets {"k" 1}}
+{:type :invoke, :process 1, :f :poll, :value [[:poll]]}
+{:type :ok, :process 1, :f :poll, :value [[:poll {"k" [[1 11]]}]]}
+"#,
+    )
+    .unwrap();
+    let (_, text) = glomer(&sandbox, "check -w kafka history.edn");
+    insta::assert_snapshot!(text[text.find("Why: ").expect(&text)..text.find("\n{").expect(&text)]);
 }
 
 /// Sends each element to its peers once.
@@ -262,7 +457,7 @@ for line in sys.stdin:
 fn why(args: &str, bug: &str, schedule: Option<String>) -> String {
     let sandbox = Sandbox::new();
     sandbox.script(NODE);
-    std::fs::write(
+    fs::write(
         sandbox.0.path().join("plan.json"),
         schedule.unwrap_or_default(),
     )
@@ -299,10 +494,31 @@ fn a_trail_follows_the_cited_write_and_is_silent_on_states_that_no_node_shows() 
 }
 
 #[test]
-fn routine_log_lines_are_not_quoted() {
-    if has_tracer() {
-        insta::assert_snapshot!(without_numbers(why("challenge 6b --seed 1", "none", None)));
-    }
+fn in_real_time_a_stale_answer_behind_the_wrong_read_is_a_bare_fact() {
+    let sandbox = Sandbox::new();
+    sandbox.script(NODE);
+    let operations = json!([
+        {"thread": 0, "at": 0.0, "f": "write", "value": "[0 3]"},
+        {"thread": 0, "at": 0.01, "f": "write", "value": "[0 4]"},
+        {"thread": 0, "at": 0.02, "f": "write", "value": "[0 5]"},
+        {"thread": 1, "at": 0.5, "f": "read", "value": "[0 nil]"},
+    ]);
+    let mut runs = (0..20).map(|seed| {
+        let plan = json!({
+            "version": 1, "workload": "lin-kv", "seed": seed, "nodes": ["n0", "n1"], "concurrency": 4,
+            "time-limit": 0.6, "operations": operations, "faults": [],
+        });
+        fs::write(sandbox.0.path().join("plan.json"), plan.to_string()).unwrap();
+        let options = "--schedule plan.json --clock real --probes false --no-shrink";
+        glomer(&sandbox, &format!("test {options} --bin node.py -- uses-seq-kv"))
+    });
+    runs.find(|(code, _)| *code == Some(1)).unwrap();
+    let results = sandbox.results();
+    let why = results["why"][0]["because"].to_string();
+    assert!(
+        why.contains("seq-kv returned an old value") && !why.contains("the run passes"),
+        "{why}"
+    );
 }
 
 #[test]

@@ -4,9 +4,9 @@ use std::process::Command;
 
 use glomer_runtime::sim::secs;
 use glomer_tests::sandbox::{Sandbox, TERMINAL, stdout};
+use glomer_workbench::Test;
 use glomer_workbench::faults::Partition;
 use glomer_workbench::workloads::{Broadcast, UniqueIds};
-use glomer_workbench::{Test, Tests};
 
 use super::{bugs, failure, glomer, in_one_line, in_terminal, without_numbers};
 
@@ -78,13 +78,6 @@ fn command(args: &str) -> String {
     text
 }
 
-fn test(test: Test, bug: &str) -> String {
-    let tests: Tests = test.run_programs(|node| bugs::program(bug, node));
-    let text = failure(tests);
-    assert_why_is_on_the_last_screen(&text, CARGO);
-    text
-}
-
 #[test]
 fn a_challenge_ends_with_why_and_a_hash_set_costs_one_sentence() {
     let text =
@@ -119,12 +112,16 @@ fn a_search_ends_with_its_failure_and_quotes_a_wrong_field_once() {
 }
 
 #[test]
-fn a_skeleton_names_its_todos_and_nothing_that_follows_from_them() {
+fn a_skeleton_leads_with_its_todos() {
     let search = Test::new(Broadcast::default()).nemesis(Partition);
-    let text = test(
-        search.require_progress().time_limit(secs(5)).seeds([0]),
-        "skeleton",
-    );
+    let search = search.require_progress().time_limit(secs(5)).seeds([0]);
+    let text = failure(search.run_programs(|node| bugs::program("skeleton", node)));
+    // The errors may have other causes than the lines under *Also*, so these stay, even if they do not fit.
+    let lines: Vec<&str> = text
+        .lines()
+        .filter(|line| !line.starts_with("Also: "))
+        .collect();
+    assert_why_is_on_the_last_screen(&lines.join("\n"), CARGO);
     insta::assert_snapshot!(stable(&text));
 }
 

@@ -9,6 +9,7 @@ mod crashes;
 mod facts;
 mod layout;
 mod loops;
+mod noise;
 mod quotes;
 mod shortcuts;
 mod speed;

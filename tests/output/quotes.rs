@@ -1,9 +1,9 @@
-//! A failure never hides what a node said, and leads with nothing that came after it.
+//! A failure never hides what a node said, and leads with its violation.
 
-use glomer_test_machine::has_tracer;
+use glomer_test_machine::{has_tracer, with_clock_protocol};
 use glomer_tests::sandbox::Sandbox;
 
-use super::{glomer, in_one_line};
+use super::{glomer, in_one_line, without_numbers};
 
 /// Registers without replication, with the bug that the first argument names.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -13,8 +13,6 @@ bug, store, count = sys.argv[1], {}, 0
 for line in sys.stdin:
     request = json.loads(line)
     body = request["body"]
-    if body["type"] == "ping":
-        continue
     reply = {"type": body["type"] + "_ok", "in_reply_to": body["msg_id"]}
     if body["type"] == "txn":
         count += 1
@@ -27,8 +25,6 @@ for line in sys.stdin:
         reply["txn"] = body["txn"]
         if bug == "refuses":
             reply = {"type": "error", "code": 12, "text": "unknown variant `w`", "in_reply_to": body["msg_id"]}
-        elif bug == "pings" and count == 2:
-            print(json.dumps({"src": request["dest"], "dest": "n0", "body": {"type": "ping"}}))
         elif bug == "prints":
             print("\nthe worker ended:\n  key :greeting not found", flush=True)
         elif bug.isdigit() and count == 5:
@@ -92,36 +88,29 @@ fn the_lines_after_a_stray_one_are_quoted_and_stored() {
 }
 
 #[test]
-fn a_missed_replication_target_shrinks_and_quotes_the_log() {
+fn a_missed_replication_target_shrinks() {
     if !has_tracer() {
         return;
     }
     let sandbox = Sandbox::new();
-    for text in why(&sandbox, "challenge 6b --clock virtual", "none") {
-        assert!(
-            text.contains("sent each other no message")
-                && text.contains("logged lines like `cannot send: no socket`"),
-            "{text}"
-        );
-    }
+    let [tested, explained] = why(&sandbox, "challenge 6b --clock virtual", "none");
+    let (reason, _) = tested.split_once(" Report:").unwrap();
+    assert!(explained.starts_with(reason), "{explained}");
+    insta::assert_snapshot!(without_numbers(reason));
     let smallest: serde_json::Value =
         serde_json::from_str(&sandbox.kept("smallest/schedule.json")).unwrap();
     assert_eq!(smallest["operations"], serde_json::json!([]));
-
-    // The smallest run has its only messages after the main phase.
-    let [text, _] = why(&sandbox, "challenge 6b --clock virtual", "pings");
-    assert!(!text.contains("each other no message"), "{text}");
 }
 
 #[test]
-fn a_logged_exception_leads_only_if_it_came_before_the_violation() {
+fn a_logged_exception_follows_the_violation_whenever_it_came() {
     if !has_tracer() {
         return;
     }
-    for (request, heading) in [("2", "Why"), ("9", "Also")] {
+    for request in ["2", "9"] {
         for text in why(&Sandbox::new(), &format!("{TEST} --clock virtual"), request) {
             assert!(
-                text.contains(&format!("{heading}: n0 had an uncaught exception")),
+                text.contains("Also: n0 had an uncaught exception"),
                 "{text}"
             );
         }
@@ -158,4 +147,28 @@ fn an_order_of_appends_names_its_read() {
         assert!(line("Why: ").contains(headline), "{text}");
         assert!(line("  But T2 came").contains("lines 5 and 6"), "{text}");
     }
+}
+
+#[test]
+fn the_first_difference_between_two_runs_keeps_its_letter_case() {
+    // Each start of the node leaves one more byte in the file.
+    let node = r#"
+with open(sys.argv[1], "a") as starts:
+    starts.write("x")
+    label = f"ID-UPPER-{starts.tell()}"
+for message in map(json.loads, sys.stdin):
+    body = {"type": message["body"]["type"] + "_ok", "in_reply_to": message["body"]["msg_id"], "id": label}
+    print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
+"#;
+    let sandbox = Sandbox::new();
+    sandbox.script(&with_clock_protocol(node));
+    let test =
+        "test -w unique-ids --node-count 1 --time-limit 1 --clock virtual --seed 1 --no-shrink";
+    let starts = sandbox.0.path().join("starts");
+    glomer(
+        &sandbox,
+        &format!("{test} --bin node.py -- {}", starts.display()),
+    );
+    let difference = sandbox.results()["clock"]["unrepeatable"].to_string();
+    assert_eq!(difference.matches("ID-UPPER-").count(), 2, "{difference}");
 }

@@ -107,6 +107,5 @@ fn a_test_prints_past_the_captured_output() {
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{output:?}");
     assert!(text.contains("seed 4: The run is slower than"), "{text}");
-    assert!(text.contains("The turns are few and long"), "{text}");
     assert!(text.contains("`echo` from clients to n0"), "{text}");
 }

@@ -1,4 +1,4 @@
-//! The general rules of an explanation lead to the faulty handler: the turns, what repeats, and the cited key.
+//! The general rules of an explanation lead to the faulty handler: the turns, confirmed causes, and the cited key.
 
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_tests::sandbox::Sandbox;
@@ -214,13 +214,6 @@ mod leasing {
     fn ask(state: &State) -> bool {
         state.has_lease && state.knows_peer
     }
-
-    #[every("900ms")]
-    async fn renew(state: &Shared<State>, cx: &Context) {
-        if cx.node_id() == "n0" && !state.read(|state| state.has_lease) {
-            let _ = cx.lin_kv().cas("lease", 0, 1).await;
-        }
-    }
 }
 
 fn stuck_on_lease(has_lease: bool, faults: serde_json::Value) -> String {
@@ -238,15 +231,6 @@ fn stuck_on_lease(has_lease: bool, faults: serde_json::Value) -> String {
             .run_programs(program),
     );
     in_one_line(&text[text.find("Why: n1 is stuck").expect(&text)..])
-}
-
-#[test]
-fn a_refusal_that_a_peer_repeats_explains_a_stuck_node_and_one_of_the_probes_does_not() {
-    let why = stuck_on_lease(false, json!([]));
-    let renew = location(r#"#[every("900ms")]"#);
-    let repeated = format!("n0 kept sending `cas key=\"lease\" from=0 to=1` in `renew` at {renew}");
-    assert!(why.contains(&repeated), "{why}");
-    assert_eq!(why.matches("kept sending").count(), 1, "{why}");
 }
 
 #[test]
@@ -288,7 +272,7 @@ mod registers {
 }
 
 #[test]
-fn a_stale_read_of_another_key_is_a_detail_unless_an_experiment_confirms_it() {
+fn a_stale_read_of_another_key_is_named_only_if_an_experiment_confirms_it() {
     let mut operations = Vec::from(
         ["[0 1]", "[0 2]", "[0 3]", "[0 4]", "[0 5]", "[0 6]"].map(|value| (0, "write", value)),
     );
@@ -307,7 +291,7 @@ fn a_stale_read_of_another_key_is_a_detail_unless_an_experiment_confirms_it() {
             .next()
             .unwrap()
             .to_string();
-        assert!(reason.contains(stale), "{reason}");
+        assert_eq!(reason.contains(stale), is_cause, "{reason}");
         let text = failure(tests);
         assert_eq!(text.contains(stale), is_cause, "{text}");
     }

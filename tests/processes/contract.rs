@@ -90,7 +90,7 @@ const CONTRACT: &[Row] = &[
     ("a result has its writes", STORE, "omits-writes", Invalid(ALTERED), "numbers-replies"),
     ("a result keeps the order", LISTS, "sorts-steps", Invalid(ALTERED), "numbers-replies"),
     ("writes should survive a partition", PARTITIONED_STORES, "sends-once", Caveat(" never returned n"), "larger-wins"),
-    ("nodes should agree in the end", STORES, "sends-once skewed-clocks", Caveat("'s value "), "larger-wins"),
+    ("nodes should agree in the end", STORES, "sends-once skewed-clocks", Caveat(", which n"), "larger-wins"),
     ("each node should be able to overwrite", STORES, "name-decides", Caveat("n0's write over another node's value"), "through-n0"),
     // In 6b and 6c, these caveats miss the target.
     ("each write reaches other nodes", STORES, "replicates-one-key", Caveat("'s write to key "), "through-n0"),

@@ -391,19 +391,17 @@ fn a_node_that_cannot_restart_names_what_it_had_not_synced() {
             "    write(PATH + '.used', 0, [])\n    if HOW != ",
         );
     let options = format!(
-        "{SEARCH} --nemesis power-loss --runs 20 --until-failure --jobs 1 --shrink-limit 1"
+        "{SEARCH} --nemesis power-loss --runs 20 --until-failure --jobs 1 --shrink-limit 60"
     );
     let (code, text) = glomer(&sandbox(&node), &options, "renames-unsynced-file");
     assert_eq!(code, Some(255), "{text}");
-    let (_, why) = text
-        .split_once("Why: n0 had an uncaught exception")
-        .expect(&text);
+    let (_, why) = text.split_once("Why: n0 ended by itself").expect(&text);
     assert!(why.contains("exit code 1, while it restarted"), "{text}");
     assert!(why.contains("had not synced its write to `set`"), "{text}");
 }
 
 #[test]
-fn a_node_that_cannot_restart_in_a_long_run_gets_its_last_crash() {
+fn a_node_that_cannot_restart_gets_its_crash_only_if_the_run_needs_each_fault() {
     if !has_tracer() {
         return;
     }
@@ -424,20 +422,20 @@ fn a_node_that_cannot_restart_in_a_long_run_gets_its_last_crash() {
             "begin": second, "end": f64::from(second) + 0.3, "effects": [{"kill": "n0"}],
         })
     };
-    let schedule = json!({
-        "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 13, "time-limit": 7.0,
-        "operations": Vec::from_iter((0..13).map(add)), "faults": Vec::from_iter((1..=6).map(kill)),
-    });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    for (kills, named) in [(1..=6, 0), (6..=6, 1)] {
+        let schedule = json!({
+            "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 13, "time-limit": 7.0,
+            "operations": Vec::from_iter((0..13).map(add)), "faults": Vec::from_iter(kills.map(kill)),
+        });
+        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
 
-    let options = "--schedule run.json --clock virtual --no-shrink";
-    let (code, text) = glomer(&sandbox, options, "rewrites");
-    assert_eq!(code, Some(255), "{text}");
-    let (_, why) = text.split_once("Why: ").expect(&text);
-    assert!(
-        why.contains("At 6.10") && why.contains("truncation"),
-        "{text}"
-    );
+        let options = "--schedule run.json --clock virtual --no-shrink";
+        let (code, text) = glomer(&sandbox, options, "rewrites");
+        assert_eq!(code, Some(255), "{text}");
+        let (_, why) = text.split_once("Why: ").expect(&text);
+        assert_eq!(why.matches("was killed").count(), named, "{text}");
+        assert_eq!(why.matches("truncation").count(), named, "{text}");
+    }
 }
 
 #[test]

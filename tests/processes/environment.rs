@@ -71,12 +71,12 @@ fn each_run_has_an_empty_directory_that_survives_kills() {
 }
 
 #[test]
-fn a_node_that_misses_a_relative_path_gets_the_way_out() {
+fn a_node_that_misses_a_relative_path_gets_its_directory() {
     let sandbox = Sandbox::new();
     fs::write(sandbox.0.path().join("settings"), "").unwrap();
     let (code, printed) = test(&sandbox, r#"open("settings")"#, "");
     assert_eq!(code, Some(255), "{printed}");
-    for part in ["FileNotFoundError", "empty directory", "must be absolute"] {
+    for part in ["FileNotFoundError", "empty directory"] {
         assert!(printed.contains(part), "{part}: {printed}");
     }
 }

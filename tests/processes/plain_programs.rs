@@ -92,36 +92,20 @@ fn a_debug_build_that_polls_runs_and_its_panics_are_a_caveat() {
 }
 
 #[test]
-fn an_exception_leads_the_explanation_even_of_a_stored_run() {
+fn an_exception_follows_the_violation_even_in_a_stored_run() {
     let sandbox = Sandbox::new();
     let habit = r#"if kind == "add": in_thread(lambda: {}["total"]); body["delta"] = 0"#;
     let tested = run_counter(&sandbox, habit, TEST, 1);
     for text in [tested, run(&sandbox, "explain store/latest", 1)] {
-        let why = "Why: n0 had an uncaught exception at ";
         assert_has(
             &text,
-            &[why, "node.py:39: KeyError: 'total'.", "Also: the sum of n0"],
+            &[
+                "Why: the sum of n0",
+                "Also: n0 had an uncaught exception at ",
+                "node.py:39: KeyError: 'total'.",
+            ],
         );
     }
-}
-
-#[test]
-fn a_stuck_node_shows_its_unusual_lines_and_its_last_one() {
-    let sandbox = Sandbox::new();
-    let habit = "if number == 9: log('the worker gave up')\n    if number >= 9: continue";
-    let command = format!("{TEST} --require-progress");
-    let tested = run_counter(&sandbox, habit, &command, 1);
-    for text in [tested, run(&sandbox, "explain store/latest", 1)] {
-        assert_has(
-            &text,
-            &["the standard error of n0 ends with `the worker gave up`."],
-        );
-    }
-    let text = run_counter(&sandbox, "if number >= 9: continue", &command, 1);
-    assert!(
-        text.contains("The last log line of n0 is `") && !text.contains("routine"),
-        "{text}"
-    );
 }
 
 #[test]

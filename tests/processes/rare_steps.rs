@@ -187,7 +187,7 @@ fn slow_shrinking_drops_a_needless_crash_of_a_restart_and_names_the_crash_in_a_s
 }
 
 #[test]
-fn the_explanation_names_both_crashes_of_the_outage_after_the_last_good_read() {
+fn the_explanation_names_both_crashes_of_an_outage() {
     if !has_tracer() {
         return;
     }
@@ -200,7 +200,7 @@ fn the_explanation_names_both_crashes_of_the_outage_after_the_last_good_read() {
     let schedule = json!({
         "version": 8, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 3.0,
         "operations": [op(0.1, "add", "1"), op(1.1, "read", "nil")],
-        "faults": [kill(0.0, r#":from-step [:send "add_ok"]"#), kill(1.0, ":after-steps 1 :in-restart 1")],
+        "faults": [kill(1.0, ":after-steps 1 :in-restart 1")],
     });
     fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
     let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0";
@@ -214,7 +214,7 @@ fn the_explanation_names_both_crashes_of_the_outage_after_the_last_good_read() {
 }
 
 #[test]
-fn the_explanation_of_a_short_run_lists_each_crash() {
+fn the_explanation_lists_crashes_only_if_the_run_needs_each() {
     if !has_tracer() {
         return;
     }
@@ -224,32 +224,37 @@ fn the_explanation_of_a_short_run_lists_each_crash() {
         let value = format!("#glomer/crash {{{details}}}");
         json!({"fault": name, "value": value, "begin": begin, "end": begin + 0.4, "effects": [{"kill": "n0"}]})
     };
-    // The first kill is harmless. The power loss tears the log, which hides the next record.
+    // The power loss tears the log, which hides the next record after a restart. The last kill is harmless.
     let faults = [
-        fault("kill", 0.5, r#":from-step [:sync "log"]"#),
         fault(
             "power-loss",
             1.5,
             r#":from-step [:sync "log"] :drops-unsynced? true"#,
         ),
         fault("kill", 3.0, ":target :one"),
+        fault("kill", 4.0, ":target :one"),
     ];
-    let mut runs = (0..20).map(|seed| {
-        let schedule = json!({
-            "version": 8, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 4, "time-limit": 5,
-            "operations": [add(0, 0.6), add(1, 1.6), add(2, 2.5)], "faults": faults,
+    let why = |faults: &[serde_json::Value]| {
+        let mut runs = (0..20).map(|seed| {
+            let schedule = json!({
+                "version": 8, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 4, "time-limit": 5,
+                "operations": [add(0, 0.6), add(1, 1.6), add(2, 2.5)], "faults": faults,
+            });
+            fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+            let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0 --probes false";
+            glomer(&sandbox, options, "keeps-torn-tail")
         });
-        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
-        let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0";
-        glomer(&sandbox, options, "keeps-torn-tail")
-    });
-    let (_, text) = runs.find(|(code, _)| *code == Some(1)).unwrap();
-    for named in [
-        "At 0.600 s, n0 was killed right before its sync",
-        "At 1.600 s, n0 lost power right before its sync of `log`, and had not synced its write to `log`",
-    ] {
-        assert_eq!(text.matches(named).count(), 1, "{text}");
-    }
+        let (_, text) = runs.find(|(code, _)| *code == Some(1)).unwrap();
+        text.split_once("Why: ").expect(&text).1.to_owned()
+    };
+    let with_harmless_kill = why(&faults);
+    assert!(
+        !with_harmless_kill.contains("right before its sync"),
+        "{with_harmless_kill}"
+    );
+    let minimal = why(&faults[..2]);
+    let named = "At 1.600 s, n0 lost power right before its sync of `log`, and had not synced its write to `log`";
+    assert_eq!(minimal.matches(named).count(), 1, "{minimal}");
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn the_explanation_is_printed_before_the_verdict() {
     assert!(ways.ends_with("\nAnalysis invalid!\n"), "{ways}");
     assert_eq!(why, "\
 Why: value 7 is lost.
-  n0 sent it to n2 at 0.000 s, and n1 did at 0.000 s, but the partition from 0.000 s to 4.763 s dropped both messages. Nobody sent it to n2 again.
+  n0 sent it to n2 at 0.000 s, and n1 did at 0.000 s, but the partition from 0.000 s to 4.763 s dropped both messages. No later message to n2 shows it in plain form.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
 The write of 7 (operation 2):
    0.000 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14

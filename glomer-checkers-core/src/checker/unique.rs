@@ -10,9 +10,6 @@ use crate::verdict::{Reason, Verdict};
 /// The maximum number of duplicates in results.
 const SHOWN: usize = 48;
 
-const ROUNDED: &str = "A JSON library has probably rounded these ids: a 64-bit float is exact only up to 2^53. \
-    Send them as strings.";
-
 /// Checks that every operation returned a different value.
 ///
 /// | figure | content |
@@ -103,24 +100,5 @@ fn again<Op, Output: Clone + Into<Edn> + Ord>(
         )
     };
     let reason = Reason::new("the same id was given out more than once");
-    let reason = reason.says(shown(earlier)).says(shown(later));
-    Some(if looks_rounded(&id) {
-        reason.because(ROUNDED, [])
-    } else {
-        reason
-    })
-}
-
-/// Returns whether an id is too large for a float to be exact, and has the digits that a float prints.
-fn looks_rounded(id: &Edn) -> bool {
-    let is_large = |float: f64| float.abs() > 2_f64.powi(53);
-    match id {
-        Edn::Float(float) => is_large(*float),
-        Edn::Int(_) | Edn::BigInt(_) => {
-            let digits = id.to_string().replace('N', "");
-            let float = digits.parse::<f64>();
-            float.is_ok_and(|float| is_large(float) && float.to_string() == digits)
-        }
-        _ => false,
-    }
+    Some(reason.says(shown(earlier)).says(shown(later)))
 }

@@ -178,14 +178,12 @@ fn the_verdict_matches_maelstroms() {
 }
 
 #[test]
-fn repeated_ids_with_the_digits_of_a_large_float_are_called_rounded() {
-    for (id, is_rounded) in [
-        ("7147375873295909000", true),
-        ("17147375873295909000", true),
-        ("7.147375873295909e18", true),
-        ("7147375873295909001", false),
-        ("4503599627370000", false),
-        ("\"7147375873295909000\"", false),
+fn a_repeated_id_gets_no_guess_from_its_digits() {
+    for id in [
+        "7147375873295909000",
+        "17147375873295909000",
+        "7.147375873295909e18",
+        "7147375873295909001",
     ] {
         let history = history(&format!("0 invoke generate\n0 ok generate {id}\n").repeat(2));
         let workloads = Workloads::default();
@@ -193,7 +191,8 @@ fn repeated_ids_with_the_digits_of_a_large_float_are_called_rounded() {
             .get("unique-ids")
             .unwrap()
             .check(&Setting::new(1), &history);
-        let reason = verdict.reasons()[0].to_string();
-        assert_eq!(reason.contains("probably rounded"), is_rounded, "{reason}");
+        // Each of the two operations has a line.
+        let lines = verdict.reasons()[0].lines();
+        assert_eq!(lines.len(), 2, "{lines:?}");
     }
 }

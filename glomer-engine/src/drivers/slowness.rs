@@ -13,8 +13,6 @@ use crate::engine::traffic::{Frequent, LOOP_ADVICE, some_names};
 
 /// The real time over which the speed of a run is measured.
 const WINDOW: Duration = Duration::from_secs(3);
-/// If turns take longer on average, the number of messages does not explain a run.
-const LONG_TURN: Duration = Duration::from_millis(10);
 /// Idle turns explain a run only if at most one in this many turns has a message. In Go, every second turn is idle.
 const FEW_TURNS: u64 = 4;
 
@@ -25,7 +23,6 @@ pub struct Observation {
     virtual_time: Duration,
     turns: u64,
     work: Work,
-    has_fixed_load: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -41,16 +38,6 @@ impl Observation {
     /// Returns whether the run is slower than real time.
     pub fn is_slow(&self) -> bool {
         self.real_time > self.virtual_time
-    }
-
-    /// With a fixed load, the text advises neither a lower rate nor fewer messages. A challenge sets the rate, and
-    /// its targets say whether nodes send too much.
-    #[must_use]
-    pub fn with_fixed_load(&self, has_fixed_load: bool) -> Observation {
-        Observation {
-            has_fixed_load,
-            ..self.clone()
-        }
     }
 }
 
@@ -71,22 +58,7 @@ impl fmt::Display for Observation {
                 f,
                 "The run has a message loop, each copy causing the next: {message}.\n{LOOP_ADVICE}."
             ),
-            Work::Message(message) if self.real_time > LONG_TURN * self.turns as u32 => write!(
-                f,
-                "The turns are few and long. The most frequent message is {message}.\nLook for a handler or a timer \
-                 that computes or blocks."
-            ),
-            Work::Message(message) if self.has_fixed_load => {
-                write!(f, "The most frequent message is {message}.")
-            }
-            Work::Message(message) if message.is_from_clients => write!(
-                f,
-                "The most frequent message is {message}.\nLower the rate."
-            ),
-            Work::Message(message) => write!(
-                f,
-                "The most frequent message is {message}.\nTo send fewer, forward only what is new, and resend less often."
-            ),
+            Work::Message(message) => write!(f, "The most frequent message is {message}."),
             Work::Spinning(nodes) => write!(
                 f,
                 "A thread of {} spins in a loop that never blocks, such as a `select` with an empty `default` in Go.\nLet it \
@@ -95,8 +67,7 @@ impl fmt::Display for Observation {
             ),
             Work::Idle(nodes, turns) => write!(
                 f,
-                "In {turns} of them, {} woke up, and neither got nor sent a message.\nWait for input instead of polling, \
-                 and use longer timers.",
+                "In {turns} of them, {} woke up, and neither got nor sent a message.",
                 some_names(nodes)
             ),
         }
@@ -178,7 +149,6 @@ impl Window {
             virtual_time: now - self.virtual_start,
             turns: self.turns,
             work,
-            has_fixed_load: false,
         })
     }
 }

@@ -104,6 +104,9 @@ impl Engine {
         };
         self.allowance.add_in_flight(&body);
         self.record(now, EventKind::Send, id, src, dest, &body);
+        if self.network.last_treatment().is_late {
+            self.journal.add_late(id);
+        }
         let event = Event::Sent {
             id,
             writer,

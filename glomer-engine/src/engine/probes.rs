@@ -145,7 +145,6 @@ impl Engine {
             has_unique_value: unseen
                 .as_ref()
                 .is_some_and(|unseen| unseen.has_unique_value),
-            is_edge_case,
             lacks: unseen.and_then(|unseen| unseen.example),
         };
         let epilogue = &mut self.epilogue;

@@ -108,9 +108,9 @@ fn name(checker: &str, verdict: &Verdict, failure: &str) -> String {
 /// reads.
 fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<Verdict> {
     run.epilogue.accepted.as_ref()?;
-    let Some(limit) = plan.given_recovery_time() else {
+    if plan.given_recovery_time().is_none() {
         return Some(Verdict::new(true));
-    };
+    }
     // The retried reads do not show when the nodes agreed.
     let Some(late) = &run.epilogue.late else {
         return Some(Verdict::inconclusive(
@@ -119,10 +119,7 @@ fn after_repeated_reads(run: &Run, plan: &Plan, main_phase: &Verdict) -> Option<
     };
     let node = &late.node;
     let time = late.time as f64 / 1e9;
-    let limit = limit.as_secs_f64();
-    let text = format!(
-        "Nothing is lost: {node} caught up at {time:.3} s, after the recovery time of {limit} s."
-    );
+    let text = format!("A later read from {node}, at {time:.3} s, was right.");
     let reason = main_phase.reasons().first()?.clone().of_late_value();
     Some(Verdict::new(false).because(reason.because(text, [])))
 }

@@ -1,7 +1,7 @@
 //! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::history::{Op, OpType, Process};
+use glomer_checkers_core::history::{Op, Process};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::Stuck;
@@ -136,16 +136,6 @@ impl Symptom {
     pub(crate) fn since(&self) -> i64 {
         let first = self.earlier.iter().chain(&self.alike).next();
         first.unwrap_or(&self.last).time
-    }
-
-    /// Returns the invocation of the last operation that succeeded at the node before it was stuck.
-    pub(crate) fn last_success<'r>(&self, run: &'r Run, plan: &Plan) -> Option<&'r Op> {
-        let cast = plan.setting.cast();
-        let served = run.pairs().into_iter().rfind(|(begun, ended)| {
-            ended.is_some_and(|op| op.kind == OpType::Ok && op.time <= self.since())
-                && cast.node_of(begun, *ended) == Some(&self.node)
-        });
-        served.map(|(begun, _)| begun)
     }
 
     fn new(stuck: &Stuck, run: &Run, plan: &Plan) -> Option<Symptom> {

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::time::Duration;
 
-use glomer_engine::faults::{ChangedFate, Effect};
-use glomer_engine::internal::Script;
+use glomer_engine::faults::ChangedFate;
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 
 use super::{Diagram, seconds, words};
@@ -85,22 +83,10 @@ impl Diagram<'_> {
     /// Lists the last messages that a tail latency delayed before the failure. Such a message matters through what
     /// happens in its absence, so no chain of causes leads to it.
     fn late_lines(&self) -> Vec<(i64, String)> {
-        let script = Script::decode_faults(&self.tested.run.schedule).unwrap_or_default();
-        let mut tails = script.faults;
-        tails.retain(|fault| {
-            let mut effects = fault.effects.iter();
-            effects.any(|effect| matches!(effect, Effect::TailLatency { .. }))
-        });
-        let is_in_tail = |nanos: i64| {
-            let time = Duration::from_nanos(nanos.max(0) as u64);
-            let mut tails = tails.iter();
-            tails.any(|tail| tail.begin <= time && tail.end.is_none_or(|end| time < end))
-        };
-
+        let journal = &self.tested.run.journal;
         let failure = self.end_of_cited();
         let late = self.traffic.messages.iter().rev().filter(|message| {
-            let sent = message.sent.time;
-            message.is_late && is_in_tail(sent) && failure.is_none_or(|end| sent <= end)
+            journal.is_late(message.sent.id) && failure.is_none_or(|end| message.sent.time <= end)
         });
         let lines = late.take(MAX_LATE).filter_map(|message| {
             let sent = &message.sent;

@@ -3,12 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use glomer_engine::internal::engine::journal::{CrashEvent, EventKind};
-use glomer_runtime::sim::CrashCause;
+use glomer_runtime::sim::{CrashCause, NodeStep};
 
 use super::drawing::{FAILURE, Row, What};
 use super::{Diagram, MAX_FAULTS};
-use crate::explanation::collect::crashes;
-use crate::explanation::draft::Focus;
 use crate::explanation::experiments::ErrorKind;
 use crate::explanation::trail;
 
@@ -145,13 +143,11 @@ impl Diagram<'_> {
             .filter(|CrashEvent { crash, .. }| {
                 crash.undid_something()
                     || crash.cause != CrashCause::Kill
-                    || crashes::is_at_file(crash)
+                    || !matches!(crash.after, None | Some(NodeStep::Sent(..)))
             })
             .collect();
         shown.drain(..shown.len().saturating_sub(max));
-        let mut named = self
-            .why()
-            .map_or(Vec::new(), |why| crashes::concerning(&Focus::new(why), run));
+        let mut named: Vec<&CrashEvent> = self.tested.results.why.crashes.iter().collect();
         named.retain(|event| !shown.contains(event));
         shown.extend(named);
         shown

@@ -3,7 +3,7 @@
 use glomer_checkers_core::internal::{ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 
-use super::facts::Fact;
+use super::facts::{Evidence, Fact, UnseenError};
 
 /// Maximum number of reasons.
 pub(super) const MAX_REASONS: usize = 50;
@@ -43,11 +43,12 @@ impl Focus {
     }
 }
 
-/// The claim of a finding, with all facts that may explain it. Among facts of one kind, the most likely cause comes first.
+/// The claim of a finding, with all facts that may explain it.
 pub(super) struct Draft<'a> {
     pub(super) reason: Reason,
     pub(super) focus: Focus,
     pub(super) candidates: Vec<Fact<'a>>,
+    pub(super) errors: Vec<UnseenError<'a>>,
 }
 
 impl<'a> Draft<'a> {
@@ -56,11 +57,15 @@ impl<'a> Draft<'a> {
             focus: Focus::new(&reason),
             reason,
             candidates: Vec::new(),
+            errors: Vec::new(),
         }
     }
 
-    /// Adds the facts that describe the failure itself. Unlike possible causes, they widen the focus.
-    pub(super) fn with_evidence(mut self, facts: impl IntoIterator<Item = Fact<'a>>) -> Draft<'a> {
+    /// Adds evidence, and widens the focus to what it names.
+    pub(super) fn with_evidence(
+        mut self,
+        facts: impl IntoIterator<Item = Evidence<'a>>,
+    ) -> Draft<'a> {
         for fact in facts {
             let focus = &mut self.focus;
             focus.operations.extend(fact.operations());
@@ -71,10 +76,10 @@ impl<'a> Draft<'a> {
                 .named
                 .extend(fact.subjects().into_iter().filter_map(Subject::message));
             focus.marked.extend(fact.marked());
-            if let Fact::Path(path) = &fact {
+            if let Evidence::Path(path) = &fact {
                 focus.missing_at = Some(path.value.node.clone());
             }
-            self.candidates.push(fact);
+            self.candidates.push(Fact::Evidence(fact));
         }
         self
     }

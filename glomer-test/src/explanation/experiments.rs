@@ -22,8 +22,6 @@ const MAX_CHARS: usize = 40;
 pub struct Experiments {
     /// The events without which the run passed.
     pub causes: Vec<Cause>,
-    /// The events that an explanation would name, and without which the run still failed.
-    pub harmless: Vec<Cause>,
     /// The kinds of its errors that a passing run had, too.
     pub routine_errors: BTreeSet<ErrorKind>,
     /// The trails of the cited writes.
@@ -44,6 +42,8 @@ pub enum Cause {
     LostMemory,
     /// `seq-kv` returned old values.
     StaleReads,
+    /// The run needs each of its faults, as a smallest run does.
+    EachFault,
 }
 
 /// What the errors of one kind have in common.

@@ -5,7 +5,7 @@
 //! ```
 //!
 //! Checkers return [`Reason`]s, which refer to operations. For a run, `collect` makes a draft of each finding, with
-//! all facts that may explain it. `select` chooses among them, and `words` writes their sentences. Neither of these
+//! all facts that may explain it. `select` keeps the evidence and the confirmed causes, and `words` writes their sentences. Neither of these
 //! two sees the run.
 
 pub(crate) mod collect;
@@ -31,18 +31,18 @@ use glomer_engine::faults::{Faults, MessageChange};
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::drivers::unhandled::ErrorEvent;
+use glomer_engine::internal::engine::journal::CrashEvent;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::workloads::Setting;
 
 use self::draft::{Draft, Drafts, MAX_REASONS};
-use self::experiments::{Cause, Experiments, Stall};
-use self::facts::{Fact, Suspect};
+use self::experiments::Experiments;
+use self::facts::{Evidence, Fact, Suspect};
 use self::index::Index;
-use self::select::select;
 use self::trail::{Row, Sight, Trail};
 use self::turns::Turns;
 pub use self::words::errors::without_backtraces;
-use self::words::sentences::with_fact;
+use self::words::sentences::{with_errors, with_fact};
 use crate::checks::finding::Finding;
 use crate::results::judged::Judged;
 
@@ -65,13 +65,13 @@ pub struct Explanation {
     left_out: usize,
     /// The errors that the first reason quotes.
     pub(crate) quoted: Vec<ErrorEvent>,
-    /// The index of the first reason that gives the run its verdict. Tolerated errors come before it.
+    /// The index of the first reason that gives the run its verdict. Tolerated errors of handlers may come before it.
     #[doc(hidden)]
     pub decisive: usize,
     /// Whether the first reason says that all nodes were killed at once.
     pub(crate) names_kill_of_all: bool,
-    /// The events that the reasons name, and that an experiment may confirm or clear.
-    pub(crate) possible_causes: Vec<Cause>,
+    /// The crashes that the reasons name.
+    pub(crate) crashes: Vec<CrashEvent>,
     /// The message that a newer one overtook, if that reason names it.
     #[doc(hidden)]
     pub race: Option<Subject>,
@@ -154,15 +154,20 @@ impl Explanation {
             ..Explanation::default()
         };
         for (position, draft) in drafts.all.into_iter().enumerate() {
-            let selected = select(draft.candidates, experiments);
+            let facts = select::facts(draft.candidates, experiments);
+            let errors = select::errors(draft.errors, experiments);
             let mut reason = draft.reason;
-            for (fact, prominence) in &selected {
+            for fact in &facts {
                 why.note(fact);
-                reason = with_fact(reason, fact, *prominence, &experiments.stall);
+                reason = with_fact(reason, fact, &experiments.stall);
             }
+            reason = with_errors(reason, &errors);
+            why.quoted
+                .extend(errors.iter().map(|error| error.event.clone()));
+
             // The facts follow the evidence of a checker, and a brief explanation must not truncate them.
             if position == drafts.leading
-                && !selected.is_empty()
+                && facts.len() + errors.len() > 0
                 && reason.lines().len() + 1 >= LINES
             {
                 why.leading += 1;
@@ -174,10 +179,11 @@ impl Explanation {
 
     /// Keeps what the diagram, the page and the experiments need to know of a selected fact.
     fn note(&mut self, fact: &Fact<'_>) {
-        self.possible_causes.extend(fact.possible_cause());
         match fact {
-            Fact::FinalCrash(..) | Fact::KillOfAll => self.names_kill_of_all = true,
-            Fact::Error(event, _) => self.quoted.push((*event).clone()),
+            Fact::Evidence(Evidence::FinalCrash(..) | Evidence::KillOfAll) => {
+                self.names_kill_of_all = true
+            }
+            Fact::Suspect(Suspect::Crash { event, .. }) => self.crashes.push((*event).clone()),
             Fact::Suspect(Suspect::Overtaken { old, .. }) => {
                 self.race = Some(Subject::Sent(old.sent.id))
             }
@@ -274,9 +280,9 @@ impl Explanation {
     }
 
     /// Returns the text for the end of a failure: the main lines of the reasons up to the decisive one, and the
-    /// headlines of further kinds. With `only_first`, the others merely follow from the first reason.
-    pub(crate) fn for_screen(&self, only_first: bool) -> String {
-        let count = if only_first { 1 } else { self.decisive + 1 };
+    /// headlines of further kinds.
+    pub(crate) fn for_screen(&self) -> String {
+        let count = self.decisive + 1;
         let (shown, hidden) = self.reasons.split_at(count.min(self.reasons.len()));
         let mut main = Explanation {
             reasons: shown.to_vec(),
@@ -296,9 +302,7 @@ impl Explanation {
             });
         }
         let mut lines = vec![main.brief()];
-        if !only_first {
-            lines.extend(new_kinds(shown, hidden).into_iter().map(also));
-        }
+        lines.extend(new_kinds(shown, hidden).into_iter().map(also));
         lines.join("\n")
     }
 
@@ -352,12 +356,7 @@ impl Finding {
     /// Returns the sentences for a caveat or a warning, and their subjects.
     pub fn reason(&self, run: &Run, plan: &Plan) -> Reason {
         let index = Index::new(run, plan, self.first_symptom());
-        single(collect::findings::draft(
-            self,
-            &index,
-            &Stall::default(),
-            true,
-        ))
+        single(collect::findings::draft(self, &index, true))
     }
 
     /// Returns the finding as a warning, in one line.
@@ -376,7 +375,7 @@ impl Finding {
 
 /// Returns the reason for the problem that ended a run without a judge.
 pub(crate) fn problem_reason(run: &Run, problem: &Problem) -> Reason {
-    single(collect::incident::problem(run, problem))
+    single(collect::incident::problem(run, problem, None))
 }
 
 fn single(draft: Draft<'_>) -> Reason {

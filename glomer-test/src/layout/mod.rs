@@ -100,32 +100,35 @@ impl Layout<'_> {
         } else if shown.rules().drew_latency {
             settings.push(format!("latency {} ms", millis(shown.plan.latency.mean())));
         }
+        if self.whole.case.turn_latency.is_none() && !shown.fails_with_any_seed() {
+            let drawn = shown.case.turn_latency_of(&shown.plan);
+            settings.extend(drawn.map(|max| format!("turn latency up to {} ms", millis(max))));
+        }
         let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
         (!settings.is_empty() && !needs_no_setting)
             .then(|| format!("Settings: {}", settings.join(", ")))
     }
 
-    /// Returns the end of the log of a node with a problem. After a panic, returns the problem only if that has more
-    /// than *Why*: the advice for a node that cannot start, or log lines that follow its exception.
+    /// Returns the end of the log of a node with a problem. After a panic, returns only what *Why* lacks: the directory of
+    /// a node that cannot start, or a log that continues after its exception.
     fn end_of_node(&self) -> Option<String> {
         if let Some((_, log)) = self.shown().problem_as_why() {
             return Some(log);
         }
         let finding = self.shown().failures().next()?;
-        let Finding::EarlyEnd {
-            problem,
-            panic: Some(_),
-            ..
-        } = finding
-        else {
+        let problem = self.shown().run.problem.as_ref()?;
+        if !matches!(finding, Finding::EarlyEnd { panic: Some(_), .. }) {
             return None;
-        };
+        }
+        if problem.is_before_start() {
+            return Some(problem.to_string().trim_end().to_owned());
+        }
+
         let last_line = problem.stderr.last().map_or("", String::as_str);
         let has_later_lines = finding
             .exception()
             .is_some_and(|class| !last_line.contains(class));
-        (problem.is_before_start() || has_later_lines)
-            .then(|| problem.to_string().trim_end().to_owned())
+        has_later_lines.then(|| problem.quoted_log().trim_end().to_owned())
     }
 
     /// Returns the errors and the panic that the whole run had, and that shrinking has removed.
@@ -218,7 +221,7 @@ impl fmt::Display for Layout<'_> {
             (Some((why, _)), _) => why,
             // One missed target does not follow from another.
             (None, Some(Finding::MissedTarget(_))) => explanation.to_string(),
-            (None, _) => explanation.for_screen(has_one_cause(shown)),
+            (None, _) => explanation.for_screen(),
         };
         why.extend(
             explanation
@@ -235,23 +238,4 @@ impl fmt::Display for Layout<'_> {
         )?;
         self.hints.iter().try_for_each(|hint| write!(f, "\n{hint}"))
     }
-}
-
-/// Returns whether the other reasons only follow from the first: from errors of nodes, from a request that
-/// nodes do not understand, or from a stuck node.
-fn has_one_cause(tested: &Tested) -> bool {
-    let is_of_errors = tested.shows_only_errors() && !tested.has_reason(Kind::CutShort);
-    let is_of_request = tested.judged.answers.is_rejected()
-        && tested.results.why.decisive == 0
-        && !tested.has_reason(Kind::BrokenPromise);
-    let mut reasons = tested.judged.at(&tested.judged.judgement.reasons);
-    // Unless the user requires progress, only the function that never succeeded makes such a run invalid.
-    let is_of_stuck_node = matches!(
-        reasons.next(),
-        Some(Finding::Stuck {
-            requires_progress: true,
-            ..
-        })
-    ) && reasons.all(|finding| finding.kind() >= Kind::NeverSucceeded);
-    is_of_errors || is_of_request || is_of_stuck_node
 }

@@ -423,10 +423,11 @@ impl Tested {
     }
 
     /// Returns whether errors or panics of nodes are all that the run shows. Stuck nodes and operations that
-    /// never succeeded then only follow from them.
+    /// never succeeded then only follow from them. A tolerated panic does not count, since its thread may have been harmless.
     #[doc(hidden)]
     pub fn shows_only_errors(&self) -> bool {
-        let has_errors = self.has_reason(Kind::NodeError) || self.has_reason(Kind::Panic);
+        let has_errors = self.has_reason(Kind::NodeError)
+            || self.failures().any(|finding| finding.kind() == Kind::Panic);
         has_errors
             && !self.has_reason(Kind::BrokenInvariant)
             && !self.has_reason(Kind::FailedCheck)

@@ -139,7 +139,8 @@ fn describe(event: &NetEvent) -> String {
         body,
     } = event;
     let seconds = (*time).max(0) as f64 / 1e9;
-    format!("{kind:?} of {src} → {dest} #{id} at {seconds:.6} s: {body}").to_lowercase()
+    let kind = format!("{kind:?}").to_lowercase();
+    format!("{kind} of {src} → {dest} #{id} at {seconds:.6} s: {body}")
 }
 
 /// Describes the first difference between the standard error of nodes in two runs, each with the folder of its

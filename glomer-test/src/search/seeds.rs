@@ -63,7 +63,7 @@ pub struct Step {
     pub of_its_kind: u64,
     /// Whether the search shrinks the run.
     pub is_shrunk: bool,
-    /// Whether the run got its experiments only after shrinking had failed, so that its folder lacks them.
+    /// Whether the run got experiments after shrinking had found nothing smaller, so that its folder lacks them.
     pub is_amended: bool,
     /// The result of shrinking, once that is over.
     pub smallest: Option<Smallest>,
@@ -257,7 +257,7 @@ impl Search<'_> {
         if is_shown && !defers && !nodes.is_interrupted() {
             // Nothing has shown that a later run of a kind is deterministic. Its replays check that themselves.
             let work = if is_new { usual.work } else { 0 };
-            step.tested = self.explained(step.tested, usual, work);
+            step.tested = self.explained(step.tested, false, usual, work);
         }
         locked(observer).ran(&mut step)?;
 
@@ -266,19 +266,20 @@ impl Search<'_> {
             step.smallest =
                 (smallest.transpose()).inspect_err(|_| locked(observer).stopped(&step))?;
         }
-        step.is_amended = defers && !matches!(step.smallest, Some(Ok(_)));
+        let is_minimal = matches!(&step.smallest, Some(Err(not_shrunk)) if not_shrunk.is_smallest);
+        step.is_amended = is_minimal || defers && !matches!(step.smallest, Some(Ok(_)));
         if step.is_amended {
             let limits = nodes.limits(host).unwrap_or(usual);
-            step.tested = self.explained(step.tested, limits, limits.after_shrinking());
+            step.tested = self.explained(step.tested, is_minimal, limits, limits.after_shrinking());
         }
         locked(observer).examined(&mut step)?;
         Ok(step)
     }
 
-    fn explained(&self, tested: Tested, limits: Limits, work: u64) -> Tested {
+    fn explained(&self, tested: Tested, is_minimal: bool, limits: Limits, work: u64) -> Tested {
         let mut budget = Budget::new(self.nodes, limits);
         budget.begin_experiments(work);
-        experiments::with_experiments(tested, &mut budget)
+        experiments::with_experiments(tested, is_minimal, &mut budget)
     }
 }
 

@@ -84,6 +84,8 @@ struct Line<'a> {
     because: Option<Cause>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     ignored: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    late: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     msg_id: Option<u64>,
     #[serde(borrow, skip_serializing_if = "Option::is_none")]
@@ -201,6 +203,7 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
             None
         },
         ignored: event.kind == EventKind::Recv && journal.causes.ignored.contains(&event.id),
+        late: event.kind == EventKind::Send && journal.is_late(event.id),
         cause: match event.kind {
             EventKind::Drop(Dropped::Loss) if journal.is_disconnected(event.id) => Some(CONNECTION),
             _ => cause,
@@ -411,6 +414,10 @@ impl Reader<'_> {
         if line.ignored {
             self.held += 16;
             self.loader.journal.causes.ignored.insert(id);
+        }
+        if line.late {
+            self.held += 16;
+            self.loader.journal.add_late(id);
         }
         if line.cause == Some(CONNECTION) {
             self.held += 16;

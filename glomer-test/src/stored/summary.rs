@@ -9,12 +9,12 @@
 //! | `case.settings` | Exact values by the names of their options, such as `"latency": "0.3"`. Missing options have their defaults, and `schedule.json` has the rest. An unknown name or a wrong value is an error. |
 //! | `case.program`, `case.args`, `case.always`, `case.eventually` | The programs of the run. |
 //! | `subjects` | For each line of each reason, the operations, messages or failed turn that a click on it selects. |
-//! | `causes`, `harmless` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"` or `"stale-reads"`. |
+//! | `causes` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"`, `"stale-reads"`, or `"each-fault"` if the run needs all its faults. |
 //! | `trails` | Each has its `operation`, `key`, `value` and `rows`. A row has a `turn` (`time`, `node`, `message`), the equal turns of `others`, an `event` with a `type`, a `function` (`name`, `location`), and may have the index of a `lookalike` operation. |
 //! | `turns` | `rows` with `time`, `node`, `function`, `input`, `changes` and `sent`, and the `idle` functions. |
 //! | `stall` | The `handlers` of the messages that the reason names, by message number, and the `fields` that the stuck node's last `restart` and the `peer_restarts` changed. |
 //! | `impact` | For each fault, how often it began and whether it took effect; how many `rounds` began, and had a write. Without this key, `glomer explain` cannot warn about a fault without effect. |
-//! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, the `last_lines` of nodes if one is stuck or lacks a write, and the `stray_lines` of standard output. |
+//! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, and the `stray_lines` of standard output. |
 //! | `findings.epilogue` | The fields of the engine's `Epilogue`, and `entries`: the length of `probes.edn`. |
 //!
 //! Printed commands come from `case`. For a run without that key, they come from `arguments` in `schedule.json`. The
@@ -80,9 +80,6 @@ pub struct RunSummary {
     /// The events without which the run passed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
-    /// The events without which the run still failed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub harmless: Vec<Cause>,
     /// The kinds of its errors that a passing run had, too.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub routine_errors: BTreeSet<ErrorKind>,
@@ -192,7 +189,6 @@ impl RunSummary {
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
             causes: tested.remarks.experiments.causes.clone(),
-            harmless: tested.remarks.experiments.harmless.clone(),
             routine_errors: tested.remarks.experiments.routine_errors.clone(),
             trails: tested.remarks.experiments.trails.clone(),
             stall: tested.remarks.experiments.stall.clone(),

@@ -6,7 +6,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use glomer_checkers_core::internal::ReasonExt;
 use glomer_clock::Program;
 use glomer_engine::internal::drivers::node_errors::NodeErrors;
 use glomer_engine::internal::drivers::run::{Run, Timing};
@@ -17,7 +16,6 @@ use glomer_test::internal::stored::folder::with_path;
 use glomer_test::internal::stored::logs::{LOG, TIMES, times_text};
 use nix::sys::signal::Signal;
 
-use super::last_lines::of_each_kind;
 use super::log_file::LogFile;
 use super::panics;
 use super::process::NodeProcess;
@@ -291,18 +289,11 @@ impl NodeLogs {
         Ok(errors)
     }
 
-    /// Adds to the finished run the errors that no client saw, the uncaught panics, and the last log lines.
+    /// Adds to the finished run the errors that no client saw, and the uncaught panics.
     /// Adds a caveat if a node may have erased some of these.
     pub(super) fn add_unhandled(&self, run: &mut Run) -> io::Result<()> {
         let mut errors = UnhandledErrors::default();
         let stuck = run.stuck_nodes();
-        // Any node may have acknowledged the write that another one lacks.
-        let may_lack_write = run.epilogue.first_isolated.is_some()
-            || run.epilogue.stuck.iter().any(|stuck| stuck.lacks.is_some())
-            || run
-                .journal
-                .verdict()
-                .is_some_and(|verdict| verdict.reasons().iter().any(ReasonExt::is_of_convergence));
         for (
             index,
             NodeLog {
@@ -336,11 +327,6 @@ impl NodeLogs {
                 mark.map(|(time, _)| run.time_of(*time))
             };
             let panics = panics::find(node, &log, fate, time);
-            if may_lack_write || stuck.contains(&index) {
-                let lines = of_each_kind(&log, |end| time(end).unwrap_or(i64::MAX));
-                let lines = (!lines.is_empty()).then(|| (node.clone(), lines));
-                run.journal.stderr.last_lines.extend(lines);
-            }
             run.journal.stderr.panics.extend(panics);
         }
         if let Some(NodeLog { node, .. }) = self.logs.iter().find(|log| log.is_overwritten) {

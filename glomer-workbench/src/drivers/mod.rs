@@ -6,7 +6,6 @@ mod alarm;
 mod backlog;
 pub mod disks;
 pub(crate) mod folders;
-mod last_lines;
 mod lateness;
 mod log_file;
 mod log_follower;

@@ -30,13 +30,14 @@ struct Language {
 }
 
 #[rustfmt::skip]
-const LANGUAGES: [Language; 6] = [
+const LANGUAGES: [Language; 7] = [
     Language { mark: " panicked at ", is_exception: false, is_ambiguous: false, read: rust },
     Language { mark: "\n\ngoroutine ", is_exception: false, is_ambiguous: false, read: go },
     Language { mark: TRACEBACK, is_exception: true, is_ambiguous: false, read: python_thread },
     Language { mark: TRACEBACK, is_exception: true, is_ambiguous: true, read: python_main },
     Language { mark: "Exception in thread \"", is_exception: true, is_ambiguous: false, read: java },
     Language { mark: "\n\nNode.js v", is_exception: true, is_ambiguous: false, read: node_js },
+    Language { mark: ":in ", is_exception: true, is_ambiguous: true, read: ruby_main },
 ];
 
 /// ```text
@@ -250,6 +251,21 @@ fn node_js(before: &str, _: &str) -> Option<Report> {
     Some((place.or(Some(thrown_at.to_owned())), (*message).to_owned()))
 }
 
+/// ```text
+/// /src/node.rb:16:in `fetch': key not found: 7 (KeyError)
+///     from /src/node.rb:30:in `<main>'
+/// ```
+fn ruby_main(before: &str, after: &str) -> Option<Report> {
+    let mut lines = after.lines().take(LINES);
+    let (function, message) = lines.next()?.split_once("': ")?;
+    let place = before.rsplit('\n').next()?;
+    let frames = lines.filter(|line| line.starts_with("\tfrom "));
+    let outermost = frames.last().unwrap_or(function).trim_end_matches('\'');
+    let is_report = message.ends_with(')') && !place.starts_with(char::is_whitespace);
+    (is_report && outermost.ends_with("<main>"))
+        .then(|| (Some(place.to_owned()), message.to_owned()))
+}
+
 fn in_parentheses(frame: &str) -> Option<String> {
     Some(frame.rsplit_once('(')?.1.split_once(')')?.0.to_owned())
 }
@@ -303,7 +319,10 @@ pub(super) fn find(
             Fate::Served => false,
             Fate::Stuck => Some(index) == last_ambiguous,
             Fate::EndedByItself => {
-                Some(index) == last_ambiguous && log.trim_end().ends_with(&message)
+                // Python prints its message last, and Ruby its frames.
+                let end = log.trim_end();
+                Some(index) == last_ambiguous
+                    && (end.ends_with(&message) || end.ends_with("<main>'"))
             }
         };
         if language.is_ambiguous && !has_stopped_node {

@@ -180,7 +180,6 @@ impl Progress {
 
     /// Describes the first slow run, and an interrupted one. Of parallel runs, only slow ones are worth that.
     pub(super) fn observe(&self, observation: &Observation, is_interrupted: bool) {
-        let observation = observation.with_fixed_load(self.is_of_challenge);
         let text =
             || format!("{observation} If the nodes must work like that, use `--clock real`.");
         if is_interrupted {

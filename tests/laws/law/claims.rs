@@ -1,4 +1,4 @@
-//! A claim such as "nobody sent it again" holds.
+//! A claim such as "no later message shows it" holds.
 
 use std::collections::BTreeSet;
 

@@ -183,7 +183,7 @@ fn explains_a_stale_read_of_seq_kv() {
 Why: the sum of n0 is 1 too low.
   n0 returned 13 at 15.020 s (operation 44).
   12 additions were acknowledged. Their sum is 14.
-  Nothing is lost: n0 caught up at 15.103 s, after the recovery time of 10 s.
+  A later read from n0, at 15.103 s, was right.
   seq-kv returned an old value to n0 at 15.010 s: 13 for key \"sum\", which had 14 by then. seq-kv allows stale reads.
   Without stale reads, the run passes. A node reads the latest state if it first writes a new value to any key.");
 }

@@ -123,10 +123,7 @@ fn explains_nodes_that_disagree() {
         "\
 Why: offset 0 of key \"10\" has several messages (inconsistent-offsets).
   n0 acknowledged message 1 at offset 0 at 4.507 s (operation 176).
-  n1 acknowledged message 2 at offset 0 at 4.573 s (operation 178). The same holds for 19 other cases.
-Also: n0 never delivered message 2 of key \"8\" to one of its clients (undelivered).
-  n1 acknowledged it with offset 0 at 0.179 s (operation 6).
-  A client of n0 polled the key from offset 0, up to 24.949 s (operation 412), and never got it. The same holds for 43 other cases."
+  n1 acknowledged message 2 at offset 0 at 4.573 s (operation 178). The same holds for 19 other cases."
     );
 }
 

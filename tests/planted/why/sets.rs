@@ -50,7 +50,7 @@ fn explains_a_message_dropped_by_a_partition() {
 Why: value 5 is lost.
   n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n2 at 20.000 s (operation 184).
-  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the partition from 0.000 s to 5.489 s dropped both messages. Nobody sent it to n1 again.
+  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the partition from 0.000 s to 5.489 s dropped both messages. No later message to n1 shows it in plain form.
   The final read from n1 at 20.000 s (operation 183) lacks it. The same holds for 27 other values."
     );
 }
@@ -63,7 +63,7 @@ fn explains_a_message_lost_by_the_network() {
 Why: value 5 is lost.
   n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n2 at 20.000 s (operation 186).
-  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the network lost both messages during the loss from 0.000 s to 3.868 s. Nobody sent it to n1 again.
+  n0 sent it to n1 at 0.000 s, and n2 did at 0.010 s, but the network lost both messages during the loss from 0.000 s to 3.868 s. No later message to n1 shows it in plain form.
   The final read from n1 at 20.000 s (operation 185) lacks it. The same holds for 16 other values."
     );
 }
@@ -76,7 +76,7 @@ fn explains_a_value_that_a_killed_node_lost() {
 Why: value 4 is lost.
   n0 acknowledged it at 0.000 s (operation 2).
   A client read it from n0 at 20.793 s (operation 200).
-  n2 received it from n0 at 0.010 s, and was killed at 5.778 s. Nobody sent it to n2 again.
+  n2 received it from n0 at 0.010 s, and was killed at 5.778 s. No later message to n2 shows it in plain form.
   The final read from n2 at 20.793 s (operation 202) lacks it. The same holds for 42 other values."
     );
 }

@@ -26,11 +26,11 @@ fn the_saving_message_stands_below_the_reason_that_it_removes() {
         env!("CARGO_BIN_EXE_flood"),
     ];
     let (_, text) = sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
-    let parts = ["no settings file", "is lost", "arrives, the run passes"];
+    let parts = ["is lost", "arrives, the run passes", "no settings file"];
     assert_in_order(text.rsplit_once("Why: ").expect(&text).1, &parts);
     let page: String = sandbox.kept("smallest/index.html");
-    let second: &str = page.split("<div class=\"reason\">").nth(2).unwrap();
-    assert_in_order(second, &[parts[1], parts[2], "class=\"remedy\""]);
+    let first: &str = page.split("<div class=\"reason\">").nth(1).unwrap();
+    assert_in_order(first, &[parts[0], parts[1], "class=\"remedy\""]);
 }
 
 #[test]

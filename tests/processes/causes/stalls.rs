@@ -78,20 +78,17 @@ fn handler(kind: &str) -> String {
 }
 
 #[test]
-fn a_stuck_node_shows_what_it_kept_sending_and_what_its_restart_changed() {
+fn a_stuck_node_shows_what_its_restart_changed() {
     let kill = json!([{"fault": "kill", "value": ":one", "begin": 2, "end": 2.1, "effects": [{"kill": "n2"}]}]);
     let failure = Failure::new(test(kill).run::<Member>());
     let said = [
         "n2 is stuck.",
-        "n2 kept sending `join` to n0",
-        &handler("join"),
+        &handler("generate"),
         "n2 last restarted at 2.1",
         &handler("init"),
         "changed `is_admitted` (true → false).",
     ];
-    failure.assert_shows(&["n2 → n0 #", " join"], &said);
-    // Nodes that serve send these in vain, too.
-    assert!(!failure.0.contains("sending `heartbeat`"), "{}", failure.0);
+    failure.assert_shows(&[], &said);
 }
 
 #[test]
@@ -100,14 +97,19 @@ fn a_node_that_passes_on_an_error_is_not_called_stuck() {
         reads_store: true,
         ..Member::default()
     }));
-    let said = [
-        "n0, n1 and n2 keep answering `generate` with error 20.",
-        r#"lin-kv answered the `read` of key "optional" with error 20"#,
-        r#"seq-kv answered the `read` of key "next" with error 20"#,
-        &handler("generate"),
-    ];
-    failure.assert_shows(&[], &said);
-    assert!(!failure.0.contains("kept sending"), "{}", failure.0);
+    failure.assert_shows(
+        &[],
+        &["n0, n1 and n2 keep answering `generate` with error 20."],
+    );
+    // Both services gave that error, and the record does not show which one mattered.
+    let (turns, why) = failure.0.split_once("\nWhy: ").unwrap();
+    for service in ["seq-kv", "lin-kv"] {
+        assert!(
+            turns.contains(service) && !why.contains(service),
+            "{}",
+            failure.0
+        );
+    }
 }
 
 mod ignoring {
@@ -148,5 +150,4 @@ fn neither_a_heartbeat_nor_a_late_error_hides_that_a_node_ignores_requests() {
     let test = test.require_progress().latency(Latency::constant(ms(10)));
     let failure = Failure::new(test.run_with(|_| ignoring::State(32)));
     failure.assert_shows(&[], &["n0, n1 and n2 are stuck"]);
-    assert!(!failure.0.contains("kept sending"), "{}", failure.0);
 }

@@ -86,7 +86,7 @@ fn a_missing_reply_is_named_with_the_end_of_the_wait() {
 
 #[test]
 fn a_failed_failover_names_the_message_of_the_request_and_no_heartbeat() {
-    let said = ["cannot do without n0", "turned to n0: its `permit`"];
+    let said = ["cannot do without n0", "the permit #", "to n0 was dropped"];
     Failure::new(echoes(&[2.0]).require_failover().run::<Asking>()).assert_shows(&[], &said);
 }
 
@@ -122,7 +122,7 @@ fn a_write_that_never_shows_is_explained_like_a_lost_value() {
     let said = [
         "still missing a write",
         "n2 acknowledged that write",
-        "n0 got it; nobody sent it to n1.",
+        "n0 got it; no message to n1 shows it in plain form.",
     ];
     Failure::new(tests).assert_shows(&[" push element="], &said);
 }
@@ -188,8 +188,5 @@ fn a_hanging_request_has_the_type_and_the_time_of_its_message() {
         "was the `commit_offsets` of {:.3} s",
         commits[2].time as f64 / 1e9
     );
-    Failure::new(tests).assert_shows(
-        &[],
-        &[&first, "caused no message", "The `commit_offsets` of"],
-    );
+    Failure::new(tests).assert_shows(&[], &[&first, "sent no message", "The `commit_offsets` of"]);
 }

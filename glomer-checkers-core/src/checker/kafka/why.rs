@@ -54,7 +54,7 @@ pub(super) fn reasons(
         names,
         who,
     };
-    // If messages have no unique position, skips and backward steps are mere consequences.
+    // If messages have no unique position, skips, backward steps and undelivered messages are mere consequences.
     let has_order =
         !errors.contains_key("duplicate") && !errors.contains_key("inconsistent-offsets");
     let is_gap = |kind: &str| kind.ends_with("-skip") || kind.contains("nonmonotonic");
@@ -66,7 +66,7 @@ pub(super) fn reasons(
     order.sort_by_key(|kind| is_gap(kind) && beyond_jepsen.contains(kind));
     let kinds = order
         .iter()
-        .filter(|kind| has_order || !is_gap(kind))
+        .filter(|kind| has_order || !is_gap(kind) && **kind != UNDELIVERED)
         .filter_map(|kind| Some((*kind, errors.get(kind)?)));
     let reasons = kinds.filter_map(|(kind, found)| match kind {
         UNSEEN => words.unseen(found),
@@ -168,7 +168,6 @@ impl Words<'_> {
                 let reader = event("reader")?;
                 let who = (self.who)(reader.process);
                 let index = reader.invoked.index;
-                // Another client may have got it, for example at a wrong offset.
                 let reason = new(format!(
                     "{who} never delivered {} to one of its clients",
                     message()

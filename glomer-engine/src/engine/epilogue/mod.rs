@@ -159,7 +159,7 @@ pub struct Stuck {
     pub node: String,
     /// The indices of the invocations of all tries.
     pub tries: Vec<usize>,
-    /// What the last reply lacks, such as `value 5`. `None` if the last try failed.
+    /// What the last reply lacks, such as `value 5`. `None` if the last try failed, unless it tested an edge case.
     pub lacks: Option<String>,
     /// The index of the operation that wrote it, or of each that may have.
     #[serde(default)]
@@ -168,10 +168,6 @@ pub struct Stuck {
     #[serde(default)]
     #[doc(hidden)]
     pub has_unique_value: bool,
-    /// Whether the tries tested an edge case, such as an unused key. Then `lacks` is known even if they failed.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    #[doc(hidden)]
-    pub is_edge_case: bool,
 }
 
 /// A final read that was complete only when it was retried.

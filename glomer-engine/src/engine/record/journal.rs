@@ -209,6 +209,8 @@ pub struct Journal {
     /// The messages that a broken connection lost. Programs may match all variants of [`Dropped`], so the
     /// events of these messages have [`Dropped::Loss`].
     disconnected: BTreeSet<u64>,
+    /// The messages that a tail latency delayed.
+    late: BTreeSet<u64>,
 }
 
 impl Journal {
@@ -404,6 +406,20 @@ impl Journal {
     pub fn add_disconnected(&mut self, message: u64) {
         if !self.is_full {
             self.disconnected.insert(message);
+        }
+    }
+
+    /// Returns whether a tail latency delayed the message with this number.
+    #[doc(hidden)]
+    pub fn is_late(&self, message: u64) -> bool {
+        self.late.contains(&message)
+    }
+
+    /// Notes that a tail latency delayed a message.
+    #[doc(hidden)]
+    pub fn add_late(&mut self, message: u64) {
+        if !self.is_full {
+            self.late.insert(message);
         }
     }
 

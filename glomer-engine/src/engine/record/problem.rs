@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::shortened;
 
 use crate::engine::net::wire::LineError;
 use crate::workloads::text::excerpt;
@@ -152,7 +151,16 @@ pub enum ProblemKind {
 
 /// Maximum number of characters of a quoted log line: two rows of a terminal.
 #[doc(hidden)]
-pub const MAX_LOG_LINE: usize = 140;
+const MAX_LOG_LINE: usize = 140;
+
+/// Shortens a long line of a log. It keeps both ends, since the text often follows a time and a source location.
+pub fn without_middle(line: &str) -> String {
+    let mut shown: Vec<char> = line.chars().collect();
+    if shown.len() > MAX_LOG_LINE {
+        shown.splice(MAX_LOG_LINE / 3..shown.len() - MAX_LOG_LINE * 2 / 3, ['…']);
+    }
+    shown.into_iter().collect()
+}
 
 const NODE_CRASHED: &str = "node-crashed";
 
@@ -527,7 +535,7 @@ impl Problem {
         let lines = self
             .stderr
             .iter()
-            .map(|line| format!("    {}\n", shortened(line, MAX_LOG_LINE)));
+            .map(|line| format!("    {}\n", without_middle(line)));
         format!(
             "Last lines of {node} on standard error ({log}):\n\n{}",
             String::from_iter(lines)
@@ -538,8 +546,7 @@ impl Problem {
         if self.is_before_start() {
             return Some(format!(
                 "It had not replied to `init`. Nodes run in {}, as under Maelstrom, or in an empty \
-                 directory there. So paths must be absolute: in arguments, and of files that a node \
-                 reads.",
+                 directory there.",
                 directory().display()
             ));
         }

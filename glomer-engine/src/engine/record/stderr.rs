@@ -1,6 +1,6 @@
 //! What the standard error of processes shows, apart from the lines that nodes write for Glomer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
@@ -10,8 +10,6 @@ use serde::{Deserialize, Serialize};
 pub struct Stderr {
     /// For each node and source location, the first panic. Those of a node are in the order of its log.
     pub panics: Vec<Panic>,
-    /// For each node, its last line of each kind, oldest first. Only a run with a stuck node or a missing write has these.
-    pub last_lines: BTreeMap<String, Vec<LogLine>>,
     /// The line on standard output that was not a message, and the next such lines of its node.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stray_lines: Vec<String>,
@@ -23,7 +21,7 @@ pub struct Stderr {
 impl Stderr {
     /// Returns whether it has nothing to store.
     pub fn is_empty(&self) -> bool {
-        self.panics.is_empty() && self.last_lines.is_empty() && self.stray_lines.is_empty()
+        self.panics.is_empty() && self.stray_lines.is_empty()
     }
 }
 
@@ -43,18 +41,4 @@ pub struct Panic {
     /// When the log had the first one, in ns on the scale of the history. Earlier versions did not store it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time: Option<i64>,
-}
-
-/// The last of the lines in a log that differ only in their data.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LogLine {
-    /// The line, shortened if it is long.
-    pub text: String,
-    /// When the node wrote the first such line, in ns on the scale of the history.
-    pub since: i64,
-    /// When it wrote the last one. Earlier versions did not store it.
-    #[serde(default)]
-    pub until: Option<i64>,
-    /// Whether it wrote more than one.
-    pub recurs: bool,
 }

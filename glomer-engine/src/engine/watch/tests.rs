@@ -243,7 +243,6 @@ fn a_request_that_nodes_pass_on_under_the_name_of_its_client_counts_as_theirs() 
         panic!("{:?}", rig.alarms)
     };
     assert_eq!(kind, "add");
-    assert!(!rig.most_frequent().is_from_clients);
 }
 
 #[test]

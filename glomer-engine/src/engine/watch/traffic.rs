@@ -17,9 +17,8 @@ const MAX_BYTES: usize = 4 << 20;
 /// Maximum number of senders or receivers that a description names.
 const MAX_NAMES: usize = 5;
 
-/// The way out of a message loop.
-pub(crate) const LOOP_ADVICE: &str =
-    "Forward only what the node has not seen, answer no reply, and wait before a retry";
+/// A loop may be correct, as in a token ring, so the advice states its condition.
+pub(crate) const LOOP_ADVICE: &str = "If the nodes forward values that they already have, forward only new ones; if they retry at once, add a pause";
 
 #[derive(Default)]
 pub(super) struct Traffic {
@@ -103,7 +102,7 @@ impl Traffic {
                 network.name(end).to_owned()
             }
         };
-        let Reverse((is_from_clients, kind)) = key.clone();
+        let Reverse((_, kind)) = key.clone();
         Some(Frequent {
             kind,
             example: counted.first()?.1.line(network),
@@ -111,7 +110,6 @@ impl Traffic {
             receivers: counted.iter().map(|(_, sent)| name(sent.dest)).collect(),
             count: count.clone(),
             companions: companions.collect(),
-            is_from_clients,
         })
     }
 }
@@ -127,7 +125,6 @@ pub(crate) struct Frequent {
     count: Count,
     /// The other types of its loop. The most frequent type may be only a side effect of one of these.
     companions: Vec<String>,
-    pub(crate) is_from_clients: bool,
 }
 
 impl Frequent {

@@ -134,9 +134,9 @@ impl OldKeys {
                     elements => Edn::Vector(elements.to_vec()),
                 };
                 format!(
-                    "{}'s value {} of key {number}",
-                    self.nodes[other],
-                    Excerpt(&value)
+                    "value {} of key {number}, which {} returned",
+                    Excerpt(&value),
+                    self.nodes[other]
                 )
             }
         };

@@ -7,23 +7,19 @@ use glomer_checkers_core::edn::Edn;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::engine::journal::{EventKind, Journal};
 
-use crate::explanation::draft::Focus;
 use crate::explanation::facts::CopiedRequest;
+use crate::explanation::index::Index;
 use crate::explanation::index::store_calls::{StoreCall, store_calls};
-use crate::explanation::index::{FEW_OPERATIONS, Index};
 
 const SERVICES: &[&str] = &["lin-kv", "seq-kv", "lww-kv"];
 
 impl CopiedRequest {
-    /// Returns such requests, the latest first, that first arrived while its node handled an operation of a reason, or any
-    /// operation of a small run. A copy that arrived after all of them does not count.
-    pub(super) fn find(focus: &Focus, index: &Index<'_>) -> Option<Vec<Self>> {
+    /// Returns such requests, the latest first, that first arrived while their node handled an operation.
+    pub(super) fn find(index: &Index<'_>) -> Option<Vec<Self>> {
         let journal = &index.run.journal;
         let cast = index.plan.setting.cast();
         let pairs = index.run.history.pairs();
-        let is_small = pairs.len() <= FEW_OPERATIONS;
         let operations: Vec<_> = (pairs.into_iter())
-            .filter(|(op, _)| is_small || focus.operations.contains(&op.index))
             .filter_map(|(begun, ended)| {
                 Some((cast.node_of(begun, ended)?, begun.time..=ended?.time))
             })

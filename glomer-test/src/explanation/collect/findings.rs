@@ -3,30 +3,22 @@
 use glomer_checkers_core::history::OpType;
 use glomer_engine::internal::SettingExt;
 
-use super::{incident, outages, stderr, stuck};
+use super::{incident, stuck};
 use crate::checks::finding::{Finding, Kind};
 use crate::explanation::draft::Draft;
-use crate::explanation::experiments::Stall;
-use crate::explanation::facts::Fact;
+use crate::explanation::facts::Evidence;
 use crate::explanation::index::Index;
 use crate::explanation::words::{claims, errors};
 
 pub(in crate::explanation) fn draft<'a>(
     finding: &'a Finding,
     index: &'a Index<'_>,
-    stall: &'a Stall,
     is_caveat: bool,
 ) -> Draft<'a> {
     let Index { run, plan, .. } = *index;
     let first = || finding.first_symptom().expect("a node is stuck");
     match finding {
-        Finding::EarlyEnd {
-            problem,
-            panic: Some(panic),
-            ..
-        } => Draft::new(errors::fatal_reason(panic, problem))
-            .with_evidence(stderr::last_message(&panic.node, run)),
-        Finding::EarlyEnd { problem, .. } => incident::problem(run, problem),
+        Finding::EarlyEnd { problem, panic, .. } => incident::problem(run, problem, panic.as_ref()),
         Finding::NodeErrors { .. } => Draft::new(errors::errors_reason(&run.node_errors.causes))
             .with_evidence(incident::first_report(run)),
         Finding::Panicked(first) => {
@@ -36,17 +28,17 @@ pub(in crate::explanation) fn draft<'a>(
             symptoms,
             requires_progress,
         } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
-            .with_evidence(stuck::facts(first(), symptoms, index, stall))
+            .with_evidence(stuck::evidence(first(), symptoms, index))
             .with_evidence(requires_progress.then(|| stuck::states(first(), index))),
         Finding::NoFailover { failover, symptoms } => {
             Draft::new(claims::no_failover(&failover.node, first(), symptoms))
-                .with_evidence([Fact::CutOff(failover)])
-                .with_evidence(stuck::facts(first(), symptoms, index, stall))
-                .with_evidence(outages::facts(failover, first(), index))
+                .with_evidence([Evidence::CutOff(failover)])
+                .with_evidence(stuck::evidence(first(), symptoms, index))
+                .with_evidence(stuck::after_failover(failover, first(), index))
                 .with_evidence([stuck::states(first(), index)])
         }
         Finding::MissedReplication(symptom) => Draft::new(claims::missed_replication(symptom))
-            .with_evidence(stuck::facts(symptom, &[], index, stall)),
+            .with_evidence(stuck::evidence(symptom, &[], index)),
         Finding::Rejected {
             kind: Kind::TooFewSucceeded,
             ..
@@ -56,7 +48,7 @@ pub(in crate::explanation) fn draft<'a>(
         }
         Finding::Unsettled(check) => {
             let origin = format!(" (`eventually` at {}, after the faults ended)", check.place);
-            let states = Fact::States(check.states.clone(), plan.setting.nodes.len());
+            let states = Evidence::States(check.states.clone(), plan.setting.nodes.len());
             Draft::new(errors::assertion_reason(&check.message, &origin)).with_evidence([states])
         }
         Finding::Unanswered { count, first } => {
@@ -74,7 +66,7 @@ pub(in crate::explanation) fn draft<'a>(
 }
 
 /// Returns the first operation that failed. An error that may be the right answer counts only if there is no other.
-fn first_error<'a>(index: &Index<'a>) -> Option<Fact<'a>> {
+fn first_error<'a>(index: &Index<'a>) -> Option<Evidence<'a>> {
     let Index { run, plan, .. } = *index;
     let pairs = run.history.pairs().into_iter();
     let failed =
@@ -86,5 +78,5 @@ fn first_error<'a>(index: &Index<'a>) -> Option<Fact<'a>> {
         .cast()
         .node_of(begun, Some(ended))
         .map(str::to_owned);
-    Some(Fact::FirstError(begun, ended, node))
+    Some(Evidence::FirstError(begun, ended, node))
 }

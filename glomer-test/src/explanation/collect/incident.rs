@@ -1,6 +1,7 @@
 //! The facts of the turn in which an invariant broke or a node reported an error: its time, its cause, the
 //! messages before it, and the states.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use glomer_checkers_core::edn::Edn;
@@ -9,23 +10,26 @@ use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::run::{Incident, Run};
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::engine::stderr::Panic;
 
-use super::{crashes, stderr};
+use super::last_words::{self, LAST_MESSAGES};
 use crate::explanation::draft::Draft;
-use crate::explanation::facts::Fact;
+use crate::explanation::facts::Evidence;
 use crate::explanation::index::journal_body::JournalBody;
 use crate::explanation::words::errors::assertion_reason;
 
 /// The code of Maelstrom's error `crash`.
 const CRASH: i64 = 13;
-/// Maximum number of messages before the turn.
-const MESSAGES: usize = 3;
 
-/// Returns the draft for the problem that ended a run.
-pub(in crate::explanation) fn problem<'a>(run: &'a Run, problem: &'a Problem) -> Draft<'a> {
+/// Returns the draft for the problem that ended a run. `panic` is the last one of a process that exited.
+pub(in crate::explanation) fn problem<'a>(
+    run: &'a Run,
+    problem: &'a Problem,
+    panic: Option<&'a Panic>,
+) -> Draft<'a> {
     let reason = assertion_reason(&problem.headline(), "");
     let Some(incident) = &run.violation else {
-        return Draft::new(reason).with_evidence(stderr::last_words(problem, run));
+        return Draft::new(reason).with_evidence(last_words::evidence(problem, panic, run));
     };
     if incident.explains_itself {
         let reason = match &problem.kind {
@@ -35,36 +39,33 @@ pub(in crate::explanation) fn problem<'a>(run: &'a Run, problem: &'a Problem) ->
         return Draft::new(reason.about([Subject::FailedTurn]));
     }
 
-    let draft = Draft::new(reason);
-    let crashes = crashes::facts(&draft.focus, run);
-    draft
-        .with_evidence([Fact::BrokenTurn(incident)])
+    Draft::new(reason)
+        .with_evidence([Evidence::BrokenTurn(incident)])
         .with_evidence(error_in_turn(run, incident))
-        .with_evidence(crashes)
         .with_evidence(circumstances(run, incident))
 }
 
 /// A handler that fails halfway, such as that of `init`, leaves a state that invariants do not expect.
-fn error_in_turn<'a>(run: &'a Run, incident: &Incident) -> Option<Fact<'a>> {
+fn error_in_turn<'a>(run: &'a Run, incident: &Incident) -> Option<Evidence<'a>> {
     let later = run.journal.since(incident.time);
     let mut sent =
         later.filter(|event| event.kind == EventKind::Send && *event.src == *incident.node);
     sent.find_map(|event| {
         let body = JournalBody::parse(&event.body);
         let text = body.field("text").cloned().unwrap_or_default();
-        (body.kind == "error").then_some(Fact::ErrorInTurn(event, text))
+        (body.kind == "error").then_some(Evidence::ErrorInTurn(event, text))
     })
 }
 
 /// Returns the facts of the first error that a node reported.
-pub(super) fn first_report(run: &Run) -> Vec<Fact<'_>> {
+pub(super) fn first_report(run: &Run) -> Vec<Evidence<'_>> {
     let Some(mut incident) = first_error(run) else {
         return Vec::new();
     };
     // The name of a state type without fields says nothing.
     let has_data = |(_, state): &(String, String)| !state.chars().all(char::is_alphabetic);
     incident.states.retain(has_data);
-    let mut facts = vec![Fact::FirstReport(incident.node.clone(), incident.time)];
+    let mut facts = vec![Evidence::FirstReport(incident.node.clone(), incident.time)];
     facts.extend(circumstances(run, &incident));
     facts
 }
@@ -105,7 +106,7 @@ pub(crate) fn first_error(run: &Run) -> Option<Incident> {
 }
 
 /// Returns the last messages to the node, and the states.
-fn circumstances<'a>(run: &'a Run, incident: &Incident) -> [Fact<'a>; 2] {
+fn circumstances<'a>(run: &'a Run, incident: &Incident) -> [Evidence<'a>; 2] {
     let events = run.journal.events();
     // The journal of a long run ends before the incident.
     let is_whole = run.journal.total() == events.len() as u64;
@@ -120,14 +121,19 @@ fn circumstances<'a>(run: &'a Run, incident: &Incident) -> [Fact<'a>; 2] {
         let is_relevant = event.time > 0 || event.time == 0 && incident.time == 0;
         is_relevant && event.kind != EventKind::Send && *event.dest == incident.node
     };
-    let last: Vec<&NetEvent> = known.iter().rev().filter(to_node).take(MESSAGES).collect();
+    let last: Vec<&NetEvent> = known
+        .iter()
+        .rev()
+        .filter(to_node)
+        .take(LAST_MESSAGES)
+        .collect();
     let last = last
         .into_iter()
         .rev()
-        .map(|event| (event, run.journal.is_disconnected(event.id)));
+        .map(|event| (Cow::Borrowed(event), run.journal.is_disconnected(event.id)));
     [
-        Fact::LastMessages(incident.node.clone(), last.collect()),
-        Fact::States(incident.states.clone(), run.schedule.nodes.len()),
+        Evidence::LastMessages(incident.node.clone(), last.collect()),
+        Evidence::States(incident.states.clone(), run.schedule.nodes.len()),
     ]
 }
 

@@ -1,19 +1,18 @@
-//! The facts of a stuck node: the request or the write with which the trouble began, and how far it got.
+//! The evidence of a stuck node: the request or the write with which the trouble began, and how far it got.
 
 use std::time::Duration;
 
 use glomer_checkers_core::history::Op;
 use glomer_checkers_core::verdict::Carried;
 use glomer_engine::internal::SettingExt;
-use glomer_engine::internal::engine::journal::EventKind;
-use glomer_runtime::driver::{is_client, is_service};
+use glomer_engine::internal::engine::epilogue::Failover;
+use glomer_runtime::driver::is_client;
 
-use super::{cited, repeats, stderr};
+use super::cited;
 use crate::checks::Symptom;
-use crate::explanation::experiments::Stall;
-use crate::explanation::facts::{Fact, Overwrite, Request};
+use crate::explanation::facts::{Evidence, Request};
+use crate::explanation::index::Index;
 use crate::explanation::index::traffic::{Message, Traffic};
-use crate::explanation::index::{Index, is_small};
 
 /// Maximum number of writes that a fact cites.
 const MAX_WRITES: usize = 5;
@@ -31,105 +30,55 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Returns the facts of the node with the `first` symptom.
-pub(super) fn facts<'a>(
+/// Returns the evidence of the node with the `first` symptom.
+pub(super) fn evidence<'a>(
     first: &'a Symptom,
     symptoms: &'a [Symptom],
     index: &'a Index<'_>,
-    stall: &'a Stall,
-) -> Vec<Fact<'a>> {
-    let traffic = index.traffic();
-    let mut facts = Vec::new();
-    match &first.lacks {
-        Some(_) => {
-            facts.extend(lacked_write(first, index));
-            let overwrite = Overwrite::find(first.last.index, index);
-            facts.extend(overwrite.map(Box::new).map(Fact::Overwrite));
-        }
-        None => {
-            facts.extend(passed_on(first, traffic).unwrap_or_default());
-            if first.error.is_none() {
-                facts.extend(silenced_by(first, index));
-            }
-            facts.extend(repeats::exchanges(first, index));
-            facts.extend(repeats::sent_in_vain(first, symptoms, index));
-            facts.extend(failed_request(first, index));
-        }
-    }
-    facts.extend(stall.restart.as_ref().map(Fact::RestartChanges));
-    // A long run has many harmless restarts, but a smallest one needs each.
-    if is_small(index.run) {
-        facts.extend(stall.peer_restarts.iter().map(Fact::RestartChanges));
-    }
-    facts.push(Fact::Tries(
-        first,
-        Request::new(&first.last, first, traffic),
-        &index.run.epilogue,
-    ));
-    facts.extend(stderr::last_lines(first, index));
-    let others = Vec::from_iter(symptoms.iter().filter(|other| other.scope != first.scope));
-    facts.extend((!others.is_empty()).then_some(Fact::AlsoStuck(others)));
+) -> Vec<Evidence<'a>> {
+    let mut facts = if first.lacks.is_some() {
+        lacked_write(first, index)
+    } else {
+        failed_request(first, index)
+    };
+    let last_try = Request::new(&first.last, first, index.traffic());
+    facts.push(Evidence::Tries(first, last_try, &index.run.epilogue));
+
+    let others: Vec<&Symptom> = symptoms
+        .iter()
+        .filter(|other| other.scope != first.scope)
+        .collect();
+    facts.extend((!others.is_empty()).then_some(Evidence::AlsoStuck(others)));
     facts
 }
 
+/// Returns whether the remaining nodes could have a majority, and whether the stuck one served again in the end.
+pub(super) fn after_failover<'a>(
+    failover: &Failover,
+    stuck: &'a Symptom,
+    index: &Index<'_>,
+) -> impl Iterator<Item = Evidence<'a>> {
+    let no_majority = (index.plan.setting.nodes.len() == 2).then_some(Evidence::NoMajority);
+    let recovered = failover.healed.map(|healed| Evidence::Recovered {
+        node: &stuck.node,
+        healed,
+        has_states: !index.run.last_states.is_empty(),
+    });
+    no_majority.into_iter().chain(recovered)
+}
+
 /// Returns the last states of the nodes, beginning with that of the stuck one.
-pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Fact<'a> {
+pub(super) fn states<'a>(first: &Symptom, index: &Index<'_>) -> Evidence<'a> {
     let mut states = index.run.last_states.clone();
     states.sort_by_key(|(node, _)| *node != first.node);
-    Fact::States(states, index.plan.setting.nodes.len())
+    Evidence::States(states, index.plan.setting.nodes.len())
 }
 
-/// Returns the errors that the node may have passed on to its client in the last try: those with the same code that
-/// followed from the request. The errors of peers count only if no service gave one.
-fn passed_on<'a>(symptom: &Symptom, traffic: &'a Traffic<'_>) -> Option<Vec<Fact<'a>>> {
-    let messages = &traffic.messages;
-    let request = telling_request(&symptom.last, Some(symptom), traffic)?;
-    let reply = messages
-        .iter()
-        .position(|reply| reply.request == Some(request))?;
-    let code = messages[reply].body.field("code")?;
-
-    let mut earlier = traffic.with_consequences(&[request]);
-    earlier.extend(&messages[reply].causes);
-    let errors = earlier.range(..reply).rev().map(|index| &messages[*index]);
-    let errors =
-        errors.filter(|error| error.kind == "error" && error.body.field("code") == Some(code));
-    let mut errors = Vec::from_iter(errors);
-    if errors.iter().any(|error| is_service(&error.sent.src)) {
-        errors.retain(|error| is_service(&error.sent.src));
-    }
-    let facts = errors.into_iter().filter_map(|error| {
-        let call = &messages[error.request?];
-        Some(Fact::PassedOn { call, error })
-    });
-    Some(facts.collect())
-}
-
-/// Returns the message of a peer after which the node has sent nothing.
-fn silenced_by<'a>(stuck: &Symptom, index: &'a Index<'_>) -> Option<Fact<'a>> {
-    let node = &*stuck.node;
-    let journal = &index.run.journal;
-    if journal.is_truncated() {
-        return None;
-    }
-    let mut first = None;
-    for event in journal.all() {
-        match event.kind {
-            EventKind::Send if *event.src == *node => first = None,
-            EventKind::Recv if *event.dest == *node => first = first.or(Some(event)),
-            _ => {}
-        }
-    }
-    // After a later message, the run may simply have ended.
-    let of_peer = first.filter(|event| !is_client(&event.src) && event.time <= stuck.last.time);
-    of_peer.map(Fact::SilentSince)
-}
-
-fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidence<'a>> {
     let traffic = index.traffic();
     let first = first_failure(symptom, traffic);
     let request = Request::new(first, symptom, traffic);
-    let mut facts = vec![Fact::FirstFailure(&symptom.node, request)];
+    let mut facts = vec![Evidence::FirstFailure(&symptom.node, request)];
 
     let mut pairs = index.run.pairs().into_iter();
     let pair = pairs.find(|(begun, _)| begun.index == first.index);
@@ -140,7 +89,7 @@ fn failed_request<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a
     // The last event of a loop says nothing.
     let mut loops = index.run.epilogue.loops.iter();
     facts.extend(match loops.find(|found| found.node == symptom.node) {
-        Some(found) => Some(Fact::Loop(found)),
+        Some(found) => Some(Evidence::Loop(found)),
         None => last_event(first, Some(symptom), until, traffic),
     });
     facts
@@ -182,20 +131,20 @@ fn telling_request(op: &Op, symptom: Option<&Symptom>, traffic: &Traffic<'_>) ->
 }
 
 /// Returns who acknowledged the write that a node lacks, and how far the write got.
-fn lacked_write<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>> {
+fn lacked_write<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Evidence<'a>> {
     let mut writes = index.run.pairs();
     writes.retain(|(begun, _)| symptom.writes.contains(&begun.index));
     let (begun, ended) = match writes[..] {
         [] => return Vec::new(),
         [(begun, Some(ended))] => (begun, ended),
         _ => {
-            return vec![Fact::LastWrites(
+            return vec![Evidence::LastWrites(
                 &symptom.writes[..symptom.writes.len().min(MAX_WRITES)],
             )];
         }
     };
     let cast = index.plan.setting.cast();
-    let mut facts = vec![Fact::LackedWrite {
+    let mut facts = vec![Evidence::LackedWrite {
         write: (begun, ended),
         writer: cast.node_of(begun, Some(ended)).map(str::to_owned),
     }];
@@ -207,13 +156,10 @@ fn lacked_write<'a>(symptom: &'a Symptom, index: &'a Index<'_>) -> Vec<Fact<'a>>
             node: symptom.node.clone(),
             until: Duration::from_nanos(until.unsigned_abs()),
         };
-        cited::paths(vec![value], index).pop().map(Fact::Path)
-    } else if index.has_silent_nodes() && index.plan.setting.nodes.len() > 1 {
-        Some(Fact::NoPeerMessage)
+        cited::paths(vec![value], index).pop().map(Evidence::Path)
     } else {
         last_event(begun, None, until, index.traffic())
     });
-    facts.extend(stderr::after_write(begun, Some(ended), index));
     facts
 }
 
@@ -223,7 +169,7 @@ fn last_event<'a>(
     symptom: Option<&Symptom>,
     until: i64,
     traffic: &'a Traffic<'_>,
-) -> Option<Fact<'a>> {
+) -> Option<Evidence<'a>> {
     let count = traffic
         .messages
         .partition_point(|message| message.sent.time <= until);
@@ -238,8 +184,15 @@ fn last_event<'a>(
         is_call && !message.involves_client() && !messages[*index..].iter().any(is_reply)
     });
     let own = own.iter().map(|index| &messages[*index]);
-    Some(Fact::LastEvent {
-        message: own.max_by_key(|message| message.last_time())?,
+    let message = own.max_by_key(|message| message.last_time())?;
+
+    // A node that had all its replies, and then answered with an error, was not waiting for this message.
+    let has_refused = symptom.is_some_and(|symptom| symptom.error.is_some());
+    if has_refused && message.request.is_some() && unanswered.is_none() && !message.is_ignored {
+        return None;
+    }
+    Some(Evidence::LastEvent {
+        message,
         unanswered: unanswered.map(|index| &messages[index]),
         until,
     })

@@ -1,4 +1,4 @@
-//! Finds the timeouts, copies, overtaken messages and kills that may have caused the failure of a small run.
+//! Finds the stale reads, timeouts, copies, overtaken messages and kills that may have caused a failure.
 //! An explanation names only those that an experiment of `search::experiments::causes` has confirmed.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,32 +6,43 @@ use std::collections::{BTreeMap, BTreeSet};
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::driver::is_service;
 
-use super::cited;
+use super::{cited, stale_reads};
 use crate::explanation::draft::Focus;
-use crate::explanation::facts::Suspect;
+use crate::explanation::facts::{CopiedRequest, Suspect};
 use crate::explanation::index::traffic::{Message, Traffic};
 use crate::explanation::index::{Index, MAX_EVENTS, is_small};
 
 /// Maximum number of suspects of each kind.
 const MAX_OF_KIND: usize = 4;
 
-/// Returns the suspects for the decisive reason of a small run. Within a kind, the most likely one comes
-/// first. In a larger run, almost any experiment would shift what follows, and so hide the failure.
+/// Returns the suspects for the decisive reason. Within a kind, the most likely one comes first.
 pub(crate) fn suspects<'a>(
     focus: &Focus,
     kills_all: bool,
     index: &'a Index<'_>,
 ) -> Vec<Suspect<'a>> {
     let run = index.run;
-    if !is_small(run) || run.journal.count() > MAX_EVENTS || run.explains_itself() {
+    if run.explains_itself() {
         return Vec::new();
     }
+    let mut suspects = Vec::from_iter(stale_reads::suspect(focus, index));
+    // In a larger run, a change to almost any message would shift what follows, and so hide the failure.
+    if !is_small(run) || run.journal.count() > MAX_EVENTS {
+        return suspects;
+    }
+
+    suspects.extend(kills_all.then_some(Suspect::LostMemory));
+    let copied = CopiedRequest::find(index).into_iter().flatten();
+    suspects.extend(
+        copied
+            .take(MAX_OF_KIND)
+            .map(|copy| Suspect::CopiedRequest(Box::new(copy))),
+    );
     let messages = Suspects::new(focus, index);
-    (kills_all.then_some(Suspect::LostMemory).into_iter())
-        .chain(messages.timeouts().take(MAX_OF_KIND))
-        .chain(messages.copies().take(MAX_OF_KIND))
-        .chain(messages.overtaken().take(MAX_OF_KIND))
-        .collect()
+    suspects.extend(messages.timeouts().take(MAX_OF_KIND));
+    suspects.extend(messages.copies().take(MAX_OF_KIND));
+    suspects.extend(messages.overtaken().take(MAX_OF_KIND));
+    suspects
 }
 
 /// The messages that touch a failure.
@@ -53,11 +64,13 @@ impl<'a> Suspects<'a> {
         let run = index.run;
         let traffic = index.traffic();
         let end = *cited::times(focus, run).end();
+
         let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
         let mut operations: Vec<usize> = scheduled.map(|(begun, _)| begun.index).collect();
         operations.extend(&focus.operations);
         let mut indices = traffic.with_consequences(&traffic.for_operations(&operations));
         indices.extend(traffic.indices(&focus.marked));
+
         // A timer may send what an operation left in the state.
         let of_clients =
             traffic.with_consequences(&traffic.select(|message| message.operation.is_some()));
@@ -71,6 +84,7 @@ impl<'a> Suspects<'a> {
             let message = &traffic.messages[*index];
             !message.involves_client() && message.sent.time <= end
         });
+
         // If a value never reached its node, the order of other messages between nodes does not matter.
         if let Some(lacking) = &focus.missing_at {
             let is_marked = |message: &Message<'_>| focus.marked.contains(&message.sent.id);
@@ -87,6 +101,7 @@ impl<'a> Suspects<'a> {
                     || is_marked(message) && message.timeout.is_some()
             });
         }
+
         let replies = traffic.messages.iter().enumerate().rev();
         let replies = replies
             .filter_map(|(index, message)| Some((message.request?, index)))

@@ -9,11 +9,11 @@ use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::journal::{EventKind, NetEvent};
 
 use crate::explanation::draft::Focus;
-use crate::explanation::facts::Fact;
+use crate::explanation::facts::UnseenError;
 
 /// Returns the errors of a run: first those at the delivery of a message that the reason cites, and then those of
 /// its nodes.
-pub(super) fn facts<'a>(focus: &Focus, run: &'a Run) -> Vec<Fact<'a>> {
+pub(super) fn errors<'a>(focus: &Focus, run: &'a Run) -> Vec<UnseenError<'a>> {
     if run.unhandled.is_empty() {
         return Vec::new();
     }
@@ -37,9 +37,9 @@ pub(super) fn facts<'a>(focus: &Focus, run: &'a Run) -> Vec<Fact<'a>> {
         let is_named = delivery.map(|delivery| named.contains(&delivery.id));
         Reverse((is_named, focus.nodes.contains(&event.node)))
     });
-    let facts = errors.into_iter().map(|(event, delivery)| {
+    let errors = errors.into_iter().map(|(event, delivery)| {
         let delivery = delivery.map(|delivery| Subject::Ended(delivery.id, delivery.time));
-        Fact::Error(event, delivery)
+        UnseenError { event, delivery }
     });
-    facts.collect()
+    errors.collect()
 }

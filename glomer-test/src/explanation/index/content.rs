@@ -1,4 +1,4 @@
-//! The content of a message in one line, by which readers and collectors compare messages.
+//! The content of a message in one line, by which readers compare messages.
 
 use std::borrow::Cow;
 

@@ -4,7 +4,6 @@ pub(crate) mod content;
 pub mod fields;
 pub mod journal_body;
 pub(super) mod messages;
-mod neighbours;
 pub(crate) mod slice;
 pub(super) mod store_calls;
 pub(crate) mod traffic;
@@ -23,7 +22,7 @@ pub use super::experiments::Experiments;
 use crate::checks::Symptom;
 
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.
-pub(super) const FEW_OPERATIONS: usize = 10;
+const FEW_OPERATIONS: usize = 10;
 /// Of a journal with more events, only the messages around the subjects are read.
 pub(crate) const MAX_EVENTS: usize = 50_000;
 
@@ -61,7 +60,7 @@ impl<'a> Index<'a> {
     }
 
     /// Returns the time from which [`traffic`](Index::traffic) has all messages.
-    pub(crate) fn complete_since(&self) -> i64 {
+    fn complete_since(&self) -> i64 {
         let journal = &self.run.journal;
         let first = journal
             .all()

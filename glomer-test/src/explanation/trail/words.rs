@@ -211,7 +211,9 @@ impl Event {
             }
             Event::Restarted { before, after } => restart(before, after, it, copy),
             Event::Received { is_unkept: false } => format!("received {it}"),
-            Event::Received { is_unkept: true } => format!("received {it}, but did not store it"),
+            Event::Received { is_unkept: true } => {
+                format!("received {it}, but its state does not show it")
+            }
             Event::Missed => format!("missed {it} in a dropped message"),
             Event::Acknowledged { in_memory, on_disk } => {
                 let memory = in_memory

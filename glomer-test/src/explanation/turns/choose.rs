@@ -48,14 +48,22 @@ enum Rank {
 }
 
 /// Chooses only the [key turns](key_turns), for a run that is long or has a good trail.
-pub(crate) fn choose_few(all: &[Turn], focus: &Focus, failure: Failure, trails: &[Trail]) -> Turns {
+pub(crate) fn choose_few(
+    all: &[Turn],
+    focus: &Focus,
+    failure: Failure,
+    trails: &[Trail],
+    needed: &[usize],
+) -> Turns {
     let answer = wrong_answer(all, focus, failure);
-    let rows = key_turns(all, answer, trails).into_iter().map(|index| {
-        let mut turn = all[index].clone();
-        // Heartbeats would bury the changes.
-        turn.sent.retain(|sent| sent.operation.is_some());
-        turn
-    });
+    let rows = key_turns(all, answer, trails, needed)
+        .into_iter()
+        .map(|index| {
+            let mut turn = all[index].clone();
+            // Heartbeats would bury the changes.
+            turn.sent.retain(|sent| sent.operation.is_some());
+            turn
+        });
     Turns {
         rows: rows.collect(),
         has_answer: answer.is_some(),
@@ -71,9 +79,15 @@ fn wrong_answer(all: &[Turn], focus: &Focus, failure: Failure) -> Option<usize> 
     (failure == Failure::Other && all[answer].function.is_some()).then_some(answer)
 }
 
-/// Returns the indices of the turns that have a row in any run: the last restarts that no trail shows, the wrong answer,
-/// and the last changes of its node. Each node has only one restart, and each function one change.
-fn key_turns(all: &[Turn], answer: Option<usize>, trails: &[Trail]) -> BTreeSet<usize> {
+/// Returns the indices of the turns that have a row in any run: those that began the `needed`
+/// operations, the last restarts that no trail shows, the wrong answer, and the last changes of its
+/// node. Each node has only one restart, and each function one change.
+fn key_turns(
+    all: &[Turn],
+    answer: Option<usize>,
+    trails: &[Trail],
+    needed: &[usize],
+) -> BTreeSet<usize> {
     let earlier = || all[..answer.unwrap_or(all.len())].iter().enumerate().rev();
     let is_in_trail = |turn: &Turn| {
         let rows = trails.iter().flat_map(Trail::main_rows);
@@ -93,7 +107,17 @@ fn key_turns(all: &[Turn], answer: Option<usize>, trails: &[Trail]) -> BTreeSet<
             && functions.insert(location(turn))
     });
     let turns = restarts.take(MAX_LAST).chain(changes.take(MAX_LAST));
-    turns.map(|(index, _)| index).chain(answer).collect()
+    let beginnings = needed.iter().copied().filter_map(|operation| {
+        all.iter().position(|turn| {
+            turn.cause()
+                .is_some_and(|cause| cause.operation == Some(operation))
+        })
+    });
+    turns
+        .map(|(index, _)| index)
+        .chain(answer)
+        .chain(beginnings)
+        .collect()
 }
 
 /// Chooses among all turns of a small run. With `trails`, only the functions that these do not show get a row.
@@ -102,10 +126,11 @@ pub(crate) fn choose(
     focus: &Focus,
     failure: Failure,
     trails: &[Trail],
+    needed: &[usize],
     index: &Index<'_>,
 ) -> Turns {
     let lacks_write = failure == Failure::MissingWrite;
-    let mut ranked = rank(all, focus, lacks_write, index);
+    let mut ranked = rank(all, focus, lacks_write, needed, index);
     ranked.retain(|(rank, turn)| may_explain(failure, &all[*turn], *rank, focus));
 
     let essential = ranked
@@ -143,7 +168,7 @@ pub(crate) fn choose(
     let has_all_changes = lists_all && kept.len() <= MAX_ROWS;
     let mut kept = BTreeSet::from_iter(kept.iter().take(MAX_ROWS).map(|(_, turn)| *turn));
     let answer = wrong_answer(all, focus, failure);
-    kept.extend(key_turns(all, answer, trails));
+    kept.extend(key_turns(all, answer, trails, needed));
 
     let left_out = all.iter().enumerate().filter(|(index, turn)| {
         !kept.contains(index) && turn.time >= 0 && (turn.has_effect() || turn.input != Input::None)
@@ -198,7 +223,13 @@ fn location(turn: &Turn) -> Option<&str> {
 }
 
 /// Returns the indices of the turns that may matter, each with its rank.
-fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Vec<(Rank, usize)> {
+fn rank(
+    all: &[Turn],
+    focus: &Focus,
+    lacks_write: bool,
+    needed: &[usize],
+    index: &Index<'_>,
+) -> Vec<(Rank, usize)> {
     let traffic = index.traffic();
     let message = |id: u64| Some(&traffic.messages[traffic.index(id)?]);
     let keys = cited_keys(focus, index);
@@ -242,6 +273,8 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         });
         let cause = turn.cause().and_then(|cause| message(cause.id));
         let handles_request = cause.is_some_and(|cause| cause.request.is_none());
+        // The steps of an `async` handler change a service, and no field.
+        let continues_needed = !handles_request && owner.is_some_and(|op| needed.contains(&op));
         let is_unrelated = turn.time < 0 || owner.is_some_and(|op| !related.contains_key(&op));
 
         let rank = if is_cited {
@@ -254,6 +287,7 @@ fn rank(all: &[Turn], focus: &Focus, lacks_write: bool, index: &Index<'_>) -> Ve
         } else if !turn.changes.is_empty()
             || turn.input == Input::Restart
             || is_new && begins.is_some()
+            || continues_needed && turn.has_effect()
         {
             Rank::Change
         } else if is_new && turn.time >= start && (turn.has_effect() || handles_request) {

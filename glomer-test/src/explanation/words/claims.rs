@@ -27,13 +27,10 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
             Reason::new("clients performed no operation, so the run is inconclusive")
         }
         Finding::Late(value) => late(value),
-        Finding::TimedOut { requests, .. } => {
-            with_latency(failed(requests, "timed out without a fault"), plan)
+        Finding::TimedOut { requests, .. } => failed(requests, "timed out without a fault"),
+        Finding::Refused { requests, .. } => {
+            failed_with_error(requests, "got an error without a fault")
         }
-        Finding::Refused { requests, .. } => with_latency(
-            failed_with_error(requests, "got an error without a fault"),
-            plan,
-        ),
         Finding::Unfinished(requests) => failed_with_error(requests, "never finished"),
         Finding::Endless(requests) => {
             failed_with_error(requests, "never finished, even on a healed network")
@@ -182,23 +179,9 @@ fn failed_with_error(requests: &Requests, how: &str) -> Reason {
     })
 }
 
-fn with_latency(reason: Reason, plan: &Plan) -> Reason {
-    match plan.latency.mean().as_millis() {
-        0 => reason,
-        mean => reason.because(
-            format!("The mean latency of {mean} ms may explain that."),
-            [],
-        ),
-    }
-}
-
 pub(crate) fn not_replicated(
     Stuck {
-        node,
-        tries,
-        lacks,
-        is_edge_case,
-        ..
+        node, tries, lacks, ..
     }: &Stuck,
     probes: &History,
 ) -> Reason {
@@ -217,14 +200,7 @@ pub(crate) fn not_replicated(
     );
     Reason::new(format!("{node} never returned {lacks}"))
         .because(text, tries.last().copied())
-        .because(
-            if *is_edge_case {
-                "The workload allows that, but it looks like a bug."
-            } else {
-                "The workload allows that, but replication seems to be incomplete."
-            },
-            [],
-        )
+        .because("The workload allows that.", [])
 }
 
 pub(crate) fn unanswered(count: usize, first: &SentRequest, history: &History) -> Reason {

@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use glomer_checkers_core::internal::{ReasonExt, counted};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::drivers::node_errors::Cause;
-use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::Panic;
 
 /// Maximum number of causes of errors.
@@ -93,18 +92,6 @@ pub(crate) fn panicked(panic: &Panic) -> String {
 fn described(panic: &Panic) -> String {
     let text = format!("{}: {}", panicked(panic), panic.message);
     text.trim_end_matches(['.', ':', ' ']).to_owned()
-}
-
-/// Returns the reason for a node that ended after a panic.
-pub(crate) fn fatal_reason(panic: &Panic, problem: &Problem) -> Reason {
-    let end = format!(
-        "Then {}. See node-logs/{}.log.",
-        problem.headline(),
-        panic.node
-    );
-    let mut reason = Reason::new(described(panic)).because(end, []);
-    reason.name_nodes([panic.node.as_str()]);
-    reason
 }
 
 /// Returns the reason for the panics of a run, which begins with `first`.

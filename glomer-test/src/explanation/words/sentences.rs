@@ -1,18 +1,18 @@
 //! Puts facts into words.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
-use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::{
-    Excerpt, Prominence, ReasonExt, Subject, counted, error_in_words, listed, shortened,
+    Excerpt, ReasonExt, Subject, counted, error_in_words, listed, shortened,
 };
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::epilogue::Epilogue;
 use glomer_engine::internal::engine::journal::{CrashEvent, EventKind, NetEvent};
-use glomer_engine::internal::engine::problem::MAX_LOG_LINE;
+use glomer_engine::internal::engine::problem::without_middle;
 use glomer_engine::internal::engine::shortcuts::Shortcuts;
-use glomer_engine::internal::engine::stderr::LogLine;
+use glomer_engine::internal::engine::stderr::Panic;
 use glomer_engine::internal::engine::{CALM_LATENCY, readable};
 use glomer_runtime::internal::SourceFunction;
 use glomer_runtime::sim::{Crash, Dropped};
@@ -23,9 +23,10 @@ use crate::case::millis;
 use crate::checks::Symptom;
 use crate::checks::answers::Answers;
 use crate::explanation::experiments::{RestartChanges, Stall};
-use crate::explanation::facts::{CopiedRequest, Fact, Overwrite, Request, StaleRead, Suspect};
-use crate::explanation::index::content::content;
-use crate::explanation::index::traffic::{Message, kind_of};
+use crate::explanation::facts::{
+    CopiedRequest, Evidence, Fact, Request, StaleRead, Suspect, UnseenError,
+};
+use crate::explanation::index::traffic::Message;
 use crate::explanation::text::seconds;
 use crate::printable::printable;
 
@@ -35,51 +36,61 @@ const MAX_LATER_LINES: usize = 12;
 const MAX_BODY: usize = 90;
 /// Maximum number of characters of an old and a new value that a sentence quotes.
 const MAX_CHANGE: usize = 18;
-/// Maximum number of characters of a list of receivers.
-const MAX_RECEIVERS: usize = 40;
+
+const FRESH_READS: &str = "Without stale reads, the run passes. A node reads the latest state if it first writes a \
+    new value to any key.";
 
 /// Adds the sentences of a fact to a reason.
-pub(in crate::explanation) fn with_fact(
-    mut reason: Reason,
-    fact: &Fact<'_>,
-    prominence: Prominence,
-    stall: &Stall,
-) -> Reason {
-    reason.name_nodes(fact.nodes());
-    reason.mark(fact.marked());
+pub(in crate::explanation) fn with_fact(reason: Reason, fact: &Fact<'_>, stall: &Stall) -> Reason {
+    match fact {
+        Fact::Evidence(evidence) => with_evidence(reason, evidence, stall),
+        Fact::Suspect(suspect) => with_suspect(reason, suspect),
+    }
+}
 
-    let handler = |message: &Message<'_>| stall.handlers.get(&message.sent.id);
-    let text = match fact {
-        Fact::StaleRead(read) => stale_read(read),
-        Fact::FreshReads => {
-            "Without stale reads, the run passes. A node reads the latest state if it first writes a new \
-            value to any key."
-                .to_owned()
-        }
-        Fact::CopiedRequest(copy) => copied_request(copy),
-        Fact::Overwrite(found) => overwrite(found),
-        Fact::FinalCrash(time, epilogue) => format!(
+/// Lists errors below a heading, which claims no more than that they happened.
+pub(in crate::explanation) fn with_errors(
+    mut reason: Reason,
+    errors: &[UnseenError<'_>],
+) -> Reason {
+    if !errors.is_empty() {
+        reason = reason.conclude("Errors that no client saw:");
+    }
+    for UnseenError { event, delivery } in errors {
+        let when = event.time.map(|time| format!("At {}, ", seconds(time)));
+        let text = format!(
+            "  {}{} had {}",
+            when.unwrap_or_default(),
+            event.node,
+            event.error
+        );
+        reason.name_nodes([&*event.node]);
+        reason = reason
+            .conclude(&format!("{}.", text.trim_end_matches('.')))
+            .about(*delivery);
+    }
+    reason
+}
+
+fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> Reason {
+    reason.name_nodes(evidence.nodes());
+    reason.mark(evidence.marked());
+
+    let text = match evidence {
+        Evidence::StaleRead(read) => stale_read(read),
+        Evidence::FinalCrash(time, epilogue) => format!(
             "At {}, all nodes {} right after an acknowledged write.",
             seconds(*time),
             crashed(epilogue)
         ),
-        Fact::KillOfAll => "Faults killed all nodes at once.".to_owned(),
-        Fact::Shortcuts(taken) => shortcut_advice(*taken),
-        Fact::Crash(event) => crash(event),
-        Fact::UndoneState => Crash::ADVICE.to_owned(),
-        Fact::Restart(event) => format!("{} It kept only what was on its disk.", crash(event)),
-        Fact::Error(event, _) => {
-            let when = event.time.map(|time| format!("At {}, ", seconds(time)));
-            let text = format!("{}{} had {}", when.unwrap_or_default(), event.node, event.error);
-            format!("{}.", text.trim_end_matches('.'))
-        }
-        Fact::Suspect(found) => suspect(found),
-        Fact::WorksWhenHealed(answers, latency) => works_when_healed(answers, *latency),
-        Fact::NotRetried => {
+        Evidence::KillOfAll => "Faults killed all nodes at once.".to_owned(),
+        Evidence::Shortcuts(taken) => shortcut_advice(*taken),
+        Evidence::WorksWhenHealed(answers, latency) => works_when_healed(answers, *latency),
+        Evidence::NotRetried => {
             "Inconclusive: the faults may explain this, and no probe retried it on a healed network."
                 .to_owned()
         }
-        Fact::FirstError(begun, ended, node) => format!(
+        Evidence::FirstError(begun, ended, node) => format!(
             "The first failure was the `{}` of {} at {} (operation {}): {}.",
             begun.f,
             seconds(begun.time),
@@ -88,7 +99,7 @@ pub(in crate::explanation) fn with_fact(
             ended.error.as_ref().map_or("no result".to_owned(), error_in_words)
         ),
 
-        Fact::BrokenTurn(incident) => {
+        Evidence::BrokenTurn(incident) => {
             let time = seconds(incident.time);
             let node = &incident.node;
             match &incident.step {
@@ -96,45 +107,24 @@ pub(in crate::explanation) fn with_fact(
                 None => format!("That turn of {node} was at {time}."),
             }
         }
-        Fact::ErrorInTurn(event, text) => {
+        Evidence::ErrorInTurn(event, text) => {
             let text = shortened(&text.to_string(), 2 * MAX_BODY);
-            format!("In that turn, {} replied with an error: {text}.", event.src)
+            format!("At that time, {} replied with an error: {text}.", event.src)
         }
-        Fact::FirstReport(node, time) => format!("The first error of {node} was at {}.", seconds(*time)),
-        Fact::LastMessages(node, events) => return with_last_messages(reason, node, events),
+        Evidence::FirstReport(node, time) => format!("The first error of {node} was at {}.", seconds(*time)),
+        Evidence::LastMessages(node, events) => return with_last_messages(reason, node, events),
+        Evidence::LastPanic(panic) => last_panic(panic),
+        Evidence::StrayLines(lines) => return with_later_output(reason, lines),
 
-        Fact::LastLine(node, line) => format!("The last log line of {node} is {}.", quoted(line)),
-        Fact::StrayLines(lines) => return with_later_output(reason, lines),
-        Fact::LastMessage(event) => format!("The last message that {} got was {}.", event.dest, delivery(event)),
-
-        Fact::SilentSince(event) => format!("{} has sent nothing since it got {}.", event.dest, delivery(event)),
-        Fact::PassedOn { call, error } => passed_on(call, error) + &within(handler(error)) + ".",
-        Fact::Repeated { requests, reply } => {
-            let last = requests[requests.len() - 1];
-            match reply {
-                None => sent_in_vain(requests) + &within(handler(last)) + ".",
-                Some(reply) => format!(
-                    "{} kept sending `{}`{}, and {} answered `{}` {} times{}.",
-                    last.sent.src,
-                    shortened(&content(last), MAX_BODY),
-                    within(handler(reply)),
-                    last.sent.dest,
-                    shortened(&content(reply), MAX_BODY),
-                    requests.len(),
-                    within(handler(last))
-                ),
-            }
-        }
-        Fact::RestartChanges(restart) => restart_changes(restart),
-        Fact::FirstFailure(node, request) => format!("The first such failure at {node} was the {}.", cited(request)),
-        Fact::Loop(found) => format!("{found}."),
-        Fact::LastEvent { message, unanswered, until } => {
+        Evidence::FirstFailure(node, request) => format!("The first such failure at {node} was the {}.", cited(request)),
+        Evidence::Loop(found) => format!("{found}."),
+        Evidence::LastEvent { message, unanswered, until } => {
             let mut text = last_event(message, *unanswered, *until);
-            let function = handler(unanswered.unwrap_or(message)).map(located);
+            let function = stall.handlers.get(&unanswered.unwrap_or(message).sent.id).map(located);
             text.extend(function.map(|function| format!(" See {function}.")));
             text
         }
-        Fact::LackedWrite { write: (begun, ended), writer } => {
+        Evidence::LackedWrite { write: (begun, ended), writer } => {
             let (verb, time) = match ended.kind {
                 OpType::Ok => ("acknowledged", ended.time),
                 _ => ("was sent", begun.time),
@@ -142,28 +132,22 @@ pub(in crate::explanation) fn with_fact(
             let writer = writer.as_deref().unwrap_or("A node");
             format!("{writer} {verb} that write at {}.", seconds(time))
         }
-        Fact::LastWrites(_) => "The reads do not show which write is missing. These were the last writes.".to_owned(),
-        Fact::Path(path) => {
+        Evidence::LastWrites(_) => "The reads do not show which write is missing. These were the last writes.".to_owned(),
+        Evidence::Path(path) => {
             let reason = reason.carried(path.value.clone());
             return reason.with_messages(|_| (path.sentence.clone(), Vec::new()));
         }
-        Fact::NoPeerMessage => "The nodes sent each other no message.".to_owned(),
-        Fact::LogAfterWrite(node, lines) => format!("During the write, {node} logged lines like {}.", all_quoted(lines)),
-        Fact::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
-        Fact::UnusualLines(node, lines) => format!(
-            "Apart from routine lines, the standard error of {node} ends with {}.",
-            all_quoted(lines)
-        ),
-        Fact::AlsoStuck(others) => {
+        Evidence::Tries(symptom, last, epilogue) => tries(symptom, last, epilogue),
+        Evidence::AlsoStuck(others) => {
             let others = others.iter().map(|other| other.node.clone() + &on(&other.scope));
             format!("Also stuck: {}.", Vec::from_iter(others).join(", "))
         }
-        Fact::States(states, nodes) => {
+        Evidence::States(states, nodes) => {
             let lines = states::lines(states, *nodes).into_iter();
-            return lines.fold(reason, |reason, line| reason.conclude(&line).ranked(prominence));
+            return lines.fold(reason, |reason, line| reason.conclude(&line));
         }
 
-        Fact::CutOff(failover) => {
+        Evidence::CutOff(failover) => {
             let how = if failover.is_one_way {
                 "could send to its peers, but received nothing from them"
             } else {
@@ -171,16 +155,8 @@ pub(in crate::explanation) fn with_fact(
             };
             format!("From {}, {} {how}.", seconds(failover.start), failover.node)
         }
-        Fact::TurnedTo(Message { sent, kind, .. }) => format!(
-            "{} still turned to {}: its `{kind}` of {} was dropped.",
-            sent.src, sent.dest, seconds(sent.time)
-        ),
-        Fact::LookedAlive(Message { sent, kind, .. }) => format!(
-            "{} still looked alive: {} got its `{kind}` of {}.",
-            sent.src, sent.dest, seconds(sent.time)
-        ),
-        Fact::NoMajority => "One of two nodes is no majority. If the protocol needs one, test three nodes.".to_owned(),
-        Fact::Recovered { node, healed, has_states } => {
+        Evidence::NoMajority => "One of two nodes is no majority. If the protocol needs one, test three nodes.".to_owned(),
+        Evidence::Recovered { node, healed, has_states } => {
             let healed = seconds(*healed);
             let mut text = format!("Once the network healed at {healed}, {node} served again.");
             text.extend(has_states.then_some(" The states below are from after that."));
@@ -188,16 +164,20 @@ pub(in crate::explanation) fn with_fact(
         }
     };
 
-    let operations = fact.operations();
+    let operations = evidence.operations();
     let reason = if operations.is_empty() {
         reason.conclude(&text)
     } else {
         reason.because(text, operations)
     };
-    reason.about(fact.subjects()).ranked(prominence)
+    reason.about(evidence.subjects())
 }
 
-fn with_last_messages(mut reason: Reason, node: &str, events: &[(&NetEvent, bool)]) -> Reason {
+fn with_last_messages(
+    mut reason: Reason,
+    node: &str,
+    events: &[(Cow<'_, NetEvent>, bool)],
+) -> Reason {
     if !events.is_empty() {
         reason = reason.conclude(&format!("The last messages to {node}:"));
     }
@@ -268,28 +248,29 @@ fn cited(request: &Request<'_>) -> String {
     )
 }
 
-fn delivery(event: &NetEvent) -> String {
+fn last_panic(panic: &Panic) -> String {
+    let kind = if panic.is_exception {
+        "exception"
+    } else {
+        "panic"
+    };
+    let time = panic.time.map(|time| format!(", at {}", seconds(time)));
+    let location = panic.place.as_ref().map(|place| format!("{place}: "));
+    let text = format!(
+        "Its last {kind}{}: {}{}",
+        time.unwrap_or_default(),
+        location.unwrap_or_default(),
+        panic.message
+    );
     format!(
-        "the `{}` #{} from {}, of {}, at {}",
-        kind_of(event),
-        event.id,
-        event.src,
-        counted(event.size(), "byte"),
-        seconds(event.time)
+        "{}. See node-logs/{}.log.",
+        text.trim_end_matches(['.', ':', ' ']),
+        panic.node
     )
 }
 
-/// Quotes a log line. Of a long one, it keeps both ends, since a structured log has its text after the time and the source.
 fn quoted(line: &str) -> String {
-    let mut shown = Vec::from_iter(printable(line.trim()).chars());
-    if shown.len() > MAX_LOG_LINE {
-        shown.splice(MAX_LOG_LINE / 3..shown.len() - MAX_LOG_LINE * 2 / 3, ['…']);
-    }
-    format!("`{}`", String::from_iter(shown))
-}
-
-fn all_quoted(lines: &[&LogLine]) -> String {
-    Vec::from_iter(lines.iter().map(|line| quoted(&line.text))).join(", ")
+    format!("`{}`", without_middle(&printable(line.trim())))
 }
 
 /// Names a function: `` `join` at src/main.rs:17 ``.
@@ -298,44 +279,6 @@ fn located(SourceFunction { name, location }: &SourceFunction) -> String {
         .as_ref()
         .map_or("a task".to_owned(), |name| format!("`{name}`"));
     format!("{name} at {location}").replace(char::is_control, " ")
-}
-
-fn within(function: Option<&SourceFunction>) -> String {
-    function.map_or(String::new(), |function| {
-        format!(" in {}", located(function))
-    })
-}
-
-fn passed_on(call: &Message<'_>, error: &Message<'_>) -> String {
-    let field = |message: &Message<'_>, name| {
-        message
-            .body
-            .field(name)
-            .map(|value| Excerpt(value).to_string())
-    };
-    let key = field(call, "key").map(|key| format!(" of key {key}"));
-    let text = field(error, "text").map(|text| format!(", {text}"));
-    format!(
-        "{} answered the `{}`{} with error {}{}, which {} got",
-        call.sent.dest,
-        call.kind,
-        key.unwrap_or_default(),
-        field(error, "code").unwrap_or_default(),
-        text.unwrap_or_default(),
-        call.sent.src
-    )
-}
-
-fn sent_in_vain(messages: &[&Message<'_>]) -> String {
-    let mut receivers = Vec::from_iter(messages.iter().map(|message| &*message.sent.dest));
-    receivers.dedup();
-    format!(
-        "{} kept sending `{}` to {}: the last {} caused no message",
-        messages[0].sent.src,
-        messages[0].kind,
-        shortened(&listed(&receivers), MAX_RECEIVERS),
-        messages.len()
-    )
 }
 
 fn restart_changes(restart: &RestartChanges) -> String {
@@ -353,11 +296,15 @@ fn restart_changes(restart: &RestartChanges) -> String {
     });
     let others = (restart.left_out > 0).then(|| counted(restart.left_out, "other field"));
     let fields = Vec::from_iter(fields.chain(others));
+    let function = restart
+        .function
+        .as_ref()
+        .map(|function| format!(" in {}", located(function)));
     format!(
         "{} last restarted at {}{}, which changed {}.",
         restart.node,
         seconds(restart.time),
-        within(restart.function.as_ref()),
+        function.unwrap_or_default(),
         listed(&Vec::from_iter(fields.iter().map(String::as_str)))
     )
 }
@@ -375,23 +322,6 @@ fn stale_read(read: &StaleRead) -> String {
         returned.as_deref().unwrap_or("no value"),
         Excerpt(&read.key),
         Excerpt(&read.latest)
-    )
-}
-
-fn overwrite(Overwrite { earlier, write }: &Overwrite) -> String {
-    let node = &write.replied.dest;
-    let [key, new, old] = [write.request.field("key"), write.stored(), earlier.stored()]
-        .map(|value| Excerpt(value.unwrap_or(&Edn::Nil)).to_string());
-    let writer = match &earlier.replied.dest {
-        writer if writer == node => "Another request of the node",
-        writer => writer,
-    };
-    format!(
-        "At {}, {node} wrote {new} to key {key} of {}, which had {old} by then. {writer} had stored that \
-         value at {}, and {node} had not read it.",
-        seconds(write.replied.time),
-        write.replied.src,
-        seconds(earlier.replied.time)
     )
 }
 
@@ -431,13 +361,33 @@ fn crashed(epilogue: &Epilogue) -> &'static str {
     }
 }
 
-fn suspect(suspect: &Suspect<'_>) -> String {
-    match *suspect {
-        Suspect::LostMemory => {
-            "If the killed nodes keep their memory, the run is valid. So they fail to store \
-            something on their disks, or to restore it."
-                .to_owned()
+fn with_suspect(mut reason: Reason, suspect: &Suspect<'_>) -> Reason {
+    reason.mark(suspect.messages());
+    let text = match *suspect {
+        Suspect::Crash {
+            event,
+            undid_checked_state,
+        } => {
+            reason.name_nodes([&*event.node]);
+            if undid_checked_state {
+                return reason.conclude(&crash(event)).conclude(Crash::ADVICE);
+            }
+            crash(event)
         }
+        Suspect::Restart(event) => format!("{} It kept only what was on its disk.", crash(event)),
+        Suspect::RestartChanges(restart) => restart_changes(restart),
+        Suspect::LostMemory => {
+            "If the killed nodes keep their memory, the run is valid.".to_owned()
+        }
+        Suspect::StaleReads(ref reads) => {
+            for read in reads {
+                reason = reason
+                    .conclude(&stale_read(read))
+                    .about([Subject::Sent(read.message)]);
+            }
+            return reason.conclude(FRESH_READS);
+        }
+        Suspect::CopiedRequest(ref copy) => copied_request(copy),
         Suspect::Timeout {
             request,
             reply,
@@ -461,7 +411,10 @@ fn suspect(suspect: &Suspect<'_>) -> String {
             new.kind,
             new.sent.id
         ),
-    }
+    };
+    reason
+        .conclude(&text)
+        .about(suspect.messages().into_iter().map(Subject::Sent))
 }
 
 fn fate_of_call(request: &Message<'_>, reply: Option<&Message<'_>>) -> String {
@@ -494,10 +447,14 @@ fn last_event(message: &Message<'_>, unanswered: Option<&Message<'_>>, until: i6
     };
     let time = seconds(message.last_time());
     let text = if message.involves_client() {
-        let dest = &message.sent.dest;
-        format!(
-            "The request {fate} at {time}, and caused no message from {dest} to a peer or a service."
-        )
+        let mut text = format!("The request {fate} at {time}.");
+        if message.arrivals().next().is_some() {
+            text += &format!(
+                " In that turn, {} sent no message to a peer or a service.",
+                message.sent.dest
+            );
+        }
+        text
     } else {
         format!(
             "The last event that it caused until {}: the {} {fate} at {time}.",

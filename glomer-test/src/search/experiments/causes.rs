@@ -2,72 +2,92 @@
 //!
 //! Most timeouts, duplicates and reordered messages do no harm, so an explanation blames one only if the run passes
 //! without it. Likewise, it blames the disks only if the run passes when killed nodes keep their memory, and `seq-kv`
-//! only if the run passes without stale reads.
+//! only if the run passes without stale reads. It names crashes only if the run needs each of its faults.
 
 use std::io;
 use std::time::Duration;
 
+use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
 
+use super::has_restart;
 use crate::explanation::collect::suspects::suspects;
 use crate::explanation::draft::Focus;
-use crate::explanation::experiments::{Cause, Experiments};
+use crate::explanation::experiments::Cause;
 use crate::explanation::facts::Suspect;
-use crate::explanation::index::{Index, is_small};
+use crate::explanation::index::Index;
 use crate::results::Ending;
 use crate::results::tested::Tested;
+use crate::search::base::Base;
 use crate::search::budget::Budget;
-use crate::search::sameness::keeps_results;
+use crate::search::sameness::{keeps_results, shows_same_bug};
 
-/// Returns the causes of a failure, at most one of each kind, and the events that proved harmless.
-pub(super) fn causes(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Experiments> {
-    let mut found = Experiments::default();
-    let Some(focus) = tested.decisive_reason().map(Focus::new) else {
+/// Maximum number of faults of which each is left out in turn.
+const MAX_FAULTS: usize = 12;
+/// The further delay of a timed-out or copied message in its control.
+const CONTROL_DELAY: Duration = Duration::from_micros(100);
+
+/// Returns the causes of a failure, at most one of each kind.
+pub(super) fn causes(
+    tested: &Tested,
+    is_minimal: bool,
+    budget: &mut Budget<'_>,
+) -> io::Result<Vec<Cause>> {
+    let run = &tested.run;
+    let mut found = Vec::new();
+    let has_crash = has_restart(run) || !run.journal.crashes().is_empty();
+    if has_crash && (is_minimal || needs_each_fault(tested, budget)?) {
+        found.push(Cause::EachFault);
+    }
+
+    let (Some(reason), Validity::False) = (tested.decisive_reason(), tested.validity()) else {
         return Ok(found);
     };
-    let index = Index::new(&tested.run, &tested.plan, None);
-    let suspects = suspects(&focus, tested.results.why.names_kill_of_all, &index);
-    let mut known: Vec<(Vec<Cause>, Option<bool>)> = Vec::new();
-    let mut passes_without =
-        |causes: &[Cause], budget: &mut Budget<'_>| -> io::Result<Option<bool>> {
-            let mut causes = causes.to_vec();
-            causes.dedup();
-            if let Some((_, result)) = known.iter().find(|(earlier, _)| *earlier == causes) {
-                return Ok(*result);
-            }
-            let result = passes(tested, without(&causes, &tested.run), budget)?;
-            known.push((causes, result));
-            Ok(result)
-        };
-
+    let index = Index::new(run, &tested.plan, None);
+    let suspects = suspects(
+        &Focus::new(reason),
+        tested.results.why.names_kill_of_all,
+        &index,
+    );
     for of_kind in suspects.chunk_by(Suspect::is_like) {
         // Each of two copies may be enough for the failure, so the earlier suspects stay out, too.
-        let taken_out = Vec::from_iter(of_kind.iter().map(Suspect::cause));
+        let taken_out: Vec<Cause> = of_kind.iter().map(Suspect::cause).collect();
         for (index, suspect) in of_kind.iter().enumerate() {
-            let without_earlier = without(&taken_out[..index], &tested.run);
-            if passes_without(&taken_out[..=index], budget)? == Some(true)
-                && order_matters(suspect, tested, without_earlier, budget)?
+            if passes(tested, without(&taken_out[..=index], run), budget)? == Some(true)
+                && survives_control(suspect, tested, without(&taken_out[..index], run), budget)?
             {
-                found.causes.push(suspect.cause());
+                found.push(suspect.cause());
                 break;
             }
         }
     }
+    Ok(found)
+}
 
-    let mut named = tested.results.why.possible_causes.clone();
-    named.dedup();
-    // In a long run, a change to one message shifts all that follows.
-    named.retain(|cause| is_small(&tested.run) || !matches!(cause, Cause::Message(_)));
-    for cause in named {
-        match passes_without(&[cause], budget)? {
-            Some(true) => found.causes.push(cause),
-            Some(false) => found.harmless.push(cause),
-            None => {}
+/// Returns whether the removal of any single fault ends the failure, as in the replay of a smallest run.
+fn needs_each_fault(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<bool> {
+    let Some(script) = tested.script() else {
+        return Ok(false);
+    };
+    if script.removable_faults() > MAX_FAULTS {
+        return Ok(false);
+    }
+
+    let base = Base::new(tested);
+    // The first indices are the nodes' options and the final crash, which only follows the faults.
+    let first = script.choices.len() + usize::from(script.final_crash.is_some());
+    for index in first..script.removable_faults() {
+        let Some((case, plan)) = base.input(script.without_faults(index..index + 1)) else {
+            return Ok(false);
+        };
+        let tried = budget.experiment(case, plan)?;
+        if tried.is_none_or(|tried| shows_same_bug(tested, &tried)) {
+            return Ok(false);
         }
     }
-    Ok(found)
+    Ok(true)
 }
 
 fn without(causes: &[Cause], run: &Run) -> Experiment {
@@ -77,26 +97,28 @@ fn without(causes: &[Cause], run: &Run) -> Experiment {
             Cause::Message(id) => experiment.prompt.extend(on_link(run, *id)),
             Cause::LostMemory => experiment.keeps_memory = true,
             Cause::StaleReads => experiment.has_fresh_reads = true,
+            Cause::EachFault => unreachable!("faults are removed from the script"),
         }
     }
     experiment
 }
 
-/// A run that passes with a prompt message shows only that its delay matters, or that any change hides the failure.
-/// If the message was overtaken, the run must also pass when the newer one waits for it, and fail when it is later still.
-fn order_matters(
+/// A run that passes with a prompt message shows only that its fate matters, or that any change hides the failure. So the
+/// run must still fail when the message is later still. If the message was overtaken, the run must also pass when the
+/// newer one waits for it.
+fn survives_control(
     suspect: &Suspect<'_>,
     tested: &Tested,
     experiment: Experiment,
     budget: &mut Budget<'_>,
 ) -> io::Result<bool> {
-    let Suspect::Overtaken { old, new, time } = suspect else {
+    let Cause::Message(id) = suspect.cause() else {
         return Ok(true);
     };
-    let fate = ChangedFate::Delay(Duration::from_nanos(time.abs_diff(new.sent.time) + 1));
-    let mut passes_with_late = |id: u64| {
-        let change = on_link(&tested.run, id)
-            .map(|late| MessageChange::new(&late.from, &late.to, late.number, fate));
+    let mut passes_with_late = |id: u64, delay: Duration| {
+        let change = on_link(&tested.run, id).map(|late| {
+            MessageChange::new(&late.from, &late.to, late.number, ChangedFate::Delay(delay))
+        });
         passes(
             tested,
             Experiment {
@@ -106,8 +128,22 @@ fn order_matters(
             budget,
         )
     };
-    Ok(passes_with_late(new.sent.id)? == Some(true)
-        && passes_with_late(old.sent.id)? == Some(false))
+
+    let (late, delay) = match suspect {
+        Suspect::Overtaken { new, time, .. } => {
+            let delay = Duration::from_nanos(time.abs_diff(new.sent.time) + 1);
+            if passes_with_late(new.sent.id, delay)? != Some(true) {
+                return Ok(false);
+            }
+            (id, delay)
+        }
+        // A later request would draw another latency for its reply, which might then come in time.
+        Suspect::Timeout {
+            reply: Some(reply), ..
+        } => (reply.sent.id, CONTROL_DELAY),
+        _ => (id, CONTROL_DELAY),
+    };
+    Ok(passes_with_late(late, delay)? == Some(false))
 }
 
 fn on_link(run: &Run, id: u64) -> Option<MessageOnLink> {

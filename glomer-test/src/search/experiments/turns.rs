@@ -9,6 +9,7 @@ use glomer_engine::internal::engine::sightings::BEFORE_START;
 use glomer_engine::workloads::Markers;
 use glomer_runtime::internal::WHOLE_STATE;
 
+use super::has_restart;
 use super::trail::replay;
 use crate::explanation::collect::{cited, incident};
 use crate::explanation::draft::Focus;
@@ -23,6 +24,7 @@ use crate::search::budget::Budget;
 /// replay with all states, if there is one.
 pub(super) fn turns(
     tested: &Tested,
+    is_minimal: bool,
     replayed: Option<Run>,
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<Turns>> {
@@ -48,7 +50,14 @@ pub(super) fn turns(
     let mut trails = &tested.results.why.trails[..];
     let is_large = run.schedule.operations.len() > MAX_ROWS;
     let needs_few = is_large || trails.first().is_some_and(Trail::reaches_witnesses);
-    let has_key_turns = failure == Failure::Other || !is_large && has_restart(run);
+    let is_smallest = is_minimal || tested.rules().is_shrunk;
+    let needed = if is_smallest && !is_large {
+        needed_operations(tested)
+    } else {
+        Vec::new()
+    };
+    let has_key_turns =
+        failure == Failure::Other || !is_large && has_restart(run) || !needed.is_empty();
     if needs_few && !(has_key_turns && trails.iter().any(|trail| trail.has_states)) {
         return Ok(None);
     }
@@ -104,14 +113,21 @@ pub(super) fn turns(
         trails = &[];
     }
     let turns = if needs_few {
-        choose_few(&all, &focus, failure, trails)
+        choose_few(&all, &focus, failure, trails, &needed)
     } else {
-        choose(&all, &focus, failure, trails, &index)
+        choose(&all, &focus, failure, trails, &needed, &index)
     };
     Ok((!turns.is_empty()).then_some(turns))
 }
 
-fn has_restart(run: &Run) -> bool {
-    let mut faults = run.journal.faults().iter();
-    faults.any(|fault| run.schedule.nodes.iter().any(|node| fault.killed(node)))
+/// Returns the operations of a smallest run that no trail shows. Its failure needs each, even if the reason cites few.
+fn needed_operations(tested: &Tested) -> Vec<usize> {
+    let run = &tested.run;
+    let trails = tested.results.why.trails.iter();
+    let shown: Vec<usize> = trails.flat_map(Trail::operations).collect();
+    let scheduled = run.pairs().into_iter().take(run.schedule.operations.len());
+    scheduled
+        .map(|(begun, _)| begun.index)
+        .filter(|index| !shown.contains(index))
+        .collect()
 }

@@ -68,7 +68,7 @@ impl<'a> Replays<'a> {
         };
 
         budget.begin_experiments(self.limits.after_shrinking());
-        found.outcome = with_experiments(found.outcome, &mut budget);
+        found.outcome = with_experiments(found.outcome, found.is_smallest, &mut budget);
         // If runs differ, a valid one says nothing about a message.
         if !self.runner.runs_differ()
             && let Some(saving) =

@@ -163,7 +163,10 @@ fn the_explanation_follows_the_lost_message() {
         };
         let (sent, lost) = way.split_once(", but the network lost ").expect(way);
         assert!(sent.contains(" sent it to n0 at "), "{way}");
-        assert!(lost.ends_with(" Nobody sent it to n0 again."), "{way}");
+        assert!(
+            lost.ends_with(" No later message to n0 shows it in plain form."),
+            "{way}"
+        );
     }
 }
 

@@ -79,8 +79,7 @@ mod leader {
             "→ 0 operations, 0 faults",
             "Why: the cluster cannot do without n0: n1 and n2 are stuck",
             "n0 could send to its peers, but received nothing from them",
-            "`consent`",
-            "`heartbeat`",
+            "the consent #",
             "== failover begins: n0 drops messages from n1 and n2 ==",
             "n1 served again. The states below are from after that.",
         ] {

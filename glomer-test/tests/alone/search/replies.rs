@@ -62,10 +62,6 @@ fn a_late_reply_is_a_caveat_only_at_a_latency_that_the_user_chose() {
         text.contains("1 operation timed out without a fault"),
         "{text}"
     );
-    assert!(
-        text.contains("the mean latency of 50 ms may explain"),
-        "{text}"
-    );
 }
 
 #[test]

@@ -144,7 +144,6 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         }
     }
     remarks.experiments.causes.clone_from(&summary.causes);
-    remarks.experiments.harmless.clone_from(&summary.harmless);
     remarks
         .experiments
         .routine_errors

@@ -10,7 +10,7 @@ use glomer_engine::internal::period::Change;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::sim::Dropped;
 
-use super::{Messages, ValueMessage, is_request, until};
+use super::{Messages, ValueMessage, until};
 use crate::explanation::text::seconds;
 
 /// Maximum number of messages that are marked for a value. If there are more, the marked ones are
@@ -185,7 +185,7 @@ impl Messages<'_> {
             named.add(&message.sent);
             let source = &message.sent.src;
             let text = format!(
-                "{node} received it from {source} at {}, but does not have it.",
+                "{node} received it from {source} at {}, but its read lacks it.",
                 seconds(last)
             );
             return (!message.is_request())
@@ -221,21 +221,10 @@ impl Messages<'_> {
             message.received.is_empty() && dropped.all(|(time, _)| *time >= killed)
         });
         let in_vain: Vec<&ValueMessage<'_>> = in_vain.collect();
-        if carrying.is_empty() && self.has_other_messages(node, killed, until) {
-            text += &format!("No later message to {node} shows the value in plain form.");
-            return Some((text, arrival));
-        }
         if !in_vain.is_empty() {
             text += &format!("{} ", self.attempts(node, until, &in_vain, named));
         }
         Some((text + &self.not_sent_again(path, named), arrival))
-    }
-
-    /// Returns whether nodes or services sent anything to a node between two times.
-    fn has_other_messages(&self, node: &str, from: i64, until: i64) -> bool {
-        let later = self.journal.since(from);
-        let mut during = later.take_while(|event| event.time <= until);
-        during.any(|event| &*event.dest == node && !is_request(&event))
     }
 
     /// Describes what a node sent after a request with a value that no message between nodes shows.
@@ -292,9 +281,6 @@ impl Messages<'_> {
 
     /// Explains that no message carried the value to the node.
     fn never_sent(&self, path: &Path<'_>, named: &mut Named) -> (String, Subject) {
-        if let Some(lost) = self.lost_on_its_way(path, named) {
-            return lost;
-        }
         let node = path.node;
         let until = path.until;
         let carrying = &path.carrying;
@@ -307,7 +293,10 @@ impl Messages<'_> {
             .nodes
             .extend(receivers.iter().map(|receiver| (*receiver).to_owned()));
         let too_late = path.sent_too_late("", named);
-        let nobody = self.within_journal(until, &format!("nobody sent it to {node}."));
+        let nobody = self.within_journal(
+            until,
+            &format!("no message to {node} shows it in plain form."),
+        );
         let text = if receivers.is_empty() {
             let then = too_late.unwrap_or(capital(&nobody));
             format!("No other node got it, either. {then}")
@@ -329,40 +318,6 @@ impl Messages<'_> {
         in_vain.retain(|message| message.sent.dest == missed.sent.dest);
         let attempts = self.attempts(&missed.sent.dest, until, &in_vain, named);
         (format!("{attempts} {text}"), missed.sending())
-    }
-
-    /// Explains that the value did not reach a node which would have passed it on. Returns `None`
-    /// if a neighbour of this node had the value.
-    fn lost_on_its_way(&self, path: &Path<'_>, named: &mut Named) -> Option<(String, Subject)> {
-        let node = path.node;
-        let until = path.until;
-        let carrying = &path.carrying;
-        let distances = self.neighbours.as_ref()?.distances(node);
-        let mut informed = path.origins.clone();
-        let arrived =
-            |message: &&&ValueMessage<'_>| message.received.iter().any(|time| *time <= until);
-        informed.extend(
-            carrying
-                .iter()
-                .filter(arrived)
-                .map(|message| &*message.sent.dest),
-        );
-        if informed.iter().any(|node| distances.get(node) == Some(&1)) {
-            return None;
-        }
-        let missed = carrying.iter().map(|message| &*message.sent.dest);
-        let missed = missed.filter(|dest| !informed.contains(dest));
-        let (_, nearest) = missed
-            .filter_map(|node| Some((distances.get(node)?, node)))
-            .min()?;
-        let to_nearest = carrying
-            .iter()
-            .copied()
-            .filter(|message| &*message.sent.dest == nearest);
-        let to_nearest: Vec<&ValueMessage<'_>> = to_nearest.collect();
-        let attempts = self.attempts(nearest, until, &to_nearest, named);
-        let text = format!("{attempts} So {nearest} could not pass it on to {node}.");
-        Some((text, to_nearest[0].sending()))
     }
 
     /// Describes what happened to messages to the node, none of which arrived.
@@ -469,9 +424,9 @@ impl Messages<'_> {
         }
     }
 
-    /// Says that no node sent the value again in time, as far as the journal shows.
+    /// Says that no later message had the value in time. Nodes may have repaired it in a form that only they understand.
     fn not_sent_again(&self, path: &Path<'_>, named: &mut Named) -> String {
-        let never = format!("nobody sent it to {} again.", path.node);
+        let never = format!("no later message to {} shows it in plain form.", path.node);
         let too_late = path.sent_too_late(" again", named);
         too_late.unwrap_or_else(|| capital(&self.within_journal(path.until, &never)))
     }

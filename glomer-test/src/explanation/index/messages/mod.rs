@@ -18,15 +18,12 @@ use memchr::memmem;
 
 use super::fields::ValueFields;
 use super::journal_body::JournalBody;
-use super::neighbours::NeighbourGraph;
 
 /// The messages of a run.
 pub(crate) struct Messages<'a> {
     journal: &'a Journal,
     fields: &'a ValueFields,
     faults: &'a [FaultPeriod],
-    /// The topology, if clients sent one to the nodes.
-    neighbours: Option<NeighbourGraph>,
     /// The time of the last event in the journal, if later ones are missing.
     journal_end: Option<i64>,
     /// The values to explain, each with the messages that carried it.
@@ -95,17 +92,10 @@ impl<'a> Messages<'a> {
         faults: &'a [FaultPeriod],
         wanted: Vec<Carried>,
     ) -> Self {
-        let mut topologies = (journal.events().iter())
-            .filter(|event| is_request(event) && event.body.contains("topology"));
-        // Clients send the topology before everything else.
-        let neighbours = topologies.next().and_then(|event| {
-            NeighbourGraph::from_topology(JournalBody::parse(&event.body).field("topology")?)
-        });
         let mut messages = Messages {
             journal,
             fields,
             faults,
-            neighbours,
             journal_end: None,
             carrying: Vec::new(),
         };

@@ -86,8 +86,7 @@ fn a_message_in_flight_is_explained() {
     assert_eq!(
         net.explained(&[]).as_deref(),
         Some(
-            "n0 sent it to n1 at 0.900 s, but the message had not arrived by 1.000 s. Nobody \
-             sent it to n1 again."
+            "n0 sent it to n1 at 0.900 s, but the message had not arrived by 1.000 s. No later message to n1 shows it in plain form."
         )
     );
 }
@@ -127,7 +126,7 @@ fn several_messages_are_grouped_by_their_fates() {
         Some(
             "n0 sent it to n1 at 0.020 s, and 2 more messages followed until 0.500 s, but a \
              partition dropped 1 of them, the network lost 1 of them and n1, killed at \
-             0.400 s, was down when 1 of them arrived. Nobody sent it to n1 again."
+             0.400 s, was down when 1 of them arrived. No later message to n1 shows it in plain form."
         )
     );
 }
@@ -139,12 +138,12 @@ fn a_value_that_no_node_sent_to_this_one_is_explained() {
     net.message(20, ("n0", "n2"), spread, (30, EventKind::Recv));
     assert_eq!(
         net.explained(&[]).as_deref(),
-        Some("n2 got it; nobody sent it to n1.")
+        Some("n2 got it; no message to n1 shows it in plain form.")
     );
 }
 
 #[test]
-fn a_value_is_followed_along_the_topology() {
+fn the_suggested_topology_does_not_say_who_would_have_passed_a_value_on() {
     let mut net = Net::default();
     let topology = r#"{"type":"topology","topology":{"n0":["n2"],"n1":["n3"],"n2":["n0","n3"],"n3":["n1","n2"]}}"#;
     net.message(1, ("c1", "n0"), topology, (1, EventKind::Recv));
@@ -160,13 +159,12 @@ fn a_value_is_followed_along_the_topology() {
     let lost = "n0 sent it to n2 at 0.020 s, but the network lost the message.";
     assert_eq!(
         net.explained(&[]).unwrap(),
-        format!("{lost} So n2 could not pass it on to n1.")
+        format!("{lost} No other node got it, either. No message to n1 shows it in plain form.")
     );
-    // A neighbour that has the value and does not send it is named, too.
     net.message(40, ("n0", "n3"), spread, (50, EventKind::Recv));
     assert_eq!(
         net.explained(&[]).unwrap(),
-        format!("{lost} n3 got it; nobody sent it to n1.")
+        format!("{lost} n3 got it; no message to n1 shows it in plain form.")
     );
 }
 
@@ -193,7 +191,7 @@ fn a_version_vector_is_not_taken_for_a_value() {
     net.message(40, TO_N1, digest, (50, EventKind::Recv));
     assert_eq!(
         net.explained(&[]).unwrap(),
-        "n0 sent it to n1 at 0.020 s, but the network lost the message. Nobody sent it to n1 again."
+        "n0 sent it to n1 at 0.020 s, but the network lost the message. No later message to n1 shows it in plain form."
     );
 }
 
@@ -217,7 +215,7 @@ fn a_value_that_arrived_and_is_missing_is_explained() {
     net.message(20, TO_N1, spread, (30, EventKind::Recv));
     assert_eq!(
         net.explained(&[]).as_deref(),
-        Some("n1 received it from n0 at 0.030 s, but does not have it.")
+        Some("n1 received it from n0 at 0.030 s, but its read lacks it.")
     );
 }
 
@@ -237,7 +235,7 @@ fn a_confirmation_is_not_taken_for_the_source_of_a_value() {
         net.explained(KILLED).as_deref(),
         Some(
             "n1 received it from a client at 0.010 s, and was killed at 0.400 s. \
-             Nobody sent it to n1 again."
+             No later message to n1 shows it in plain form."
         )
     );
     // An offer could have brought the value back.
@@ -291,8 +289,7 @@ fn a_value_is_followed_in_a_long_journal() {
     assert_eq!(
         net.explained(&[]).as_deref(),
         Some(
-            "n0 sent it to n1 at 0.020 s, but the network lost the message. Nobody sent it to \
-             n1 again."
+            "n0 sent it to n1 at 0.020 s, but the network lost the message. No later message to n1 shows it in plain form."
         )
     );
 }
@@ -315,7 +312,7 @@ fn the_end_of_the_journal_is_named_where_it_matters() {
         net.explained(&[]).as_deref(),
         Some(
             "n0 sent it to n1 at 0.020 s, but the network lost the message. Up to 0.500 s, as \
-             far as messages are kept, nobody sent it to n1 again."
+             far as messages are kept, no later message to n1 shows it in plain form."
         )
     );
     let mut late = Net::default();

@@ -1,0 +1,58 @@
+//! The evidence of a process that exited, fell silent or wrote something other than a message.
+
+use std::collections::VecDeque;
+
+use glomer_engine::internal::drivers::run::Run;
+use glomer_engine::internal::engine::journal::EventKind;
+use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::engine::stderr::Panic;
+
+use crate::explanation::facts::Evidence;
+
+/// Number of last messages to a node that a reason lists, unless its last turn had more.
+pub(super) const LAST_MESSAGES: usize = 3;
+/// Maximum number of listed messages of that turn.
+const MAX_OF_TURN: usize = 8;
+
+pub(super) fn evidence<'a>(
+    problem: &'a Problem,
+    panic: Option<&'a Panic>,
+    run: &'a Run,
+) -> Vec<Evidence<'a>> {
+    let Some(node) = &problem.node else {
+        return Vec::new();
+    };
+    let mut strays = &run.journal.stderr.stray_lines[..];
+    // The problem quotes the first line itself, unless it was stored.
+    if let [first, later @ ..] = strays
+        && (first.trim().is_empty() || matches!(problem.kind, ProblemKind::Line { .. }))
+    {
+        strays = later;
+    }
+
+    let mut evidence = Vec::from_iter(panic.map(Evidence::LastPanic));
+    if !strays.is_empty() {
+        evidence.push(Evidence::StrayLines(strays));
+    } else if !problem.is_violation() && !problem.is_refused_start() && !run.journal.is_truncated()
+    {
+        evidence.push(last_messages(node, run));
+    }
+    evidence
+}
+
+/// The record does not show which message of a turn a process was handling, or whether a timer ran instead.
+fn last_messages<'a>(node: &str, run: &'a Run) -> Evidence<'a> {
+    let mut last = VecDeque::new();
+    for event in run.journal.all() {
+        if event.kind != EventKind::Recv || *event.dest != *node {
+            continue;
+        }
+        let time = event.time;
+        last.push_back(event);
+        while last.len() > MAX_OF_TURN || last.len() > LAST_MESSAGES && last[0].time < time {
+            last.pop_front();
+        }
+    }
+    let events = last.into_iter().map(|event| (event, false));
+    Evidence::LastMessages(node.to_owned(), events.collect())
+}
