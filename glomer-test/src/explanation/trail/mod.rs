@@ -4,8 +4,10 @@
 //! `rows` reads that replay. A trail says what was seen, not who is guilty. It comes from the text of states,
 //! so no verdict may depend on it.
 
+mod holders;
 pub(crate) mod rows;
 mod summary;
+mod timeline;
 mod words;
 pub(crate) mod writes;
 
