@@ -7,6 +7,7 @@ pub mod finding;
 mod nodes;
 mod progress;
 mod requests;
+mod symptom;
 pub mod unserved;
 pub mod verdicts;
 
@@ -18,8 +19,9 @@ use self::answers::Answers;
 pub(crate) use self::checkers::follows_power_loss;
 use self::expectations::Expectations;
 use self::finding::Finding;
-pub use self::progress::Symptom;
-pub(crate) use self::progress::{Scope, missed_replication};
+pub(crate) use self::progress::missed_replication;
+pub(crate) use self::symptom::Scope;
+pub use self::symptom::Symptom;
 use self::verdicts::Verdicts;
 
 /// A check of a `Test` or a target of a challenge that failed. Only these have its code, so a stored run keeps
