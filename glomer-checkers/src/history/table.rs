@@ -159,7 +159,8 @@ impl Table {
         let text: String = cell.trim().chars().map(digit).collect();
         let is_number = text.starts_with(|c: char| c.is_ascii_digit() || c == '-');
         if is_number && text.to_uppercase().contains("E+") {
-            return Err(format!(
+            let number = without_exponent(&text).and_then(|digits| self.number(&digits));
+            return number.ok_or_else(|| format!(
                 "a spreadsheet rounded this number to {text}. Format the column as a number without \
                  decimals, and save the file again"
             ));
@@ -194,6 +195,17 @@ impl Table {
         };
         (printed == text).then_some(number)
     }
+}
+
+/// Turns `1.00E+02` into `100`. Returns `None` if the digits do not reach the ones place.
+fn without_exponent(text: &str) -> Option<String> {
+    let (mantissa, exponent) = text.split_once(['e', 'E'])?;
+    let (whole, decimals) = mantissa.split_once(['.', ',']).unwrap_or((mantissa, ""));
+    let (shifted, rest) = decimals.split_at_checked(exponent.parse().ok()?)?;
+    Some(match rest.trim_end_matches('0') {
+        "" => format!("{whole}{shifted}"),
+        fraction => format!("{whole}{shifted}.{fraction}"),
+    })
 }
 
 fn rows(text: &str, separator: u8) -> csv::Reader<&[u8]> {
