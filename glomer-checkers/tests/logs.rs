@@ -418,6 +418,17 @@ anna,read,x,READ,40,50
     let jepsen =
         "process,type,f,value\n0,invoke,write,1\n0,ok,write,1\n1,invoke,read,\n1,ok,read,2\n";
     assert_registers(jepsen, Validity::False);
+    for (read, expected) in [
+        ("2E+00", Validity::True),
+        ("2.00e+00", Validity::True),
+        ("1.0E+00", Validity::False),
+    ] {
+        assert_registers(
+            &table.replace("READ", read).replace(",50", ",1.00E+02"),
+            expected,
+        );
+    }
+    assert!(read(&table.replace("READ", "2").replace(",50", ",1.0E+02")).is_err());
     let rounded = table.replace("READ", "2").replace(",50", ",1.79808E+12");
     let error = read(&rounded).unwrap_err().to_string();
     assert!(
@@ -610,4 +621,23 @@ fn dates_order_separate_starts_and_ends() {
         validity("lin-kv", &recording.unwrap().history),
         Validity::True
     );
+}
+
+#[test]
+fn a_stale_read_is_found_behind_more_orders_than_the_search_can_try() {
+    let mut rows = vec!["process,f,key,value,result,start,end".to_owned()];
+    // Forty writes overlap, and forty reads see them in some order.
+    for value in 100..140 {
+        rows.push(format!("{value},write,k,{value},,{value},1000"));
+        rows.push(format!("{},read,k,,{value},{value},1000", value + 100));
+    }
+    rows.extend(
+        [
+            "0,write,k,1,,2000,2001",
+            "0,write,k,2,,2002,2003",
+            "0,read,k,,1,2004,2005",
+        ]
+        .map(str::to_owned),
+    );
+    assert_registers(&rows.join("\n"), Validity::False);
 }

@@ -50,6 +50,8 @@ pub(crate) enum Room {
         /// The call that had made it possible; `None` if it was possible from the start.
         made_by: Option<usize>,
     },
+    /// The call is a read, and began after `by` had replaced the value of its only write.
+    Replaced { write: usize, by: usize },
     /// The call was never possible.
     Never,
     /// The search no longer has the states of that time.

@@ -14,7 +14,7 @@ use crate::history::typed::{Operation, Outcome, TypedHistory};
 use crate::verdict::phrase::{Form, Part, phrase};
 use crate::verdict::{Reason, Validity, Verdict, merge_validity};
 
-use super::calls::{Call, Ending, Found};
+use super::calls::{Call, Ending, Found, Room};
 use super::search::{MAX_HELD, search, search_long};
 use super::space::Space;
 use super::why::explain;
@@ -22,6 +22,8 @@ use super::{Model, Operations};
 
 /// The maximum number of steps of the search for one object.
 const MAX_STEPS: usize = 20_000_000;
+/// The same for an object that is already known to have no order. A search that ends also finds its possible states.
+const EXPLAINING_STEPS: usize = 200_000;
 
 /// Checks that a history is linearizable: every operation can have taken effect at one moment
 /// between its invocation and its completion, so that each result matches the model.
@@ -164,8 +166,21 @@ pub(crate) fn search_each<'h, M: Model>(
                     }
                 })
                 .collect();
-            let mut steps = MAX_STEPS;
-            let found = search(&mut space, &calls, &mut steps, one);
+            let outdated = model.outdated_read(&operations);
+            let mut steps = if outdated.is_some() {
+                EXPLAINING_STEPS
+            } else {
+                MAX_STEPS
+            };
+            let mut found = search(&mut space, &calls, &mut steps, one);
+            if let (Found::TooMany { .. }, Some([call, by, write])) = (&found, outdated) {
+                found = Found::Stuck {
+                    call,
+                    before: Vec::new(),
+                    seen: Vec::new(),
+                    room: Room::Replaced { write, by },
+                };
+            }
             if let Found::TooMany { call } = found {
                 open.push((index, calls, call, steps));
             }

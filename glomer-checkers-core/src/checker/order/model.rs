@@ -117,6 +117,18 @@ pub trait Model {
         None
     }
 
+    /// Finds a read whose value an operation had replaced before it began, if no search is needed for that. Returns the
+    /// indices of the read, the replacing operation and the write. `operations` are those of one object, in the order of
+    /// their invocations.
+    #[doc(hidden)]
+    fn outdated_read(
+        &self,
+        operations: &[&Operation<Self::Op, Self::Output>],
+    ) -> Option<[usize; 3]> {
+        let _ = operations;
+        None
+    }
+
     /// Describes an operation in the reasons of a verdict, such as `read 1` or `write 2`.
     fn words(&self, op: &Self::Op, output: Option<&Self::Output>) -> String {
         match output {

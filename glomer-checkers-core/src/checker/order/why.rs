@@ -45,7 +45,7 @@ where
     };
     let when = |position: usize| at(position, operations[position].completed);
     let plain = match room {
-        Room::Until { returned, .. } => {
+        Room::Until { returned, .. } | Room::Replaced { by: returned, .. } => {
             contradiction(model, operations[stuck], operations[returned], history)
         }
         Room::Never | Room::Forgotten => None,
@@ -91,6 +91,18 @@ where
                 None => reason,
             }
         }
+        Room::Replaced { write, by } => reason
+            .says(phrase!(
+                "It ended {}. Before it began, {} had ended {}.",
+                when(stuck),
+                words(by),
+                when(by)
+            ))
+            .says(phrase!(
+                "That came after {}, the only write of the value, which began {}.",
+                words(write),
+                at(write, Some(operations[write].invoked))
+            )),
         Room::Never => reason.says(phrase!(
             "It ended {}. No operation that had begun by then makes it possible.",
             when(stuck)

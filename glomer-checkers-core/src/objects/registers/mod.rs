@@ -5,6 +5,7 @@ mod foreign;
 mod keys;
 mod model;
 mod operation;
+mod outdated_reads;
 mod parts;
 mod sums;
 mod texts;

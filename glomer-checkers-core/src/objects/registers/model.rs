@@ -16,6 +16,7 @@ use std::fmt;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::operation::{Function, KeyedOp as Op, KeyedOutput};
+use super::outdated_reads;
 use super::texts::{computes, integer, text};
 use crate::checker::{Effect, Model};
 use crate::edn::Edn;
@@ -375,6 +376,14 @@ impl Model for Registers {
             _ => return None,
         };
         Some(format!("{claim}, after {fact}"))
+    }
+
+    fn outdated_read(&self, operations: &[&Operation<Op, KeyedOutput>]) -> Option<[usize; 3]> {
+        if self.has_computed_values {
+            return None;
+        }
+        let may_be_initial = |value: &Edn| is_unknown(&self.initial.0) || self.initial.0 == *value;
+        outdated_reads::find(operations, may_be_initial)
     }
 
     fn words(&self, op: &Op, output: Option<&KeyedOutput>) -> String {
