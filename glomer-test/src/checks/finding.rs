@@ -12,6 +12,7 @@ use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::engine::stderr::Panic;
 use serde::{Deserialize, Serialize};
 
+use super::dirty_writes::FinalWrite;
 use super::{FailedCheck, Symptom};
 
 pub(crate) const NO_FAILOVER: &str = "the cluster cannot do without one node";
@@ -58,6 +59,8 @@ pub enum Finding {
     NotReplicated(Stuck),
     /// The same, where a challenge has replication as its target.
     MissedReplication(Box<Symptom>),
+    /// Two transactions wrote both keys, and each had the last write of one.
+    DirtyWrites(Box<[FinalWrite; 2]>),
     /// A check of `eventually` failed.
     Unsettled(Unsettled),
     /// A check of a `Test` failed.
@@ -129,6 +132,10 @@ pub struct Identity {
 }
 
 impl Identity {
+    pub(crate) fn what(&self) -> &str {
+        &self.what
+    }
+
     /// Adds the words with which a message begins, without its data. A program that checks states names no source
     /// location, so only these words tell its violations apart.
     pub(crate) fn with_words_of(mut self, message: &str) -> Identity {
@@ -234,6 +241,7 @@ impl Finding {
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::NotReplicated(_)
+            | Finding::DirtyWrites(_)
             | Finding::TimedOut { .. }
             | Finding::Refused { .. }
             | Finding::Unfinished(_)
@@ -260,6 +268,7 @@ impl Finding {
             }
             Finding::NoOperation => "no operation",
             Finding::Late(_) => "late",
+            Finding::DirtyWrites(_) => "dirty writes",
             Finding::NoFailover { .. } => NO_FAILOVER,
             Finding::NotReplicated(_) => "not replicated",
             Finding::Unanswered { .. } => "unanswered",

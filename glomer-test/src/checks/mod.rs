@@ -2,6 +2,7 @@
 
 pub mod answers;
 mod checkers;
+pub mod dirty_writes;
 pub(crate) mod expectations;
 pub mod finding;
 mod nodes;
@@ -11,6 +12,7 @@ mod symptom;
 pub mod unserved;
 pub mod verdicts;
 
+use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use serde::{Deserialize, Serialize};
@@ -47,6 +49,9 @@ pub(super) fn findings(
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {
         findings.extend(progress::findings(run, plan));
+        if checked.workload.validity() == Validity::True {
+            findings.extend(dirty_writes::finding(run, plan));
+        }
         if answers.results < answers.operations {
             findings.extend(requests::findings(run, plan, answers));
         }

@@ -8,6 +8,7 @@ use glomer_engine::internal::drivers::unhandled::ErrorEvent;
 use glomer_engine::internal::engine::epilogue::{FailedRequests, Late, SentRequest, Stuck};
 use glomer_runtime::Error;
 
+use crate::checks::dirty_writes::FinalWrite;
 use crate::checks::finding::{Finding, NO_FAILOVER, Requests};
 use crate::checks::{FailedCheck, Scope, Symptom};
 use crate::explanation::text::seconds;
@@ -27,6 +28,7 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
             Reason::new("clients performed no operation, so the run is inconclusive")
         }
         Finding::Late(value) => late(value),
+        Finding::DirtyWrites(writes) => dirty_writes(writes),
         Finding::TimedOut { requests, .. } => failed(requests, "timed out without a fault"),
         Finding::Refused { requests, .. } => {
             failed_with_error(requests, "got an error without a fault")
@@ -160,6 +162,22 @@ fn late(late: &Late) -> Reason {
     Reason::new(format!("{} was late at {}", late.lacked, late.node))
         .because(text, [])
         .because(remedy, [])
+}
+
+fn dirty_writes([first, second]: &[FinalWrite; 2]) -> Reason {
+    let headline = format!(
+        "two transactions both wrote the keys {} and {}, and each won one of them (G0, a dirty write)",
+        first.key, second.key
+    );
+    let won = |who: &str, write: &FinalWrite| {
+        format!(
+            "{who} wrote the final value {} of key {}.",
+            write.value, write.key
+        )
+    };
+    Reason::new(headline)
+        .because(won("One", first), [first.operation])
+        .because(won("The other", second), [second.operation])
 }
 
 fn failed(requests: &Requests, how: &str) -> Reason {
