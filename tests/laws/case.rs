@@ -273,6 +273,10 @@ impl Case {
         self.maybe(rng, 0.5, "delivery", "in-turn on-time");
         self.maybe(rng, 0.3, "links", "unordered ordered tcp");
         self.maybe(rng, 0.5, "turn-latency", "0 0.001 1 10 50");
+        // Later options have random numbers of their own, so that a seed keeps the rest of its case.
+        let later = &Rng::named(self.seed, &["network"]);
+        self.maybe(later, 0.25, "partition-services", "true true false");
+        self.maybe(later, 0.15, "client-timeout", "2.5 7");
     }
 
     fn draw_faults(&mut self, rng: &Rng) {

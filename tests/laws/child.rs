@@ -141,6 +141,8 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "delivery" if value == "in-turn" => test.delivery(Delivery::InTurn),
         "delivery" => test.delivery(Delivery::OnTime),
         "links" => test.links(value.parse().unwrap()),
+        "partition-services" => test.partition_services(value == "true"),
+        "client-timeout" => test.client_timeout(seconds()),
         "turn-latency" => test.turn_latency(millis()),
         "nemesis" => test.nemesis(nemesis(value)),
         "swarm" => test.swarm(),

@@ -250,6 +250,24 @@ impl SearchSettings {
         (has_keys && has_few).then(|| 1 + rng.below(FEW_WRITES))
     }
 
+    /// Returns whether the partitions among these faults reach the services, as they do for half of the seeds.
+    pub fn partitions_services<'a>(
+        &self,
+        mut faults: impl Iterator<Item = &'a Arc<dyn Fault>>,
+    ) -> bool {
+        let has_partition = faults
+            .any(|fault| matches!(fault.cut_kind(), Some(CutKind::Partition | CutKind::OneWay)));
+        has_partition && Rng::named(self.seed, &["search", "services"]).chance(0.5)
+    }
+
+    /// Returns the timeout of the clients of `lin-kv` for a quarter of the seeds. Their usual one is that of an RPC, so
+    /// they would never see what a node answers after its own timeout.
+    pub fn long_timeout(&self, plan: &Plan) -> Option<Duration> {
+        let is_lin_kv = plan.workload.name() == LinKv::NAME && !plan.workload.is_custom();
+        let is_drawn = Rng::named(self.seed, &["search", "timeout"]).chance(0.25);
+        (is_lin_kv && is_drawn).then(|| LinKv::usual_timeout(&plan.setting) * 5 / 2)
+    }
+
     /// Returns the subset of the faults that a run with timers injects. With many at once, hardly an
     /// operation would succeed, and one fault would undo the work of another (Groce et al., Swarm
     /// Testing, 2012).

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{Op, OpType, Process};
-use glomer_runtime::sim::{Address, Handling, Health, Host, Latency};
+use glomer_runtime::sim::{Address, Handling, Health, Host, Latency, Role};
 
 use super::faults::PendingOp;
 use super::watch::Event;
 use super::{Action, Engine, NodeState, Phase, Work};
 use crate::faults::effect::noted_value;
-use crate::faults::grudge::Grudge;
+use crate::faults::grudge::{Grudge, with_services};
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
 use crate::faults::plan::Plan;
 use crate::faults::{Effect, NemesisOp, Strike};
@@ -125,6 +125,7 @@ impl Engine {
         let mut amounts = Vec::new();
         for effect in strike.effects {
             let effect = self.effect_in_experiment(now, effect);
+            let effect = self.reaching_services(effect);
             let before = self.hits;
             match self.apply_effect(now, &name, effect.clone()) {
                 Some((node, condition)) => {
@@ -133,7 +134,7 @@ impl Engine {
                     conditions.push((node, condition));
                 }
                 None => {
-                    let (changed, amount) = effect.describe(&self.plan.setting.nodes);
+                    let (changed, amount) = effect.describe(&self.names);
                     changes.extend(changed);
                     amounts.extend(amount);
                 }
@@ -262,6 +263,23 @@ impl Engine {
         let dest = self.address(to);
         let held = self.network.arrange(src, dest, kind, how);
         self.faults.add_single_message(held);
+    }
+
+    /// Extends a partition to the services, if the run asks for that. A failover must leave them to the other nodes.
+    fn reaching_services(&self, effect: Effect) -> Effect {
+        let Effect::Partition(grudge) = &effect else {
+            return effect;
+        };
+        if !self.plan.setting.partitions_services || !matches!(self.phase, Phase::Load) {
+            return effect;
+        }
+        let services: Vec<usize> = self
+            .network
+            .addresses()
+            .filter(|address| self.network.role(*address) == Role::Service)
+            .map(Address::index)
+            .collect();
+        Effect::Partition(with_services(grudge, self.nodes.len(), &services))
     }
 
     /// Returns the sender and the receiver of each link in a grudge.

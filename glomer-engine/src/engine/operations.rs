@@ -182,7 +182,7 @@ impl Engine {
             return;
         };
         let when = if has_usual_timeout {
-            format!("within {:?}", self.workload.timeout())
+            format!("within {:?}", self.request_timeout())
         } else {
             "in time".to_owned()
         };
@@ -252,7 +252,15 @@ impl Engine {
     }
 
     pub(super) fn grace(&self) -> Duration {
-        GRACE.max(self.workload.timeout().saturating_mul(GRACE_TIMEOUTS))
+        GRACE.max(self.request_timeout().saturating_mul(GRACE_TIMEOUTS))
+    }
+
+    /// Returns the timeout of a request that has none of its own. Final operations and probes keep the workload's.
+    fn request_timeout(&self) -> Duration {
+        match (&self.phase, self.plan.setting.client_timeout) {
+            (Phase::Load, Some(timeout)) => timeout,
+            _ => self.workload.timeout(),
+        }
     }
 
     fn perform_action(
@@ -277,7 +285,7 @@ impl Engine {
                 self.clients.set_alarm(address, Some(alarm));
                 for request in requests {
                     self.journal.add_request(self.network.sent(), invoked.index);
-                    self.request(now, address, request, self.workload.timeout());
+                    self.request(now, address, request, self.request_timeout());
                     let treatment = self.network.last_treatment();
                     if treatment.is_duplicated || treatment.is_copied {
                         self.workload.note_copy(thread);

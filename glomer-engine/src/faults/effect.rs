@@ -1,5 +1,6 @@
 //! The effects of faults on nodes and the network.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
@@ -190,8 +191,8 @@ impl Effect {
     }
 
     /// Describes the changes of an effect that gives no node a [condition](super::period::Condition), and their size.
-    pub(crate) fn describe(&self, names: &[String]) -> (Vec<Change>, Option<Amount>) {
-        let name = |node: &usize| names[*node].clone();
+    pub(crate) fn describe(&self, names: &[Arc<str>]) -> (Vec<Change>, Option<Amount>) {
+        let name = |node: &usize| names[*node].to_string();
         let ms = |time: Duration| time.as_millis() as i64;
         let links = |grudge: &Grudge, change: fn(String, Vec<String>) -> Change| {
             let links = grudge.iter().filter(|(_, others)| !others.is_empty());

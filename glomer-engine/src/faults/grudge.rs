@@ -139,6 +139,28 @@ pub(crate) fn isolation(node: usize, nodes: usize) -> Grudge {
     grudge
 }
 
+/// Adds the services to a partition, as if they ran beside a majority of the nodes. A node that hears no majority,
+/// counting itself, does not hear them. A node that no majority hears cannot reach them.
+pub(crate) fn with_services(grudge: &Grudge, nodes: usize, services: &[usize]) -> Grudge {
+    let mut extended = grudge.clone();
+    for node in 0..nodes {
+        let unheard = grudge.get(&node).map_or(0, BTreeSet::len);
+        if nodes - unheard < majority(nodes) {
+            extended.entry(node).or_default().extend(services);
+        }
+        let deaf = grudge
+            .values()
+            .filter(|senders| senders.contains(&node))
+            .count();
+        if nodes - deaf < majority(nodes) {
+            for service in services {
+                extended.entry(*service).or_default().insert(node);
+            }
+        }
+    }
+    extended
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

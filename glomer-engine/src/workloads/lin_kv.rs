@@ -86,6 +86,10 @@ struct Key {
 }
 
 impl LinKv {
+    pub(crate) fn usual_timeout(setting: &Setting) -> Duration {
+        (10 * setting.latency).max(Duration::from_secs(1))
+    }
+
     fn new_key(&mut self) -> Key {
         self.next_key += 1;
         Key {
@@ -138,7 +142,7 @@ impl Workload for LinKv {
         let size = 2 * setting.client_nodes().len();
         *self = LinKv {
             size,
-            timeout: (10 * setting.latency).max(Duration::from_secs(1)),
+            timeout: LinKv::usual_timeout(setting),
             probes: ProbeKeys::new(setting),
             few_writes: setting
                 .has_few_writes()

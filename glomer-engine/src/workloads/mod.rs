@@ -420,6 +420,10 @@ pub struct Setting {
     pub consistency_models: Vec<ConsistencyModel>,
     /// What the links between nodes guarantee.
     pub links: LinkKind,
+    /// Whether a node that a partition cuts off from a majority also loses the services.
+    pub partitions_services: bool,
+    /// The timeout of requests in the main phase, in place of the [workload's](Workload::timeout).
+    pub client_timeout: Option<Duration>,
     /// Whether the run ends all faults and lets the nodes recover on a healed network, even if the
     /// workload has no final phase.
     pub calms_down: bool,
@@ -467,6 +471,8 @@ impl Setting {
             max_writes_per_key: 16,
             consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
             links: LinkKind::Unordered,
+            partitions_services: false,
+            client_timeout: None,
             calms_down: false,
             requires_progress: false,
             requires_failover: false,

@@ -49,8 +49,15 @@ impl Case {
             });
             drawn.concurrency = Some(Concurrency::Total(count));
         }
+        if self.client_timeout.is_none() {
+            drawn.client_timeout = settings.long_timeout(&plan);
+        }
+        let may_lose_services = self.may_lose_services(&plan);
         if plan.faults.iter().next().is_some() {
             drawn = self.draw_faults(plan, &settings).or(drawn);
+        }
+        if may_lose_services && settings.partitions_services(drawn.faults()) {
+            drawn.partition_services = Some(true);
         }
         if self.max_writes_per_key.is_none() {
             let has_rounds = drawn.nemesis_timing == Some(NemesisTiming::Rounds);
@@ -80,6 +87,17 @@ impl Case {
             ..self.clone()
         };
         given.overridden_by(drawn)
+    }
+
+    /// Returns whether the seed may cut nodes off from the services. Under `loss`, they must already survive lost messages
+    /// to services. But no node can then stay available.
+    fn may_lose_services(&self, plan: &Plan) -> bool {
+        let needs_availability = self.availability.or(plan.workload.availability()).is_some();
+        self.partition_services.is_none()
+            && self.is_virtual()
+            && self.has_fault(Loss.name())
+            && !needs_availability
+            && !plan.setting.requires_failover
     }
 
     fn draw_faults(&self, mut plan: Plan, settings: &SearchSettings) -> Case {
@@ -208,6 +226,8 @@ impl Case {
             self.rate.map(|rate| format!("rate {rate}")),
             self.concurrency
                 .map(|clients| counted(clients.total(1), "client")),
+            self.client_timeout
+                .map(|timeout| format!("clients wait {} s", seconds(timeout))),
             self.max_writes_per_key
                 .map(|max| format!("{} per key", counted(max as usize, "write"))),
             (!faults.is_empty()).then(|| format!("faults{timing}: {}", faults.join(", "))),

@@ -50,7 +50,7 @@ impl Case {
             || !plan.latency.mean().is_zero()
             || self.rules.role == Role::Search;
         let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_custom();
-        let rules: [Rule; 11] = [
+        let rules: [Rule; 12] = [
             (
                 given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
                 !has_faults && !is_replay,
@@ -65,6 +65,11 @@ impl Case {
                 given!(self: nemesis_timing),
                 has_faults && !is_replay && plan.setting.faults_in_rounds && plan.faults_of_rounds().is_empty(),
                 "beyond that of `shared`, because rounds need kill, or three nodes and partition, one-way-partition, hold or pause".to_owned(),
+            ),
+            (
+                given!(self: partition_services),
+                self.partition_services == Some(true) && !has_faults && !is_replay,
+                without("nemesis"),
             ),
             (
                 given!(self: topology),
@@ -262,6 +267,7 @@ impl Case {
     /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
     pub fn lacking(&self, recorded: &Case, has_invariant: bool, style: Style) -> Vec<String> {
         let links = recorded.links.filter(|links| *links != LinkKind::Unordered);
+        let services = recorded.partition_services.filter(|is_cut_off| *is_cut_off);
         let progress = recorded.require_progress.filter(|is_required| *is_required);
         let failover = recorded.require_failover.filter(|is_required| *is_required);
         let all = [
@@ -275,6 +281,11 @@ impl Case {
                 "links",
                 links.map(|links| links.to_string()),
                 self.links.is_some(),
+            ),
+            (
+                "partition_services",
+                services.map(|is_cut_off| is_cut_off.to_string()),
+                self.partition_services.is_some(),
             ),
             (
                 "require_progress",

@@ -89,6 +89,7 @@ table! {
     nemesis_interval: Duration, INTERVAL, Faults, |plan, value| plan.nemesis_interval = value;
     nemesis_targets: NemesisTargets, listed(), Faults, |plan, value| plan.keeps_majority = value == NemesisTargets::Minority;
     nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| { plan.setting.faults_share_time = value != NemesisTiming::Separate; plan.setting.faults_in_rounds = value == NemesisTiming::Rounds };
+    partition_services: bool, BOOL, Applies, |plan, value| plan.setting.partitions_services = value;
     p_loss: f64, PROBABILITY, Applies, |plan, value| plan.p_loss = Some(value);
     p_duplicate: f64, PROBABILITY, Applies, |plan, value| plan.p_duplicate = Some(value);
 
@@ -99,6 +100,7 @@ table! {
     topology: Topology, listed(), Applies, |plan, value| plan.setting.topology = value;
 
     probes: bool, BOOL, Applies, |plan, value| plan.setting.asks = if value { Asks::Probes } else { Asks::Nothing };
+    client_timeout: Duration, INTERVAL, Applies, |plan, value| plan.setting.client_timeout = Some(value);
     init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
     recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
     require_progress: bool, BOOL, Applies, |plan, value| plan.setting.requires_progress = value;

@@ -180,6 +180,12 @@ impl Case {
                 add("nemesis-timing", "rounds".to_owned());
             }
         }
+        if plan.setting.partitions_services {
+            add("partition-services", "true".to_owned());
+        }
+        if let Some(timeout) = plan.setting.client_timeout {
+            add("client-timeout", format!("{} s", seconds(timeout)));
+        }
         let chances = [("p-loss", plan.p_loss), ("p-duplicate", plan.p_duplicate)];
         for (name, p) in chances {
             if let Some(p) = p {

@@ -103,6 +103,7 @@ impl Case {
             recorded.turn_latency = None;
             recorded.traced = None;
             recorded.links = None;
+            recorded.partition_services = None;
         }
         recorded
             .require_progress
@@ -246,7 +247,8 @@ mod tests {
             "links": "tcp", "max-txn-length": "7", "max-writes-per-key": "9", "nemesis": "kill,loss",
             "nemesis-interval": "1.14", "p-duplicate": "0.25", "p-loss": "0.1", "rate": "33.3",
             "recovery-time": "0", "require-progress": "true", "topology": "tree3", "traced": "true",
-            "turn-latency": "7.5", "probes": "false", "init-timeout": "12", "disk-latency": "uniform:0.5",
+            "turn-latency": "7.5", "partition-services": "true", "client-timeout": "2.5",
+            "probes": "false", "init-timeout": "12", "disk-latency": "uniform:0.5",
         });
         let case = read(&stored).unwrap();
         assert_eq!(case.latency, Some(Duration::from_micros(300)));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::listed;
 use glomer_engine::internal::period::{Change, FaultPeriod};
+use glomer_runtime::driver::is_service;
 use glomer_runtime::sim::Dropped;
 
 pub(super) use crate::explanation::index::content::{content, ids};
@@ -59,7 +60,7 @@ pub(super) fn changes(changes: &[Change]) -> Option<String> {
             (false, 1) => "drops messages from",
             (false, _) => "drop messages from",
         };
-        format!("{} {verb} {}", listed(receivers), listed(senders))
+        format!("{} {verb} {}", side(receivers), side(senders))
     });
     let holds = sides(&holds).map(|(receivers, senders, is_mutual)| {
         let [to, from] = [receivers, senders].map(listed);
@@ -71,6 +72,14 @@ pub(super) fn changes(changes: &[Change]) -> Option<String> {
     });
     let parts = cuts.chain(holds).chain(conditions);
     parts.reduce(|text, part| format!("{text}; {part}"))
+}
+
+/// Names one side of a partition. The services are always on the same side.
+fn side(names: &[&str]) -> String {
+    let (services, mut nodes): (Vec<&str>, Vec<&str>) =
+        names.iter().partition(|name| is_service(name));
+    nodes.extend((!services.is_empty()).then_some("the services"));
+    listed(&nodes)
 }
 
 /// For each group of senders, the nodes that do not get their messages.

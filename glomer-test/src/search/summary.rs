@@ -63,6 +63,8 @@ pub struct Summary {
     of_set: BTreeSet<String>,
     /// Whether a node sent a message to another one.
     nodes_talked: bool,
+    /// Whether nodes used services that partitions did not reach.
+    spared_services: bool,
     role: Role,
     /// Whether the search runs only a few of its seeds.
     is_partial: bool,
@@ -181,6 +183,7 @@ impl Summary {
         self.coverage.add(&tested.run);
         self.role = rules.role;
         self.nodes_talked |= tested.run.impact.nodes_talked;
+        self.spared_services |= tested.run.impact.spared_services;
 
         let of_set = tested.plan.faults.iter().filter(|fault| fault.is_of_set());
         self.of_set
@@ -210,13 +213,22 @@ impl Summary {
             )
         });
         let warnings = tested.results.warnings.iter().cloned().chain(errors);
-        // Checkers and nodes give their warnings as sentences.
+        // Checkers and nodes give their warnings as sentences. The warning of a caveat cites its first request, whose
+        // function differs from run to run.
+        let caveats: Vec<(Identity, String)> = tested.caveats().collect();
+        let kind = |warning: &str| {
+            let mut doubts = caveats
+                .iter()
+                .filter(|(identity, _)| identity.kind == Kind::Doubt);
+            let own = doubts.find(|(_, headline)| warning.starts_with(headline));
+            without_numbers(own.map_or(warning, |(identity, _)| identity.what()))
+        };
         count(
             &mut self.warnings,
             seed,
-            warnings.map(|warning| (without_numbers(&warning), warning)),
+            warnings.map(|warning| (kind(&warning), warning)),
         );
-        count(&mut self.caveats, seed, tested.caveats());
+        count(&mut self.caveats, seed, caveats.into_iter());
         if let Some(kind) = &run.epilogue.late_reply {
             let text = format!("the handler for `{kind}` replies too late for the real Maelstrom");
             self.late_replies.get_or_insert_default().add(seed, text);
@@ -400,6 +412,17 @@ impl Summary {
             let names = listed(&names);
             format!("the nodes sent each other no message, so {names} had no effect")
         })
+    }
+
+    /// Returns the [needless faults](Summary::needless_faults) with the way out, for a test.
+    pub(crate) fn needless_faults_warning(&self) -> Option<String> {
+        let mut warning = self.needless_faults()?;
+        let drops_nothing =
+            |fault: &FaultUse| self.is_needless(fault) && fault.awaits == Some(Awaited::Drop);
+        if self.spared_services && self.faults.values().any(drops_nothing) {
+            warning += "; to let partitions cut nodes off from the services, add `.partition_services(true)`";
+        }
+        Some(warning)
     }
 
     fn is_needless(&self, fault: &FaultUse) -> bool {

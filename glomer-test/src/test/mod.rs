@@ -227,6 +227,15 @@ impl Test {
         self
     }
 
+    /// Sets whether a node that a partition cuts off from a majority also loses the services, such as `lin-kv`.
+    ///
+    /// Default: for half of the seeds if the faults include [`Loss`](crate::faults::Loss), and the test requires
+    /// neither availability nor failover. Otherwise, nodes always reach the services, as under Maelstrom.
+    pub fn partition_services(mut self, is_cut_off: bool) -> Test {
+        self.case.partition_services = Some(is_cut_off);
+        self
+    }
+
     /// Sets the value of an option that nodes ask for with [`choose`](glomer_runtime::Context::choose).
     /// Default: each seed draws one of the option's values.
     pub fn choose(mut self, name: &str, value: impl fmt::Debug) -> Test {
@@ -302,6 +311,23 @@ impl Test {
     /// arrives later fails the test. Default: 10 s, and a late value only gets a warning.
     pub fn recovery_time(mut self, time: Duration) -> Test {
         self.case.recovery_time = Some(time);
+        self
+    }
+
+    /// Sets how long a client waits for a reply in the main phase, unless its call has a timeout of its own.
+    ///
+    /// Default: the [timeout of the workload](crate::workloads::Workload::timeout). For a quarter of the seeds, the
+    /// clients of `lin-kv` wait 2.5 times as long.
+    ///
+    /// # Panics
+    /// If the timeout is shorter than 1 ms.
+    #[track_caller]
+    pub fn client_timeout(mut self, timeout: Duration) -> Test {
+        assert!(
+            timeout.as_millis() > 0,
+            "`client_timeout` must be at least 1 ms, not {timeout:?}"
+        );
+        self.case.client_timeout = Some(timeout);
         self
     }
 

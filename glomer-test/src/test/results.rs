@@ -107,7 +107,12 @@ impl Tests {
     #[track_caller]
     pub fn assert_valid(self) {
         let Some(tested) = &self.refused else {
-            for warning in self.warnings() {
+            // Programs may expect that `warnings` is empty for nodes that need no network.
+            for warning in self
+                .warnings()
+                .into_iter()
+                .chain(self.summary.needless_faults_warning())
+            {
                 warn(&printable(&warning));
             }
             if let (_, Some(shortfall)) = self.summary.verdict() {

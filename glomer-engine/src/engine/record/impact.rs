@@ -42,6 +42,9 @@ pub struct Impact {
     pub faults: Vec<FaultUse>,
     /// Whether a node sent a message to another node. Services do not count, and clients only if they retry.
     pub nodes_talked: bool,
+    /// Whether a node sent a message to a service that no partition could have cut off.
+    #[serde(skip)]
+    pub spared_services: bool,
     /// The rounds that the run drew.
     #[serde(default)]
     pub rounds: RoundCounts,
@@ -53,9 +56,11 @@ pub struct Impact {
     set: Vec<Trap>,
     #[serde(skip)]
     past: Vec<Trap>,
-    /// Number of syncs of all disks, if the driver sees them.
     #[serde(skip)]
-    syncs: u64,
+    partitions_services: bool,
+    /// Number of syncs of all simulated disks.
+    #[serde(default)]
+    pub syncs: u64,
 }
 
 /// A step for which a kill of a schedule waited.
@@ -206,6 +211,7 @@ impl Impact {
         let faults = faults.map(|fault| FaultUse::new(fault.name(), Some(0), fault.is_aimed()));
         let mut impact = Impact {
             faults: faults.collect(),
+            partitions_services: plan.setting.partitions_services,
             ..Impact::default()
         };
         for (name, p, fault, kind) in [
@@ -398,6 +404,7 @@ impl Impact {
         match kind {
             EventKind::Send if !roles.contains(&Role::Client) => {
                 self.nodes_talked |= roles == [Role::Server; 2] && !is_loop;
+                self.spared_services |= roles[1] == Role::Service && !self.partitions_services;
                 let got = network.last_treatment();
                 let is_delayed = self.credit(|kind| match kind {
                     TrapKind::Latency | TrapKind::Slow => true,

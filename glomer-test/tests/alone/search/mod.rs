@@ -3,6 +3,7 @@
 mod aimed;
 mod cases;
 mod choices;
+mod dirty_writes;
 mod draws;
 mod endless;
 mod extended;
@@ -22,6 +23,7 @@ mod replies;
 mod retries;
 mod roles;
 mod rounds;
+mod services;
 mod slow_checker;
 mod tail_latency;
 

@@ -223,6 +223,24 @@ pub struct CaseOptions {
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub turn_latency: Option<Duration>,
 
+    /// Let a partition cut off the services, too, in virtual time
+    ///
+    /// A node that a partition cuts off from a majority then also loses lin-kv and the other
+    /// services. Default: false, as under Maelstrom. A search draws it for half of its seeds if it
+    /// has the fault loss, and requires neither availability nor failover.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_missing_value = "true")]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub partition_services: Option<bool>,
+
+    /// Time for which a client waits for a reply in the main phase, in seconds
+    ///
+    /// Default: 5; for lin-kv, 1 or ten times the latency, whichever is more. For a quarter of the
+    /// seeds of a search, the clients of lin-kv wait 2.5 times as long.
+    #[arg(long, value_name = "SECONDS", value_parser = forms::INTERVAL.read)]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub client_timeout: Option<Duration>,
+
     /// Probability that a message between nodes gets lost
     ///
     /// Applies during the whole run. With --nemesis loss, applies only while that fault is active.
@@ -365,6 +383,8 @@ impl CaseOptions {
             nemesis_interval: self.nemesis_interval,
             nemesis_targets: self.nemesis_targets,
             nemesis_timing: self.nemesis_timing,
+            partition_services: self.partition_services,
+            client_timeout: self.client_timeout,
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,
             key_count: self.key_count,

@@ -68,6 +68,10 @@ pub fn needing_virtual_time(case: &Case) -> Option<&'static str> {
             "--links",
             case.links.is_some_and(|links| links != LinkKind::Unordered),
         ),
+        (
+            "--partition-services",
+            case.partition_services == Some(true),
+        ),
         ("--choose", !case.choices.is_empty()),
         ("--always", case.always.is_some()),
         ("--eventually", case.eventually.is_some()),
