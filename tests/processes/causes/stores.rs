@@ -63,6 +63,7 @@ fn a_timeout_and_its_late_reply_are_drawn_and_named() {
         .time_limit(secs(20));
     let failure = Failure::new(
         test.nemesis(faults::network())
+            .partition_services(false)
             .run_with(|_| Counter::Retrying),
     );
     failure.assert_shows(
@@ -117,4 +118,47 @@ fn the_timeout_of_a_refused_addition_is_named() {
         .latency(Latency::exponential(ms(300)));
     let failure = Failure::new(test.run_with(|_| Counter::Refusing));
     failure.assert_shows(&[], &["definite error", "The cas #", "timed out at"]);
+}
+
+mod claiming {
+    use glomer_runtime::prelude::*;
+
+    /// Claims each id in `lin-kv`. It retries reads. The bug: a `cas` that timed out counts as a success.
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[handler("generate", reply = "id")]
+    async fn generate(_: &Shared<State>, cx: &Context) -> u64 {
+        loop {
+            let Ok(id) = cx.lin_kv().read_or("next", 0u64).await else {
+                continue;
+            };
+            match cx.lin_kv().cas_or_create("next", id, id + 1).await {
+                Err(error) if error.code() != Error::TIMEOUT => {}
+                _ => return id,
+            }
+        }
+    }
+}
+
+#[test]
+fn the_latest_timeout_without_which_the_run_passes_is_named() {
+    let test = Test::new(workloads::UniqueIds)
+        .nodes(2)
+        .rate(5.0)
+        .time_limit(secs(5));
+    let test = test.latency(Latency::exponential(ms(300)));
+    let mut named = Vec::new();
+    for seed in 0..40 {
+        let tests = test.clone().seeds([seed]).run::<claiming::State>();
+        let lines = tests
+            .smallest()
+            .and_then(|smallest| smallest.outcome.decisive_reason());
+        let lines = lines.into_iter().flat_map(|reason| reason.lines());
+        named.extend(lines.filter(|line| line.contains(" timed out at ")));
+    }
+    assert!(named.len() >= 10, "{named:#?}");
+    // A read remains if the retry of the `cas` times out, too.
+    let reads = named.iter().filter(|line| line.starts_with("The read #"));
+    assert!(reads.count() <= named.len() / 10, "{named:#?}");
 }

@@ -190,3 +190,41 @@ fn a_hanging_request_has_the_type_and_the_time_of_its_message() {
     );
     Failure::new(tests).assert_shows(&[], &[&first, "sent no message", "The `commit_offsets` of"]);
 }
+
+mod beating {
+    use glomer_runtime::prelude::*;
+
+    /// Ignores all requests, and sends a heartbeat every 10 ms.
+    #[derive(Debug, Default)]
+    pub(super) struct State;
+
+    #[every("10ms")]
+    fn tick(_: &State, cx: &Context) {
+        cx.peers().for_each(|peer| cx.send(peer, Beat {}));
+    }
+
+    #[handler("beat")]
+    fn beat(_: &State) {}
+
+    #[handler("generate", reply = "id")]
+    async fn generate(_: &Shared<State>, cx: &Context) -> u64 {
+        if cx.now().as_secs() >= 1 {
+            std::future::pending::<()>().await;
+        }
+        cx.rng().next_u64()
+    }
+}
+
+#[test]
+fn the_warning_of_a_search_does_not_take_a_heartbeat_for_the_effect_of_a_request() {
+    let test = Test::new(workloads::UniqueIds)
+        .nodes(2)
+        .rate(20.0)
+        .time_limit(secs(2));
+    let warnings = test.seeds(0..2).run::<beating::State>().warnings();
+    let stuck = warnings
+        .iter()
+        .find(|warning| warning.contains("stuck"))
+        .unwrap();
+    assert!(!stuck.contains("beat #"), "{stuck}");
+}

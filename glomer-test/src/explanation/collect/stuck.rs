@@ -176,6 +176,10 @@ fn last_event<'a>(
     let messages = &traffic.messages[..count];
     let mut own = traffic.with_consequences(&[telling_request(op, symptom, traffic)?]);
     own.retain(|index| *index < count && !is_client(&messages[*index].sent.dest));
+    // What followed the request may only have been a heartbeat.
+    if own.len() > 1 && !traffic.has_exact_causes {
+        return None;
+    }
 
     let unanswered = own.iter().copied().rfind(|index| {
         let is_reply = |reply: &Message<'_>| reply.request == Some(*index) && !reply.is_dropped();

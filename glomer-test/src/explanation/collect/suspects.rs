@@ -1,6 +1,7 @@
 //! Finds the stale reads, timeouts, copies, overtaken messages and kills that may have caused a failure.
 //! An explanation names only those that an experiment of `search::experiments::causes` has confirmed.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use glomer_checkers_core::edn::Edn;
@@ -39,7 +40,7 @@ pub(crate) fn suspects<'a>(
             .map(|copy| Suspect::CopiedRequest(Box::new(copy))),
     );
     let messages = Suspects::new(focus, index);
-    suspects.extend(messages.timeouts().take(MAX_OF_KIND));
+    suspects.extend(messages.timeouts());
     suspects.extend(messages.copies().take(MAX_OF_KIND));
     suspects.extend(messages.overtaken().take(MAX_OF_KIND));
     suspects
@@ -130,17 +131,25 @@ impl<'a> Suspects<'a> {
         Some(&self.traffic.messages[*self.replies.get(&request)?])
     }
 
-    /// Returns the timeouts, first those of requests that took effect nevertheless, and of cited operations.
+    /// Returns some timeouts, preferably of requests that took effect nevertheless, and of cited operations.
+    ///
+    /// The latest comes first. Without an earlier one, all that follows would happen at other times, and so might the
+    /// timeout that did the harm.
     fn timeouts(&self) -> impl Iterator<Item = Suspect<'a>> {
         let timed_out = self
             .all()
             .filter(|(_, message)| message.timeout.is_some_and(|time| time <= self.end));
         let mut timed_out: Vec<(usize, &Message<'_>)> = timed_out.collect();
         timed_out.sort_by_key(|(index, message)| {
-            let is_harmless = message.kind == "read"
-                || self.reply(*index).is_none_or(|reply| reply.kind == "error");
-            (is_harmless, !self.cited.contains(index))
+            (
+                message.kind == "read",
+                self.reply(*index).is_none(),
+                !self.cited.contains(index),
+            )
         });
+        timed_out.truncate(MAX_OF_KIND);
+        timed_out.sort_by_key(|(_, message)| Reverse(message.timeout));
+
         let timed_out = timed_out.into_iter();
         timed_out.filter_map(|(index, request)| {
             Some(Suspect::Timeout {

@@ -157,6 +157,8 @@ impl Message<'_> {
 pub(crate) struct Traffic<'a> {
     pub(crate) messages: Vec<Message<'a>>,
     indices: HashMap<u64, usize>,
+    /// Otherwise, a message counts as caused by whatever its sender got shortly before.
+    pub(crate) has_exact_causes: bool,
 }
 
 impl<'a> Traffic<'a> {
@@ -164,7 +166,8 @@ impl<'a> Traffic<'a> {
     pub(crate) fn new(run: &'a Run, plan: &Plan, keep: impl FnMut(&NetEvent) -> bool) -> Self {
         // Messages that wait for a simulated disk leave after their turn. A `Cluster` has no schedule, and does
         // not store the latency of its disks.
-        let may_wait = !plan.disk_latency.mean().is_zero() || run.schedule.nodes.is_empty();
+        let may_wait = run.impact.syncs > 0 && !plan.disk_latency.mean().is_zero()
+            || run.schedule.nodes.is_empty();
         let is_exact = matches!(run.timing, Timing::Virtual { .. }) && !may_wait;
         let mut traffic = Traffic::read(run, if is_exact { 0 } else { SOON }, keep);
         traffic.find_late_messages(run, plan);
@@ -228,6 +231,7 @@ impl<'a> Traffic<'a> {
         let mut traffic = Traffic {
             messages: Vec::new(),
             indices: HashMap::new(),
+            has_exact_causes: turn_length == 0 || !run.journal.causes.sent.is_empty(),
         };
         let recorded = &run.journal.causes;
         let mut timers = run.journal.timers().iter().enumerate().peekable();

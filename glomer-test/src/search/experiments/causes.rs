@@ -7,7 +7,6 @@
 use std::io;
 use std::time::Duration;
 
-use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::{ChangedFate, MessageChange};
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::{Experiment, MessageOnLink};
@@ -42,7 +41,7 @@ pub(super) fn causes(
         found.push(Cause::EachFault);
     }
 
-    let (Some(reason), Validity::False) = (tested.decisive_reason(), tested.validity()) else {
+    let Some(reason) = tested.decisive_reason() else {
         return Ok(found);
     };
     let index = Index::new(run, &tested.plan, None);
