@@ -3,11 +3,16 @@
 //! Under a weak model, reads do not show the order of writes, so the checker sees no cycle. But the value that a key has
 //! in the end is its last write. If two transactions wrote the same two keys, and each wrote one of them last, each
 //! came after the other.
+//!
+//! The probes read one key after the other, so a lagging node may apply a transaction between two reads. A pair therefore
+//! counts only if each value has outlasted a sighting of the other.
 
 use std::collections::{BTreeMap, HashMap};
+use std::ops::RangeInclusive;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
+use glomer_checkers_core::internal::Cast;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
@@ -24,31 +29,56 @@ pub struct FinalWrite {
     pub(crate) value: Edn,
 }
 
+/// The value that the probes last read from all nodes.
+struct FinalValue<'a> {
+    value: Edn,
+    /// For each node, the indices of its first and its last operation that returned the value.
+    reads: BTreeMap<&'a str, RangeInclusive<usize>>,
+}
+
+impl FinalValue<'_> {
+    /// Returns whether a node still returned this value once it had returned the other one.
+    fn outlasts(&self, other: &FinalValue<'_>) -> bool {
+        let mut reads = self.reads.iter();
+        reads.any(|(node, own)| {
+            other
+                .reads
+                .get(node)
+                .is_some_and(|seen| seen.start() <= own.end())
+        })
+    }
+}
+
 pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
     if plan.workload.name() != TxnRwRegister::NAME || plan.workload.is_custom() {
         return None;
     }
-    let values = agreed_values(run, plan);
+    let cast = plan.setting.cast();
+    let finals = final_values(run, plan, &cast);
 
-    // For a key that an earlier transaction won, and another key that it wrote and lost: its final write.
+    // By the key that an earlier transaction won, and another key that it wrote and lost.
     let mut winners: HashMap<(Edn, Edn), FinalWrite> = HashMap::new();
     for (begun, ended) in run.history.pairs() {
-        if values.is_empty() || ended.is_some_and(|op| op.kind == OpType::Fail) {
+        if ended.is_some_and(|op| op.kind == OpType::Fail) {
             continue;
         }
         // A transaction may write a key twice, and under read-uncommitted either value may stay.
         let accesses = plan.workload.accesses(begun, ended).into_iter();
         let (won, mut lost): (Vec<_>, Vec<_>) = accesses
-            .filter(|access| access.written.is_some() && values.contains_key(&access.key))
-            .partition(|access| access.written.as_ref() == values.get(&access.key));
+            .filter(|access| access.written.is_some() && finals.contains_key(&access.key))
+            .partition(|access| access.written.as_ref() == Some(&finals[&access.key].value));
         lost.retain(|access| won.iter().all(|other| other.key != access.key));
 
         for won in &won {
             for lost in &lost {
+                let [own, other] = [&finals[&won.key], &finals[&lost.key]];
+                if !own.outlasts(other) || !other.outlasts(own) {
+                    continue;
+                }
                 let write = FinalWrite {
                     operation: begun.index,
                     key: won.key.clone(),
-                    value: values[&won.key].clone(),
+                    value: own.value.clone(),
                 };
                 if let Some(earlier) = winners.remove(&(lost.key.clone(), won.key.clone())) {
                     return Some(Finding::DirtyWrites(Box::new([earlier, write])));
@@ -60,23 +90,52 @@ pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
     None
 }
 
-/// Returns the keys that the probes last read with the same value at all nodes.
-fn agreed_values(run: &Run, plan: &Plan) -> HashMap<Edn, Edn> {
-    let cast = plan.setting.cast();
-    let mut last_reads: HashMap<Edn, BTreeMap<&str, Vec<Edn>>> = HashMap::new();
-    for (begun, ended) in run.epilogue.history.pairs() {
+fn final_values<'a>(run: &'a Run, plan: &Plan, cast: &'a Cast) -> HashMap<Edn, FinalValue<'a>> {
+    // For each key and node, the last value, and the operations that returned it in a row.
+    let mut last_reads: HashMap<Edn, BTreeMap<&str, (Edn, RangeInclusive<usize>)>> = HashMap::new();
+    for (begun, ended) in run.pairs() {
+        let Some(node) = cast.node_of(begun, ended) else {
+            continue;
+        };
+        // A transaction reads its own writes before anyone else can.
+        let mut written = Vec::new();
         for access in plan.workload.accesses(begun, ended) {
-            if let Some((node, read)) = cast.node_of(begun, ended).zip(access.read) {
-                last_reads.entry(access.key).or_default().insert(node, read);
+            match access.read {
+                None => written.push(access.key),
+                Some(_) if written.contains(&access.key) => {}
+                Some(read) => {
+                    let value = read.into_iter().next().unwrap_or_default();
+                    let of_key = last_reads.entry(access.key).or_default();
+                    let first = match of_key.get(node) {
+                        Some((last, reads)) if *last == value => *reads.start(),
+                        _ => begun.index,
+                    };
+                    of_key.insert(node, (value, first..=begun.index));
+                }
             }
         }
     }
 
     let nodes = plan.setting.client_nodes().len();
-    let agreed = last_reads.into_iter().filter_map(|(key, reads)| {
-        let first = reads.values().next()?;
-        let do_all_agree = reads.len() == nodes && reads.values().all(|read| read == first);
-        do_all_agree.then_some((key, first.first()?.clone()))
+    let first_probe = run
+        .epilogue
+        .history
+        .0
+        .first()
+        .map_or(usize::MAX, |op| op.index);
+    let agreed = last_reads.into_iter().filter_map(|(key, of_nodes)| {
+        let value = of_nodes.values().next()?.0.clone();
+        let agreeing = of_nodes
+            .values()
+            .filter(|(last, reads)| *last == value && *reads.end() >= first_probe);
+        if agreeing.count() < nodes {
+            return None;
+        }
+        let reads = of_nodes
+            .into_iter()
+            .map(|(node, (_, reads))| (node, reads))
+            .collect();
+        Some((key, FinalValue { value, reads }))
     });
     agreed.collect()
 }

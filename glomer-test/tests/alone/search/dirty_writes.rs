@@ -107,3 +107,58 @@ fn two_transactions_that_each_win_one_key_are_a_caveat() {
         assert!(tests.refused().is_none(), "{tests}");
     }
 }
+
+mod lagging {
+    use std::collections::BTreeMap;
+
+    use glomer_runtime::prelude::*;
+    use glomer_runtime::sim::ms;
+
+    /// Applies each transaction as a whole and in order, but a second late.
+    #[derive(Debug, Default)]
+    pub(super) struct State(BTreeMap<u64, u64>);
+
+    #[handler("txn", reply = "txn")]
+    async fn txn(
+        state: &Shared<State>,
+        cx: &Context,
+        mut txn: Vec<super::MicroOp>,
+    ) -> Vec<super::MicroOp> {
+        cx.sleep(ms(40)).await;
+        let mut writes = Vec::new();
+        let mut seen = state.read(|state| state.0.clone());
+        for (_, key, value) in &mut txn {
+            match *value {
+                Some(new) => {
+                    seen.insert(*key, new);
+                    writes.push((*key, new));
+                }
+                None => *value = seen.get(key).copied(),
+            }
+        }
+        cx.after(ms(1_000), Apply { writes });
+        txn
+    }
+
+    #[handler("apply", from = self)]
+    fn apply(state: &mut State, writes: Vec<(u64, u64)>) {
+        state.0.extend(writes);
+    }
+}
+
+#[test]
+fn a_transaction_that_a_node_applies_between_two_probes_is_no_dirty_write() {
+    let test = Test::new(TxnRwRegister::default())
+        .nodes(1)
+        .concurrency(1)
+        .rate(50.0)
+        .time_limit(secs(5));
+    let test = test.consistency_models(["read-committed".parse::<ConsistencyModel>().unwrap()]);
+    let tests = test.seeds(0..300).run::<lagging::State>();
+    let warnings = tests.warnings();
+    assert!(tests.refused().is_none(), "{tests}");
+    assert!(
+        warnings.iter().all(|warning| !warning.contains("G0")),
+        "{warnings:#?}"
+    );
+}
