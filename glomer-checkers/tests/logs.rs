@@ -429,6 +429,9 @@ anna,read,x,READ,40,50
         );
     }
     assert!(read(&table.replace("READ", "2").replace(",50", ",1.0E+02")).is_err());
+    let small =
+        "process,f,key,value,result,start,end\n0,write,k,0.015,,1,2\n0,read,k,,1.50E-02,3,4\n";
+    assert_registers(small, Validity::True);
     let rounded = table.replace("READ", "2").replace(",50", ",1.79808E+12");
     let error = read(&rounded).unwrap_err().to_string();
     assert!(

@@ -165,6 +165,12 @@ impl Table {
                  decimals, and save the file again"
             ));
         }
+        if is_number
+            && text.to_uppercase().contains("E-")
+            && let Ok(fraction) = text.replace(',', ".").parse()
+        {
+            return Ok(Edn::Float(fraction));
+        }
         Ok(match text.as_str() {
             "" if is_quoted => "".into(),
             "" | "nil" | "null" | "NULL" => Edn::Nil,
