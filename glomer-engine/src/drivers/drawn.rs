@@ -260,11 +260,14 @@ impl SearchSettings {
         has_partition && Rng::named(self.seed, &["search", "services"]).chance(0.5)
     }
 
-    /// Returns the timeout of the clients of `lin-kv` for a quarter of the seeds. Their usual one is that of an RPC, so
-    /// they would never see what a node answers after its own timeout.
+    /// Returns the timeout of the clients of `lin-kv` for every fifth seed. Their usual one is that of an RPC, so they
+    /// would never see what a node answers after its own timeout.
+    ///
+    /// Clients that wait longer perform fewer operations under faults. So such seeds are spread evenly, and a short
+    /// search cannot consist of them.
     pub fn long_timeout(&self, plan: &Plan) -> Option<Duration> {
         let is_lin_kv = plan.workload.name() == LinKv::NAME && !plan.workload.is_custom();
-        let is_drawn = Rng::named(self.seed, &["search", "timeout"]).chance(0.25);
+        let is_drawn = self.seed % 5 == 4;
         (is_lin_kv && is_drawn).then(|| LinKv::usual_timeout(&plan.setting) * 5 / 2)
     }
 

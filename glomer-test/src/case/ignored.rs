@@ -1,11 +1,14 @@
 //! Finds settings that have no effect on a run. Programs may already use them, so they only get a warning.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::faults::{Duplicate, Effect, Fault, LinkKind, Loss};
+use glomer_engine::faults::{
+    Duplicate, Effect, Fault, LinkKind, Loss, OneWayPartition, Partition, named,
+};
 use glomer_engine::internal::Script;
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
@@ -68,8 +71,8 @@ impl Case {
             ),
             (
                 given!(self: partition_services),
-                self.partition_services == Some(true) && !has_faults && !is_replay,
-                without("nemesis"),
+                self.partition_services == Some(true) && !is_replay && !self.faults().any(may_partition),
+                "without the fault partition or one-way-partition".to_owned(),
             ),
             (
                 given!(self: topology),
@@ -347,6 +350,12 @@ fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
 /// Returns whether the plan has a fault that may target either a minority of the nodes or more.
 pub(super) fn targets_nodes(plan: &Plan) -> bool {
     plan.setting.nodes.len() > 2 && plan.faults.iter().any(|fault| !fault.ignores_targets())
+}
+
+/// A custom fault may have any effect.
+fn may_partition(fault: &Arc<dyn Fault>) -> bool {
+    [Partition.name(), OneWayPartition.name()].contains(&fault.name())
+        || named(fault.name()).is_err()
 }
 
 /// Returns whether the nodes get time to recover, because something examines them afterwards.

@@ -380,7 +380,7 @@ impl Summary {
         if self.lacks_probes {
             line.push_str("; no probes, so progress was not examined");
         }
-        if let Some(needless) = self.needless_faults() {
+        if let Some(needless) = self.needless_faults_warning() {
             let _ = write!(line, "; {needless}");
         }
         let idle = self
@@ -414,13 +414,13 @@ impl Summary {
         })
     }
 
-    /// Returns the [needless faults](Summary::needless_faults) with the way out, for a test.
+    /// Returns the [needless faults](Summary::needless_faults) with the way out.
     pub(crate) fn needless_faults_warning(&self) -> Option<String> {
         let mut warning = self.needless_faults()?;
         let drops_nothing =
             |fault: &FaultUse| self.is_needless(fault) && fault.awaits == Some(Awaited::Drop);
         if self.spared_services && self.faults.values().any(drops_nothing) {
-            warning += "; to let partitions cut nodes off from the services, add `.partition_services(true)`";
+            warning += "; to let partitions cut nodes off from the services, set --partition-services or `Test::partition_services`";
         }
         Some(warning)
     }

@@ -316,7 +316,7 @@ impl Test {
 
     /// Sets how long a client waits for a reply in the main phase, unless its call has a timeout of its own.
     ///
-    /// Default: the [timeout of the workload](crate::workloads::Workload::timeout). For a quarter of the seeds, the
+    /// Default: the [timeout of the workload](crate::workloads::Workload::timeout). For every fifth seed, the
     /// clients of `lin-kv` wait 2.5 times as long.
     ///
     /// # Panics

@@ -206,7 +206,7 @@ fn a_passing_test_names_the_setting_past_the_captured_output() {
             "{text}"
         );
         assert_eq!(
-            text.contains("`.partition_services(true)`"),
+            text.contains("`Test::partition_services`"),
             !is_set,
             "{text}"
         );

@@ -235,8 +235,9 @@ pub struct CaseOptions {
 
     /// Time for which a client waits for a reply in the main phase, in seconds
     ///
-    /// Default: 5; for lin-kv, 1 or ten times the latency, whichever is more. For a quarter of the
-    /// seeds of a search, the clients of lin-kv wait 2.5 times as long.
+    /// Default: 5; for lin-kv, 1 or ten times the latency, whichever is more. For every fifth seed of
+    /// a search, the clients of lin-kv wait 2.5 times as long. Final operations and probes always
+    /// have the default.
     #[arg(long, value_name = "SECONDS", value_parser = forms::INTERVAL.read)]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub client_timeout: Option<Duration>,
