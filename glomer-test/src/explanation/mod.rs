@@ -5,8 +5,8 @@
 //! ```
 //!
 //! Checkers return [`Reason`]s, which refer to operations. For a run, `collect` makes a draft of each finding, with
-//! all facts that may explain it. `select` keeps the evidence and the confirmed causes, and `words` writes their sentences. Neither of these
-//! two sees the run.
+//! all facts that may explain it. `select` keeps the evidence and the confirmed causes, and `words` writes their
+//! sentences. Neither of these two sees the run.
 
 pub(crate) mod collect;
 mod differences;

@@ -39,6 +39,13 @@ fn test() -> Test {
         .time_limit(secs(10))
 }
 
+/// Only a small run allows the experiment that confirms a copy.
+fn why_of_smallest(seed: u64) -> String {
+    let tests = test().seeds([seed]).run::<Proxy>();
+    let smallest = tests.smallest();
+    smallest.map_or_else(String::new, |run| run.outcome.results.why.brief())
+}
+
 #[test]
 fn names_the_copy_that_a_service_handled() {
     let mut unseen = vec![
@@ -47,7 +54,7 @@ fn names_the_copy_that_a_service_handled() {
         " first got the error for the second.",
     ];
     let saw_all = (0..200).any(|seed| {
-        let text: String = why::<Proxy>(test().seeds([seed]));
+        let text: String = why_of_smallest(seed);
         unseen.retain(|effect| !text.contains(effect));
         unseen.is_empty()
     });
@@ -57,8 +64,7 @@ fn names_the_copy_that_a_service_handled() {
 #[test]
 fn the_smallest_run_names_the_copy() {
     for seed in 0..3 {
-        let tests = test().seeds([seed]).run::<Proxy>();
-        let text: String = tests.smallest().unwrap().outcome.results.why.brief();
+        let text: String = why_of_smallest(seed);
         assert!(
             text.contains(" to lin-kv twice, at "),
             "seed {seed}: {text}"

@@ -150,10 +150,10 @@ pub enum ProblemKind {
 }
 
 /// Maximum number of characters of a quoted log line: two rows of a terminal.
-#[doc(hidden)]
 const MAX_LOG_LINE: usize = 140;
 
 /// Shortens a long line of a log. It keeps both ends, since the text often follows a time and a source location.
+#[doc(hidden)]
 pub fn without_middle(line: &str) -> String {
     let mut shown: Vec<char> = line.chars().collect();
     if shown.len() > MAX_LOG_LINE {

@@ -140,6 +140,8 @@ fn survives_control(
         Suspect::Timeout {
             reply: Some(reply), ..
         } => (reply.sent.id, CONTROL_DELAY),
+        // The same goes for the replies to a copied request, and its record already shows what the service did with both.
+        Suspect::CopiedRequest(_) => return Ok(true),
         _ => (id, CONTROL_DELAY),
     };
     Ok(passes_with_late(late, delay)? == Some(false))
