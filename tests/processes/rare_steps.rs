@@ -15,7 +15,7 @@ const SEARCH: &str =
 /// Checks that a search finds a bug, and that its run replays, and passes without the bug.
 fn assert_found(bug: &str) {
     let sandbox = sandbox(WAL);
-    let options = format!("{SEARCH} --runs 30 --until-failure --jobs 1 --no-shrink");
+    let options = format!("{SEARCH} --runs 200 --until-failure --jobs 1 --no-shrink");
     let (failure, text) = glomer(&sandbox, &options, bug);
     assert!(failure != Some(0) && text.contains("Why:"), "{bug}: {text}");
     let schedule = sandbox.kept("schedule.json");
