@@ -75,8 +75,9 @@ fn assert_found(fault: &str, wrong: &str, fixed: &str, why: &str) {
     let smallest = sandbox.kept("smallest/schedule.json");
     let schedule: Value = serde_json::from_str(&smallest).unwrap();
     assert!(schedule["version"].as_u64() >= Some(7));
+    // A crash that waits for a number of steps needs the operations that take them.
     assert!(
-        schedule["operations"].as_array().unwrap().len() <= 4,
+        schedule["operations"].as_array().unwrap().len() <= 10,
         "{smallest}"
     );
     let history = sandbox.kept("smallest/history.edn");
