@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::layout::stable;
 use super::turns::schedule;
-use super::{failure, glomer, without_numbers};
+use super::{failure, first_reason, glomer, without_numbers};
 
 /// Returns the output of a failed test, without the lines of its source locations.
 fn whole(tests: Tests) -> String {
@@ -146,13 +146,7 @@ fn a_harmless_stale_read_is_not_named() {
     let test = race().nodes(3).rate(100.0).shrink(secs(0));
     for seed in 0..5 {
         let tests = test.clone().seeds([seed]).run::<racing::State>();
-        let reason = tests
-            .refused()
-            .unwrap()
-            .reasons()
-            .next()
-            .unwrap()
-            .to_string();
+        let reason = first_reason(&tests);
         assert!(!reason.contains("seq-kv"), "seed {seed}: {reason}");
     }
 }

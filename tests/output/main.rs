@@ -55,6 +55,12 @@ fn failure(tests: Tests) -> String {
     *panic.downcast().unwrap()
 }
 
+/// Returns the first reason of the whole run that failed.
+fn first_reason(tests: &Tests) -> String {
+    let mut reasons = tests.refused().unwrap().reasons();
+    reasons.next().unwrap().to_string()
+}
+
 /// Returns the text with single spaces between its words.
 fn in_one_line(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")

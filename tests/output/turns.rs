@@ -7,7 +7,7 @@ use glomer_workbench::faults::schedule::Schedule;
 use glomer_workbench::workloads::{GCounter, GSet, Kafka, LinKv, UniqueIds};
 use serde_json::json;
 
-use super::{failure, glomer, in_one_line};
+use super::{failure, first_reason, glomer, in_one_line};
 
 /// Returns the source location of the line of this file that has only this attribute.
 fn location(attribute: &str) -> String {
@@ -284,13 +284,7 @@ fn a_stale_read_of_another_key_is_named_only_if_an_experiment_confirms_it() {
             .shrink(secs(0))
             .run_programs(move |_| Program::with(move |_| registers::State(is_cause)));
         let stale = "seq-kv returned an old value";
-        let reason = tests
-            .refused()
-            .unwrap()
-            .reasons()
-            .next()
-            .unwrap()
-            .to_string();
+        let reason = first_reason(&tests);
         assert_eq!(reason.contains(stale), is_cause, "{reason}");
         let text = failure(tests);
         assert_eq!(text.contains(stale), is_cause, "{text}");

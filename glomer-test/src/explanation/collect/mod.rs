@@ -75,8 +75,8 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
 
 /// Returns the reasons, and the position of the one that gives the run its verdict.
 ///
-/// A tolerated panic or error may be harmless, so it follows that reason. The exception is the error of a handler in a
-/// run that shows nothing but failed requests: there, it is the answer that the clients got.
+/// A tolerated panic or error may be harmless, so it follows that reason. But if the only failure is that requests
+/// failed, a handler's error comes first, because the clients got it as their reply.
 fn order(judged: &Judged) -> (Vec<&Finding>, usize) {
     let judgement = &judged.judgement;
     let mut reasons: Vec<&Finding> = judged.at(&judgement.reasons).collect();

@@ -140,7 +140,7 @@ fn survives_control(
         Suspect::Timeout {
             reply: Some(reply), ..
         } => (reply.sent.id, CONTROL_DELAY),
-        // The same goes for the replies to a copied request, and its record already shows what the service did with both.
+        // A delay would change the latencies of both replies. The record shows what the service did with each copy.
         Suspect::CopiedRequest(_) => return Ok(true),
         _ => (id, CONTROL_DELAY),
     };
