@@ -16,9 +16,6 @@ use crate::mailbox::Mailbox;
 use crate::metrics::Metrics;
 use crate::nats::{CLOSE_TIMEOUT, Nats, Refusal, Refusals};
 
-/// The time for other carriers to object before a node starts.
-const SETTLE: Duration = Duration::from_millis(250);
-
 /// The maximum number of messages to receive before other work.
 const BATCH: usize = 1024;
 
@@ -37,10 +34,8 @@ pub(crate) struct Connection {
     /// The replies of carriers to this one.
     inbox: Subscriber,
     inbox_subject: String,
-    state: State,
     /// How often the client had connected at the last control request.
     connects: u64,
-    settles: Option<Instant>,
     /// The time zero of the carrier.
     start: Instant,
 }
@@ -55,7 +50,7 @@ enum ConnectionEvent {
 }
 
 impl Connection {
-    /// Subscribes, and asks which carriers exist.
+    /// Subscribes to the subjects of a carrier.
     ///
     /// # Errors
     /// Returns an error if the connection is closed.
@@ -76,9 +71,6 @@ impl Connection {
             nats,
             has_stopped: false,
             published_since_stop: 0,
-            // `Pending` makes the carrier announce itself at the first check.
-            state: State::Pending,
-            settles: None,
             start: Instant::now(),
         })
     }
@@ -101,8 +93,9 @@ impl Connection {
     /// # Errors
     /// Returns an error if the carrier must end, or if the connection is closed for good.
     pub(crate) async fn next_event(&mut self, carrier: &mut Carrier) -> Result<Option<Order>> {
-        self.announce_after_reconnect(carrier).await?;
         let event = self.wait(carrier).await?;
+        // The client may have reconnected to a server with another limit.
+        carrier.set_max_payload(self.nats.client.max_payload());
         let now = self.now();
         let order = match event {
             ConnectionEvent::Node(message) => {
@@ -125,10 +118,7 @@ impl Connection {
                 carrier.handle_control(now, message)
             }
             ConnectionEvent::Presence(message) => {
-                if carrier.handle_presence(message)? {
-                    // Now the server has processed the subscriptions of this carrier.
-                    self.settles = Some(Instant::now() + SETTLE);
-                }
+                carrier.handle_presence(now, message)?;
                 None
             }
             ConnectionEvent::Refused(refusal) => {
@@ -143,9 +133,7 @@ impl Connection {
             }
             ConnectionEvent::CanPublish => None,
             ConnectionEvent::Due => {
-                if self.settles.take_if(|at| *at <= Instant::now()).is_some() {
-                    carrier.allow_start();
-                }
+                self.announce(now, carrier);
                 carrier.tick(now)
             }
         };
@@ -181,8 +169,7 @@ impl Connection {
     }
 
     async fn wait(&mut self, carrier: &Carrier) -> Result<ConnectionEvent> {
-        let due = carrier.deadline().and_then(|due| self.at(due));
-        let due = due.into_iter().chain(self.settles).min();
+        let due = self.at(carrier.deadline());
         // Do not accept requests while the replies cannot be sent.
         let accepts = !self.has_stopped && !carrier.is_backed_up();
         let client = &mut self.nats.client;
@@ -201,16 +188,14 @@ impl Connection {
         event.ok_or_else(|| "the connection to NATS is closed".into())
     }
 
-    /// Announces the carrier after each reconnection.
-    async fn announce_after_reconnect(&mut self, carrier: &mut Carrier) -> Result<()> {
-        let state = self.nats.client.connection_state();
-        let was = std::mem::replace(&mut self.state, state.clone());
-        if state == State::Connected && was != State::Connected {
-            carrier.set_max_payload(self.nats.client.max_payload());
-            let hello = carrier.hello(&self.inbox_subject);
-            self.nats.client.send(hello).await?;
+    /// Announces the carrier if that is due. Without a connection, the next announcement will do.
+    fn announce(&self, now: Duration, carrier: &mut Carrier) {
+        if let Some(announcement) = carrier.due_announcement(now, &self.inbox_subject)
+            && self.nats.is_connected()
+            && !self.has_stopped
+        {
+            carrier.push(announcement);
         }
-        Ok(())
     }
 
     /// Receives the messages that the server already has for the node, and then no more.

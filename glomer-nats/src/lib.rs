@@ -69,6 +69,14 @@
 //! differ from those of the running carriers. To change `--nodes`, end all carriers of the cluster
 //! first.
 //!
+//! A new carrier waits 250 ms for an objection, and then starts its node. So two carriers of one node
+//! can both run while a partition separates them, or while the first one is paused. Carriers announce
+//! themselves every 2 s, so one of them ends within 2 s and a round trip after NATS connects them again.
+//! Writes that only its node has seen are then lost to the cluster.
+//!
+//! The carrier that started first remains, by the clocks of the two machines. A carrier of an older
+//! version that announces no start time counts as the first.
+//!
 //! # Metrics
 //!
 //! `--metrics ADDR` serves these for Prometheus:

@@ -44,6 +44,7 @@ pub(crate) use self::identity::Identity;
 use self::journal::Journal;
 use self::message::CARRIER;
 use self::pending::PendingRequests;
+use self::presence::Announcer;
 pub(crate) use self::presence::Presence;
 use self::testing::SharedDiagnostics;
 pub(crate) use self::throttle::Throttle;
@@ -73,7 +74,7 @@ pub(crate) enum Order {
 
 pub(crate) struct Carrier {
     identity: Identity,
-    presence: Presence,
+    announcer: Announcer,
     accepts_faults: bool,
     metrics: Metrics,
     /// The time zero of the carrier, in nanoseconds since 1970.
@@ -124,21 +125,14 @@ impl Carrier {
     ) -> Self {
         let random = RandomState::new().hash_one(0);
         let epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-        let presence = Presence {
-            id: identity.id.to_string(),
-            nodes: identity.nodes.iter().map(Name::to_string).collect(),
-            incarnation: format!("{random:016x}"),
-            is_settled: false,
-            host: nix::unistd::gethostname()
-                .map_or_else(|_| "?".to_owned(), |name| name.to_string_lossy().into()),
-            pid: std::process::id(),
-        };
+        let epoch = epoch.as_nanos().try_into().unwrap_or(u64::MAX);
+        let announcer = Announcer::new(Presence::new(&identity, epoch, random));
         Self {
             identity,
-            presence,
+            announcer,
             accepts_faults,
             metrics,
-            epoch: epoch.as_nanos().try_into().unwrap_or(u64::MAX),
+            epoch,
             max_payload,
             life: Life::Down,
             disk: None,
@@ -207,50 +201,48 @@ impl Carrier {
 
     // Other carriers.
 
-    /// Returns the announcement of this carrier. Other carriers reply to `inbox`.
-    pub(crate) fn hello(&self, inbox: &str) -> OutboundMessage {
-        OutboundMessage {
+    /// Returns the announcement of this carrier if one is due. Other carriers reply to `inbox`.
+    pub(crate) fn due_announcement(
+        &mut self,
+        now: Duration,
+        inbox: &str,
+    ) -> Option<OutboundMessage> {
+        self.announcer.tick(now).then(|| OutboundMessage {
             reply: Some(inbox.into()),
             ..self.presence_to(self.identity.cluster.presence().into())
-        }
+        })
     }
 
     fn presence_to(&self, subject: Subject) -> OutboundMessage {
-        let payload = serde_json::to_vec(&self.presence).expect("strings are JSON");
+        let payload = serde_json::to_vec(self.announcer.presence()).expect("strings are JSON");
         outbound(subject, payload)
     }
 
-    /// Allows the node to start, since no other carrier objected.
-    pub(crate) fn allow_start(&mut self) {
-        self.presence.is_settled = true;
-    }
-
+    /// Returns whether the node may run, since no other carrier objected.
     pub(crate) fn is_settled(&self) -> bool {
-        self.presence.is_settled
+        self.announcer.is_settled()
     }
 
-    /// Handles the announcement of a carrier, or a request for announcements. Returns whether it
-    /// came from this carrier.
+    /// Handles an announcement, a reply to one, or a test's request for announcements.
     ///
     /// # Errors
     /// Returns an error if this carrier must end.
-    pub(crate) fn handle_presence(&mut self, message: Message) -> Result<bool> {
-        if let Ok(other) = serde_json::from_slice::<Presence>(&message.payload) {
-            if let Some(conflict) = self.presence.conflict_with(&other) {
-                return Err(conflict.into());
+    pub(crate) fn handle_presence(&mut self, now: Duration, message: Message) -> Result<()> {
+        let other = serde_json::from_slice::<Presence>(&message.payload).ok();
+        match (other, message.reply) {
+            (Some(other), Some(reply)) => {
+                if self.announcer.handle_announcement(now, &other) {
+                    tracing::warn!(
+                        "{other} has the same --id or other --nodes, so this carrier asks it to end"
+                    );
+                    self.push(self.presence_to(reply));
+                }
             }
-            if let Some(conflict) = other.conflict_with(&self.presence) {
-                tracing::warn!("a carrier on {} was refused: {conflict}", other.host);
-            }
-            if other.incarnation == self.presence.incarnation {
-                return Ok(true);
-            }
+            (Some(other), None) => self.announcer.handle_reply(&other)?,
+            (None, Some(reply)) => self.push(self.presence_to(reply)),
+            (None, None) => {}
         }
-        if let Some(reply) = message.reply {
-            let presence = self.presence_to(reply);
-            self.push(presence);
-        }
-        Ok(false)
+        Ok(())
     }
 
     // The life cycle of the node.
@@ -302,7 +294,7 @@ impl Carrier {
         self.push(message);
     }
 
-    fn push(&mut self, message: OutboundMessage) {
+    pub(crate) fn push(&mut self, message: OutboundMessage) {
         self.unsent_bytes += message.payload.len();
         self.unsent.push_back(message);
     }
@@ -370,8 +362,8 @@ impl Carrier {
 
     // Time.
 
-    /// Returns when to call [`tick`](Self::tick) next.
-    pub(crate) fn deadline(&self) -> Option<Duration> {
+    /// Returns when to call [`tick`](Self::tick) and [`due_announcement`](Self::due_announcement) next.
+    pub(crate) fn deadline(&self) -> Duration {
         let delayed = self.delayed.peek().map(|Reverse(delayed)| delayed.due);
         [
             delayed,
@@ -382,7 +374,7 @@ impl Carrier {
         ]
         .into_iter()
         .flatten()
-        .min()
+        .fold(self.announcer.deadline(), Duration::min)
     }
 
     /// Executes everything that is due.

@@ -63,9 +63,10 @@ impl Carrier {
         }
         let order = match request {
             Request::Status => {
+                let presence = self.announcer.presence();
                 let status = Status {
-                    id: self.presence.id.clone(),
-                    nodes: self.presence.nodes.clone(),
+                    id: presence.id.clone(),
+                    nodes: presence.nodes.clone(),
                     life: self.life,
                     restarts: self.metrics.restarts.get(),
                     disk: self.disk.is_some(),

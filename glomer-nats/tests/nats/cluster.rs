@@ -31,8 +31,18 @@ pub(crate) fn carrier(
     more: &[&str],
     program: &[&str],
 ) -> Running {
-    let url = server.url();
-    let mut args = vec!["node", "--server", &url, "--cluster", "test", "--id", id];
+    carrier_at(&server.url(), id, nodes, more, program)
+}
+
+/// Like [`carrier`], with the value of `--server`.
+pub(crate) fn carrier_at(
+    url: &str,
+    id: &str,
+    nodes: &str,
+    more: &[&str],
+    program: &[&str],
+) -> Running {
+    let mut args = vec!["node", "--server", url, "--cluster", "test", "--id", id];
     args.extend(["--nodes", nodes]);
     args.extend(more);
     args.push("--");

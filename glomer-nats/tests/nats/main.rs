@@ -18,6 +18,7 @@ mod metrics;
 mod node;
 mod outages;
 mod pause;
+mod presence;
 mod restarts;
 #[cfg(feature = "test")]
 mod second_test;

@@ -8,5 +8,5 @@ mod server;
 
 pub use self::command::{Output, Running, TIMEOUT, example, glomer_nats, solution, until};
 pub use self::fake::fake_server;
-pub use self::link::delayed;
+pub use self::link::{Link, delayed};
 pub use self::server::{Server, free_port};

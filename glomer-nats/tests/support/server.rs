@@ -12,7 +12,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use tempfile::TempDir;
 
-use super::{Running, delayed};
+use super::{Link, Running, delayed};
 
 /// An address that other hosts cannot reach.
 const LOOPBACK: &str = "127.0.0.1";
@@ -72,25 +72,36 @@ impl Server {
 
     /// Starts a cluster of servers with more options.
     pub fn cluster_with(count: usize, more: &[&str]) -> Option<Vec<Self>> {
-        Self::linked(count, more, None)
+        Self::linked(count, more, |route| route.replace("nats://", ""))
     }
 
     /// Starts a cluster of servers with this delay between them, in each direction.
     pub fn slow_cluster(count: usize, delay: Duration) -> Option<Vec<Self>> {
-        Self::linked(count, &[], Some(delay))
+        Self::linked(count, &[], |route| delayed(route, delay))
     }
 
-    fn linked(count: usize, more: &[&str], delay: Option<Duration>) -> Option<Vec<Self>> {
+    /// Starts a cluster of servers, and returns the links through which they reach each other.
+    pub fn cluster_with_links(count: usize) -> Option<(Vec<Self>, Vec<Link>)> {
+        let mut links = Vec::new();
+        let servers = Self::linked(count, &[], |route| {
+            links.push(Link::new(route, Duration::ZERO));
+            links.last().unwrap().address.clone()
+        })?;
+        Some((servers, links))
+    }
+
+    /// `advertise` returns the address at which the other servers reach a server's port for routes.
+    fn linked(
+        count: usize,
+        more: &[&str],
+        advertise: impl FnMut(&String) -> String,
+    ) -> Option<Vec<Self>> {
         if !available() {
             return None;
         }
         let routes: Vec<String> = (0..count)
             .map(|_| format!("nats://127.0.0.1:{}", free_port()))
             .collect();
-        let advertise = |route: &String| match delay {
-            Some(delay) => delayed(route, delay),
-            None => route.replace("nats://", ""),
-        };
         let advertised: Vec<String> = routes.iter().map(advertise).collect();
         let all = format!("nats://{}", advertised.join(",nats://"));
         // A unique name keeps servers of other tests out, if they use the same ports.
@@ -132,6 +143,10 @@ impl Server {
     /// Pauses the process, which keeps its connections but sends nothing.
     pub fn pause(&self) {
         self.process.as_ref().unwrap().signal(Signal::SIGSTOP);
+    }
+
+    pub fn resume(&self) {
+        self.process.as_ref().unwrap().signal(Signal::SIGCONT);
     }
 
     /// Ends the process in lame duck mode, and waits for its end.
