@@ -3,6 +3,7 @@
 use async_nats::Subject;
 use serde::{Deserialize, Serialize};
 
+use super::link_counts::LinkCounts;
 use super::service_calls::ServiceCalls;
 use super::{Carrier, UNREAD};
 use crate::control::Drop;
@@ -26,6 +27,7 @@ pub(super) struct TestRun {
     /// Whether the carrier has lost its connection to NATS in this run.
     pub(super) was_disconnected: bool,
     pub(super) service_calls: ServiceCalls,
+    pub(super) link_counts: LinkCounts,
     /// The first failure.
     pub(super) failure: Option<RunFailure>,
     /// The subject on which the test waits for it.

@@ -12,6 +12,7 @@ use serde_json::json;
 use super::admission::Admission;
 use super::delayed::Delayed;
 use super::faults::LinkOutcome;
+use super::link_counts::NUMBER;
 use super::message::{self, ClientRequest, Envelope, Ids};
 use super::{Carrier, Throttle, outbound};
 use crate::Name;
@@ -35,10 +36,7 @@ impl Carrier {
     pub(crate) fn receive(&mut self, now: Duration, message: Message) {
         match message.reply {
             Some(reply) => self.request(now, reply, &message.payload),
-            None => {
-                let sent = message.headers.as_ref().and_then(clock_of);
-                self.message(now, message.payload, sent);
-            }
+            None => self.message(now, message.payload, message.headers.as_ref()),
         }
     }
 
@@ -94,7 +92,8 @@ impl Carrier {
     }
 
     /// Handles a message from a node, a service, or a client that listens like a node.
-    fn message(&mut self, now: Duration, line: Bytes, sent: Option<u64>) {
+    fn message(&mut self, now: Duration, line: Bytes, headers: Option<&HeaderMap>) {
+        let sent = number_in(headers, CLOCK);
         let envelope = match Envelope::read(&line) {
             Ok(envelope) => envelope,
             Err(error) => {
@@ -108,11 +107,14 @@ impl Carrier {
             let why = format!("it is for {dest}");
             return self.refuse(now, &line, &why);
         }
+        let is_node = self.identity.has_node(src);
         if let Some(run) = &mut self.run {
             run.service_calls.arrived(&envelope);
+            if is_node && let Some(number) = number_in(headers, NUMBER) {
+                run.link_counts.note_arrival(src, number);
+            }
         }
-        let is_client = !message::is_service(src)
-            && !self.identity.nodes.iter().any(|node| node.as_str() == src);
+        let is_client = !is_node && !message::is_service(src);
         // The test's clients have reply subjects. What a node forwards has a clock, and a custom service
         // only replies.
         if is_client
@@ -229,6 +231,6 @@ impl Carrier {
     }
 }
 
-fn clock_of(headers: &HeaderMap) -> Option<u64> {
-    headers.get(CLOCK)?.as_str().parse().ok()
+fn number_in(headers: Option<&HeaderMap>, name: &str) -> Option<u64> {
+    headers?.get(name)?.as_str().parse().ok()
 }

@@ -8,13 +8,14 @@ use bytes::Bytes;
 use glomer_runtime::Error;
 use glomer_runtime::log::excerpt;
 
+use super::link_counts::NUMBER;
 use super::message::{self, CARRIER, Envelope};
 use super::{Carrier, outbound};
 use crate::control::{CLOCK, Drop, Event, Life};
 use crate::nats::Refusal;
 use crate::{BadName, Result};
 
-/// The maximum length of the header with the clock, in bytes.
+/// The maximum length of the headers with the clock and the number, in bytes.
 const HEADER: usize = 64;
 
 /// The maximum number of cached subjects.
@@ -72,14 +73,21 @@ impl Carrier {
             let text = self.too_long("a line", line.len(), HEADER);
             return self.drop_long_line(now, &line, &text);
         }
+        let mut number = None;
         if let Some(run) = &mut self.run
             && envelope.src == self.identity.id.as_str()
         {
             run.service_calls.sent(now, &envelope);
+            if self.identity.has_node(&envelope.dest) {
+                number = Some(run.link_counts.next_number(&envelope.dest));
+            }
         }
         let headers = self.note_sent(now, &line).map(|clock| {
             let mut headers = HeaderMap::new();
             headers.insert(CLOCK, HeaderValue::from(clock));
+            if let Some(number) = number {
+                headers.insert(NUMBER, HeaderValue::from(number));
+            }
             headers
         });
         self.push(OutboundMessage {
@@ -173,7 +181,7 @@ impl Carrier {
     fn too_long(&self, what: &str, length: usize, header: usize) -> String {
         format!(
             "{what} from {} has {length} bytes, but the server accepts at most {}: raise \
-             `max_payload` in its configuration, or send shorter messages",
+             `max_payload` in its configuration and restart it, or send shorter messages",
             self.identity.id,
             self.max_payload.saturating_sub(header)
         )

@@ -39,4 +39,8 @@ impl Identity {
         }
         Ok(Self { cluster, id, nodes })
     }
+
+    pub(super) fn has_node(&self, name: &str) -> bool {
+        self.nodes.iter().any(|node| node.as_str() == name)
+    }
 }

@@ -11,6 +11,7 @@ mod from_nats;
 mod from_node;
 mod identity;
 pub(crate) mod journal;
+pub(crate) mod link_counts;
 pub(crate) mod message;
 mod pending;
 mod presence;

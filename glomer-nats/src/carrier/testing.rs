@@ -10,6 +10,7 @@ use tempfile::TempDir;
 use super::admission::Admission;
 use super::failure::{RunFailure, TestRun};
 use super::journal::Journal;
+use super::link_counts::LinkCounts;
 use super::service_calls::ServiceCalls;
 use super::{Carrier, faults};
 use crate::control::{Drop, Life};
@@ -78,6 +79,8 @@ pub(crate) struct NodeRecord {
     pub(crate) open_call: Option<(String, Duration)>,
     #[serde(default)]
     pub(crate) lacks_disk: bool,
+    /// Missing outside of a run, and from carriers of older versions.
+    pub(crate) link_counts: Option<LinkCounts>,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -170,6 +173,7 @@ impl Carrier {
                 has_started: false,
                 was_disconnected: false,
                 service_calls: ServiceCalls::default(),
+                link_counts: LinkCounts::default(),
                 unread_before: self.metrics.count_dropped(Drop::Unread),
                 failure: None,
                 watcher: None,
@@ -191,6 +195,7 @@ impl Carrier {
             mishap: self.run.as_ref().and_then(|run| run.failure.clone()),
             was_disconnected: self.run.as_ref().is_some_and(|run| run.was_disconnected),
             lacks_disk: self.disk.is_none(),
+            link_counts: self.run.as_ref().map(|run| run.link_counts.clone()),
             open_call: self
                 .run
                 .as_ref()

@@ -46,6 +46,8 @@ pub(super) struct Carriers {
     cluster: Cluster,
     /// The description under which this test reserves nodes.
     test: String,
+    /// The time for which a request without a reply is repeated. All requests are idempotent.
+    retries_for: Duration,
 }
 
 impl Carriers {
@@ -62,6 +64,7 @@ impl Carriers {
             nats,
             cluster,
             test,
+            retries_for: Duration::ZERO,
         }
     }
 
@@ -95,6 +98,19 @@ impl Carriers {
     }
 
     async fn send(&self, node: &Name, request: &impl Serialize) -> Result<Message> {
+        let deadline = Instant::now() + self.retries_for;
+        loop {
+            // An attempt during an outage may wait beyond its end, so the last one starts after the deadline.
+            let is_last = Instant::now() >= deadline;
+            let result = self.send_once(node, request).await;
+            if result.is_ok() || is_last {
+                return result;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    async fn send_once(&self, node: &Name, request: &impl Serialize) -> Result<Message> {
         let ask = Ask::new().payload(serde_json::to_vec(request)?.into());
         let answer = self.request(self.cluster.control(node), ask).await?;
         Ok(answer.map_err(|error| {
@@ -132,16 +148,9 @@ impl Carriers {
         self.step(node, Step::Reserve, LEASE).await
     }
 
-    /// Extends the reservation of a node. Retries during an outage.
-    async fn renew(&self, node: &Name) -> Result<NodeRecord> {
-        let deadline = Instant::now() + OUTAGE;
-        loop {
-            match self.reserve(node).await {
-                Err(_) if Instant::now() < deadline => {}
-                result => return result,
-            }
-            sleep(POLL_INTERVAL).await;
-        }
+    /// Returns whether a node's carrier replies to a request.
+    pub(super) async fn is_reachable(&self, node: &Name) -> bool {
+        self.send(node, &Request::Status).await.is_ok()
     }
 
     /// Ends the reservation of a node, if this test has one.
@@ -284,13 +293,14 @@ pub(super) enum Report {
     Failed { node: usize, kind: ProblemKind },
 }
 
-/// Executes the orders for a node in sequence.
+/// Executes the orders for a node in sequence. An order waits for the end of an outage.
 pub(super) async fn execute(
-    carriers: Carriers,
+    mut carriers: Carriers,
     (number, node): (usize, Name),
     mut orders: mpsc::UnboundedReceiver<Order>,
     reports: mpsc::UnboundedSender<Report>,
 ) {
+    carriers.retries_for = OUTAGE;
     while let Some(order) = orders.recv().await {
         let is_start = matches!(order, Order::Start { .. });
         let done = match order {
@@ -301,7 +311,7 @@ pub(super) async fn execute(
                 let _ = done.send(());
                 continue;
             }
-            Order::Reserve => carriers.renew(&node).await.map(|_| None),
+            Order::Reserve => carriers.reserve(&node).await.map(|_| None),
             Order::Start {
                 client,
                 msg_id,
@@ -311,6 +321,10 @@ pub(super) async fn execute(
                 started.map(|()| Some((client, msg_id)))
             }
         };
+        if done.is_err() {
+            // The run ends, and the remaining orders must not delay that.
+            carriers.retries_for = Duration::ZERO;
+        }
         let news = match done {
             Ok(None) => continue,
             Ok(Some((client, msg_id))) => Report::Started {

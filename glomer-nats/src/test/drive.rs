@@ -183,16 +183,16 @@ impl LiveCluster {
         }
         driver.watch();
         driver.engine.start(Duration::ZERO);
-        let mut stall = None;
-        let watch_server = async {
-            stall = Some(Outage::wait_for_stall(&self.nats).await);
+        let mut noticed = None;
+        let watch_network = async {
+            noticed = Some(Outage::wait(&self.nats, carriers, names).await);
             pending().await
         };
         // Without a server, the driver may wait for ever to send a request.
         tokio::select! {
             done = driver.drive(&mut answers, progress) => done?,
             problem = self.disturbance(interrupt) => driver.engine.stop(problem),
-            () = watch_server => {}
+            () = watch_network => {}
         }
         // Nodes may continue to write to clients.
         drop(answers);
@@ -225,20 +225,25 @@ impl LiveCluster {
         let mut errors = NodeErrors::default();
         let mut caveats = Vec::new();
         let mut violation = None;
+        let mut link_ends = Vec::new();
+        let mut unreachable = None;
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
             let NodeRecord {
                 restarts,
                 remarks: diagnostics,
                 mishap: failure,
                 was_disconnected,
+                link_counts,
                 ..
             } = match after {
                 Ok(record) => record,
                 Err(error) => {
                     caveats.push(format!("the errors of {name} are unknown: {error}"));
+                    unreachable = Some(name);
                     continue;
                 }
             };
+            link_ends.extend(link_counts.map(|counts| (name, counts)));
             if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
                 let ends = counted(ends as usize, "time");
                 caveats.push(format!(
@@ -266,7 +271,15 @@ impl LiveCluster {
         let merged = journal::merged(journals, zero, &exchanges);
         run.count_observed(&merged);
         run.journal.merge(merged);
-        if outage.is_none() && stall.is_none() && !interrupt.load(Ordering::Relaxed) {
+        outage = outage.or(noticed);
+        // After a problem, a carrier may have ended, or dropped the missing messages itself.
+        if outage.is_none() && run.problem.is_none() {
+            outage = match unreachable {
+                Some(name) => Some(Outage::unreachable(name)),
+                None => Outage::check_links(carriers, &link_ends).await,
+            };
+        }
+        if outage.is_none() && !interrupt.load(Ordering::Relaxed) {
             let outages = join_all(
                 names
                     .iter()
@@ -275,7 +288,7 @@ impl LiveCluster {
             .await;
             outage = outages.into_iter().flatten().next();
         }
-        Ok((run, outage.or(stall)))
+        Ok((run, outage))
     }
 }
 

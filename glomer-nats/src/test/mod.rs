@@ -32,8 +32,12 @@
 //! node that is ended by SIGKILL, SIGTERM, SIGINT or SIGHUP restarts, and only adds a caveat. After
 //! a [drop](crate#delivery) that no fault asked for, or 10 s without a server, the run is not
 //! completed. After a shorter outage, a passing run ends with "Valid, but …". Any other run counts
-//! as not completed, since the outage may be the cause. The same holds if the server stalls for 2
-//! s, or a service leaves a request unanswered for 5 s.
+//! as not completed, since the outage may be the cause. These count as outages, too:
+//!
+//! - The test's server stalls for 2 s, or a carrier is out of reach, or stalls for 2.5 s.
+//! - A message between nodes is still missing 5 s after the run, as when the route between two servers
+//!   was down. Carriers number these messages during a run.
+//! - A service leaves a request unanswered for 5 s.
 //!
 //! `init` comes from `carrier` instead of a client such as `c0`, so a node may send to that name. A node without `GLOMER_DISK`
 //! has no disk. `seq-kv` is [never stale](crate::services#consistency), so only `glomer test` finds a node that relies on that.

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use futures_util::future::{join_all, select_all};
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::Run;
@@ -12,16 +13,24 @@ use tokio::time::{sleep, timeout};
 
 use super::carriers::{Carriers, out_of_reach};
 use crate::Name;
+use crate::carrier::link_counts::LinkCounts;
 use crate::nats::Nats;
 
-/// Time after which a request to a service counts as lost.
+/// Time after which a message or a request to a service counts as lost.
 const OVERDUE: Duration = Duration::from_secs(5);
 
 /// Time without a reply after which the server counts as stalled.
 const STALL: Duration = Duration::from_secs(2);
 
+/// The same for a carrier. It is longer, so that a stall of the test's own server is named as such.
+const CARRIER_STALL: Duration = Duration::from_millis(2500);
+
 /// Time between two questions to the server or a carrier.
 const PAUSE: Duration = Duration::from_millis(100);
+
+/// The advice if NATS lost messages although no client lost its connection.
+const CHECK_ROUTES: &str =
+    "see the logs of the carriers and the servers, and check the routes between the servers";
 
 pub(super) struct Outage {
     what: String,
@@ -38,8 +47,31 @@ impl Outage {
         }
     }
 
+    pub(super) fn unreachable(node: &Name) -> Outage {
+        Outage {
+            what: format!("the carrier of {node} did not reply to the test for a while"),
+            remedy: CHECK_ROUTES,
+        }
+    }
+
+    /// Waits until the server stalls, or a carrier is out of reach.
+    pub(super) async fn wait(nats: &Nats, carriers: &Carriers, nodes: &[Name]) -> Outage {
+        let watch = |node| {
+            Box::pin(async move {
+                while timeout(CARRIER_STALL, carriers.is_reachable(node)).await == Ok(true) {
+                    sleep(PAUSE).await;
+                }
+                Outage::unreachable(node)
+            })
+        };
+        tokio::select! {
+            stall = Outage::wait_for_stall(nats) => stall,
+            (outage, ..) = select_all(nodes.iter().map(watch)) => outage,
+        }
+    }
+
     /// Waits until the server stalls, which clients notice before the connection counts as lost.
-    pub(super) async fn wait_for_stall(nats: &Nats) -> Outage {
+    async fn wait_for_stall(nats: &Nats) -> Outage {
         while timeout(STALL, nats.round_trip()).await.is_ok() {
             sleep(PAUSE).await;
         }
@@ -49,6 +81,43 @@ impl Outage {
                 STALL.as_secs()
             ),
             remedy: "see its log and the load of both machines",
+        }
+    }
+
+    /// Waits for the messages between nodes that were in flight when these counts were taken.
+    pub(super) async fn check_links(
+        carriers: &Carriers,
+        counts: &[(&Name, LinkCounts)],
+    ) -> Option<Outage> {
+        let deadline = Instant::now() + OVERDUE;
+        let checks = counts
+            .iter()
+            .map(|(dest, _)| Outage::check_arrivals(carriers, dest, counts, deadline));
+        join_all(checks).await.into_iter().flatten().next()
+    }
+
+    async fn check_arrivals(
+        carriers: &Carriers,
+        dest: &Name,
+        counts: &[(&Name, LinkCounts)],
+        deadline: Instant,
+    ) -> Option<Outage> {
+        loop {
+            let is_overdue = Instant::now() >= deadline;
+            let Ok(record) = carriers.reserve(dest).await else {
+                return Some(Outage::unreachable(dest));
+            };
+            let latest = record.link_counts?;
+            let (src, _) = counts.iter().find(|(src, at_end)| {
+                latest.arrived_from(src.as_str()) < at_end.sent_to(dest.as_str())
+            })?;
+            if is_overdue {
+                return Some(Outage {
+                    what: format!("NATS lost a message from {src} to {dest}"),
+                    remedy: CHECK_ROUTES,
+                });
+            }
+            sleep(PAUSE).await;
         }
     }
 

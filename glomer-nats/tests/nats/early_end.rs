@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use glomer_nats_support::{Running, Server, glomer_nats};
+use glomer_nats_support::{Link, Running, Server, glomer_nats, until};
 use nix::sys::signal::Signal;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::cluster::{PLAIN, carrier, carriers, scripted};
+use crate::cluster::{PLAIN, TestClient, carrier, carriers, scripted};
 use crate::limits::configured;
 use crate::second_test::test;
 
@@ -346,4 +346,101 @@ fn a_test_with_kills_warns_of_a_node_without_a_disk() {
         format!("{output:?}").contains("n1 has no disk"),
         "{output:?}"
     );
+}
+
+/// Waits until the clients of this server reach n1, or until they do not.
+fn wait_for_route(server: &Server, is_up: bool) {
+    let client = TestClient::new(server);
+    let echo = json!({"type": "echo", "echo": 1, "msg_id": 1});
+    until("the route", || {
+        client.try_call("n1", &echo).is_some() == is_up
+    });
+}
+
+#[test]
+fn a_node_is_not_blamed_for_a_message_that_nats_loses_between_nodes() {
+    let config = tempfile::NamedTempFile::new().unwrap();
+    let Some(mut servers) = Server::cluster_with(2, &["-c", config.path().to_str().unwrap()])
+    else {
+        return;
+    };
+    // Only the server of n1 loses messages to n2, so the test reaches both nodes.
+    servers[1].kill();
+    fs::write(&config, r#"mappings { "glomer.test.node.n2": nowhere }"#).unwrap();
+    servers[1].serve();
+
+    for (script, code) in [("pass", 0), ("body['echo'] = 'wrong'", 255)] {
+        let program = scripted("me == 'n1' and send('n2', type='hello')", script);
+        let nodes = [("n1", 1), ("n2", 0)]
+            .map(|(id, server)| carrier(&servers[server], id, "n1,n2", &[], &program));
+        for node in &nodes {
+            node.prints("is ready");
+        }
+        wait_for_route(&servers[0], true);
+        let mut test = LongTest::with(&servers[0], "--time-limit 2 --no-shrink");
+        assert_eq!(test.command.ends(), Some(code));
+        test.command.prints("NATS lost a message from n1 to n2");
+    }
+}
+
+#[test]
+fn messages_that_a_fault_drops_or_delays_are_no_outage() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let send = "[send(node, type='x') for node in ['n1', 'n2'] * 50]";
+    let _nodes = carriers(&server, &["n1", "n2"], &scripted(send, send));
+    let options =
+        "-w echo --probes false --latency 200 --nemesis loss,duplicate --nemesis-interval 0.2";
+    let output = test(&server, options);
+    assert!(
+        output.code == 0 && !format!("{output:?}").contains("NATS lost"),
+        "{output:?}"
+    );
+}
+
+/// Starts n1 on the second server and a test on the first, and waits until clients send requests.
+fn across_servers(servers: &[Server], options: &str) -> (Running, LongTest) {
+    let program = scripted("", "print('busy', file=sys.stderr)");
+    let more = ["--server-timeout", "3000"];
+    let node = carrier(&servers[1], "n1", "n1", &more, &program);
+    node.prints("n1 is ready");
+    wait_for_route(&servers[0], true);
+    let test = LongTest::with(&servers[0], options);
+    node.prints("n1: busy");
+    (node, test)
+}
+
+#[test]
+fn a_short_outage_of_a_route_neither_ends_a_run_nor_counts_against_a_node() {
+    for (options, code) in [
+        ("--time-limit 8 --nemesis pause --nemesis-interval 0.1", 0),
+        ("--time-limit 8 --availability total", 255),
+    ] {
+        let Some((servers, links)) = Server::cluster_with_links(2) else {
+            return;
+        };
+        let (_node, mut test) = across_servers(&servers, options);
+        links.iter().for_each(Link::cut);
+        wait_for_route(&servers[0], false);
+        links.iter().for_each(Link::restore);
+        assert_eq!(test.command.ends(), Some(code));
+        test.command
+            .prints("n1 did not reply to the test for a while");
+    }
+}
+
+#[test]
+fn a_run_outlasts_a_pause_of_the_server_of_a_carrier() {
+    // The carrier learns of no other server.
+    let Some(servers) = Server::cluster_with(2, &["--no_advertise"]) else {
+        return;
+    };
+    let (node, mut test) = across_servers(&servers, "--time-limit 15");
+    servers[1].pause();
+    // This takes the 3 s of --server-timeout, and the 5 s of an attempt.
+    node.prints("cannot reconnect");
+    servers[1].resume();
+    assert_eq!(test.command.ends(), Some(0));
+    test.command.prints("when it lost its connection to NATS");
 }

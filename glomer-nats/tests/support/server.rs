@@ -145,6 +145,11 @@ impl Server {
         self.process.as_ref().unwrap().signal(Signal::SIGSTOP);
     }
 
+    /// Waits until the server's log contains this text.
+    pub fn logs(&self, text: &str) {
+        self.process.as_ref().unwrap().prints(text);
+    }
+
     pub fn resume(&self) {
         self.process.as_ref().unwrap().signal(Signal::SIGCONT);
     }
