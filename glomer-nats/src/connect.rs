@@ -1,17 +1,17 @@
 //! Connects to NATS, for all commands.
 
-use std::borrow::Cow;
 use std::future::ready;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use async_nats::{AuthError, ConnectOptions, Event, ServerAddr};
+use async_nats::{AuthError, ConnectOptions, Event, ReconnectToServer, ServerAddr};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::timeout;
 
 use crate::Result;
+use crate::failover::Failover;
 use crate::key_file::KeyFile;
 use crate::nats::{Nats, Refusal, RefusalSender};
 
@@ -40,8 +40,15 @@ const TLS: &str = "check --tls-ca, --tls-cert, --tls-key and --tls-first";
 #[command(next_help_heading = "Server")]
 pub(crate) struct ServerArgs {
     /// URL of the NATS server [default: nats://127.0.0.1:4222]. Separate several URLs of one
-    /// cluster by commas. They are tried in this order, so start with the nearest server
-    #[arg(long, value_name = "URL", env = "NATS_URL", value_delimiter = ',')]
+    /// cluster by commas. They are tried in this order, so start with the nearest server. A URL
+    /// may have a token, as in nats://TOKEN@HOST
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "NATS_URL",
+        hide_env_values = true,
+        value_delimiter = ','
+    )]
     server: Vec<ServerAddr>,
 
     /// File with credentials (a JWT and its seed), as `nsc` writes them. Read again for each new
@@ -98,6 +105,10 @@ pub(crate) struct ServerArgs {
     /// Time without a sign of the server after which the connection counts as lost, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 6000, value_parser = clap::value_parser!(u64).range(30..))]
     server_timeout: u64,
+
+    /// The name that the certificates of all servers must hold, in place of their own addresses.
+    #[arg(skip)]
+    tls_name: Option<String>,
 }
 
 impl ServerArgs {
@@ -125,6 +136,7 @@ impl ServerArgs {
         let prefix = self.inbox_prefix.clone();
         let lame_duck = Arc::new(Notify::new());
         let announced = Arc::clone(&lame_duck);
+        let failover = Arc::new(tokio::sync::Mutex::new(Failover::default()));
         let options = self
             .options()?
             .name(name)
@@ -133,6 +145,13 @@ impl ServerArgs {
             .ping_interval(Duration::from_millis(self.server_timeout / INTERVALS))
             .retain_servers_order()
             .reconnect_delay_callback(delay)
+            .reconnect_to_server_callback(move |pool, info| {
+                let failover = Arc::clone(&failover);
+                async move {
+                    let addr = failover.lock().await.next_server(&pool, info).await?;
+                    Some(ReconnectToServer { addr, delay: None })
+                }
+            })
             .event_callback(move |event| {
                 if event == Event::LameDuckMode {
                     announced.notify_one();
@@ -151,7 +170,7 @@ impl ServerArgs {
                 async {}
             });
         let client = options
-            .connect(&*self.servers())
+            .connect(self.servers())
             .await
             .map_err(|error| self.no_connection(&error))?;
         let (major, minor, patch) = OLDEST;
@@ -178,19 +197,29 @@ impl ServerArgs {
         Ok(nats)
     }
 
-    /// Returns these options with all other servers that a connection has learned of.
+    /// Opens a second connection, to a given server or to one that the first has learned of.
     ///
     /// # Errors
-    /// Returns an error if the connection is closed for good.
-    pub(crate) async fn with_discovered(&self, nats: &Nats) -> Result<ServerArgs> {
-        let pool = nats.client.server_pool().await?.into_iter();
+    /// Returns an error if no server accepts it, or if the first connection is closed for good.
+    pub(crate) async fn connect_again(&self, first: &Nats, name: &str) -> Result<Nats> {
         let given = self.servers();
-        let others = pool.map(|server| server.addr);
-        let others = others.filter(|server| !given.contains(server));
-        Ok(ServerArgs {
-            server: given.iter().cloned().chain(others).collect(),
-            ..self.clone()
-        })
+        let pool = first.client.server_pool().await?.into_iter();
+        let others = pool
+            .map(|server| server.addr)
+            .filter(|server| !given.contains(server));
+        let mut all = self.clone();
+        all.server.extend(others);
+        let mut result = all.connect(name).await;
+
+        // Servers list each other by address. As at a reconnection, a given host name verifies them.
+        let is_encrypted = all.server.iter().any(ServerAddr::tls_required);
+        for server in given.iter().filter(|server| !is_address(server)) {
+            if result.is_err() && is_encrypted {
+                all.tls_name = Some(server.host().to_owned());
+                result = all.connect(name).await;
+            }
+        }
+        result
     }
 
     pub(crate) fn is_given(&self) -> bool {
@@ -211,13 +240,19 @@ impl ServerArgs {
         self.server = vec![server];
     }
 
-    fn servers(&self) -> Cow<'_, [ServerAddr]> {
-        if self.is_given() {
-            Cow::from(&self.server)
-        } else {
-            let here = "nats://127.0.0.1:4222".parse();
-            Cow::from(vec![here.expect("it is a URL")])
+    /// Returns the URLs without passwords and tokens, because `async_nats` logs them.
+    fn servers(&self) -> Vec<ServerAddr> {
+        if !self.is_given() {
+            return vec!["nats://127.0.0.1:4222".parse().expect("it is a URL")];
         }
+        let without_login = |server: &ServerAddr| {
+            let mut url = server.clone().into_inner();
+            // These calls fail only without a host, and then the URL has no login.
+            let _ = url.set_username("");
+            let _ = url.set_password(None);
+            ServerAddr::from_url(url).expect("the scheme is unchanged")
+        };
+        self.server.iter().map(without_login).collect()
     }
 
     fn options(&self) -> Result<ConnectOptions> {
@@ -241,12 +276,16 @@ impl ServerArgs {
             options = options.user_and_password(user.clone(), password.clone());
         } else if let Some((user, password)) = self.server.iter().find_map(in_url) {
             options = options.user_and_password(user, password);
+        } else if let Some(token) = self.server.iter().find_map(ServerAddr::username) {
+            options = options.token(percent_decoded(token));
+        }
+        if let Some(name) = &self.tls_name {
+            options = options.tls_server_name(name);
         }
         if let Some(file) = &self.tls_ca {
             options = options
                 .add_root_certificates(file.clone())
                 .require_tls(true);
-            let is_address = |server: &ServerAddr| server.host().parse::<IpAddr>().is_ok();
             if self.servers().iter().all(is_address) {
                 // Verify other servers of the cluster by address, since their names are unknown.
                 options = options.verify_discovered_servers_by_ip();
@@ -263,7 +302,7 @@ impl ServerArgs {
         Ok(options)
     }
 
-    /// Returns the URLs without passwords.
+    /// Returns the URLs without passwords and tokens.
     pub(crate) fn urls(&self) -> String {
         let urls: Vec<String> = self
             .servers()
@@ -277,8 +316,8 @@ impl ServerArgs {
         use async_nats::ConnectErrorKind as Kind;
         let advice = match error.kind() {
             Kind::Authentication | Kind::AuthorizationViolation => {
-                "give --creds, --nkey, or --user with NATS_PASSWORD, according to the server's \
-                 configuration"
+                "give --creds, --nkey, --user with NATS_PASSWORD, or a token as nats://TOKEN@HOST, \
+                 according to the server's configuration"
             }
             Kind::Tls => TLS,
             // `async_nats` reports an untrusted certificate as an error of the stream.
@@ -293,6 +332,10 @@ impl ServerArgs {
             self.urls()
         )
     }
+}
+
+fn is_address(server: &ServerAddr) -> bool {
+    server.host().parse::<IpAddr>().is_ok()
 }
 
 /// Decodes the `%40` for `@` and other escaped characters in a URL.
@@ -351,7 +394,7 @@ impl EventLog {
                 }
             }
             Event::LameDuckMode => tracing::warn!("the NATS server will soon end (lame duck mode)"),
-            // This includes each failed attempt to reconnect.
+            // `Failover` logs failed attempts to reconnect, with their reasons.
             Event::ClientError(error) => tracing::debug!("NATS: {error}"),
             // This process closed the connection itself.
             Event::Draining | Event::Closed => {}

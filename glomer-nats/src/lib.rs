@@ -60,6 +60,9 @@
 //! | `invalid` | It is not a message, no subject can name its destination, or the server does not permit the carrier to send it there. |
 //! | `cut`, `loss` | A [fault](control::Faults). |
 //!
+//! A carrier reads `max_payload` when it connects, so restart the server after a change: a reload tells no client.
+//! A node learns the limit when it starts. Restart the nodes, too, if they check it themselves, as `Spread` does.
+//!
 //! While more than 4 MiB wait to be published, the carrier leaves the node's output in its pipe. The server
 //! disconnects a carrier that falls behind by `max_pending`, and no carrier can count the messages lost that way.
 //!
@@ -103,6 +106,7 @@ mod connection;
 pub mod control;
 pub mod deployment;
 mod disk;
+mod failover;
 mod guard;
 mod in_process;
 mod inbound;

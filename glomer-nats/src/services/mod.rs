@@ -176,8 +176,7 @@ async fn successor(nats: &Nats, args: &Args) -> Services {
         nats.lame_duck.notified().await;
         let start = async {
             // A server in lame duck mode accepts no connections.
-            let servers = args.target.server.with_discovered(nats).await?;
-            let other = servers.connect(CONNECTION).await?;
+            let other = args.target.server.connect_again(nats, CONNECTION).await?;
             Services::start(&other, &args.target.cluster(), &args.options).await
         };
         match start.await {

@@ -23,7 +23,8 @@ pub(super) fn value_too_long(value: &Json, max_value: usize) -> Option<String> {
     let length = value.text().len();
     (length > max_value).then(|| {
         let text = format!(
-            "the value has {length} bytes, but the server's max_payload permits only {max_value}"
+            "the value has {length} bytes, but the server's max_payload permits only {max_value}: \
+             raise it and restart the server, or store shorter values"
         );
         error(12, &text)
     })

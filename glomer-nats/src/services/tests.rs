@@ -331,7 +331,7 @@ fn a_value_that_no_record_can_hold_is_refused_and_nothing_else() {
     assert_eq!(replies.0, r#"{"type":"write_ok"}"#);
     assert_eq!(
         replies.1,
-        r#"{"code":12,"text":"the value has 202 bytes, but the server's max_payload permits only 100","type":"error"}"#
+        r#"{"code":12,"text":"the value has 202 bytes, but the server's max_payload permits only 100: raise it and restart the server, or store shorter values","type":"error"}"#
     );
     assert_eq!(replies.2, r#"{"type":"cas_ok"}"#);
     assert!(replies.3.contains(r#""code":12"#), "{}", replies.3);

@@ -1,9 +1,9 @@
-//! Tests that a node reads renewed credentials when it connects again.
+//! Tests tokens and passwords in URLs, and that a node reads renewed credentials when it connects again.
 
 use std::fs;
 use std::io::Write;
 
-use glomer_nats_support::Running;
+use glomer_nats_support::{Output, Running, Server, glomer_nats};
 use nkeys::KeyPair;
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
@@ -115,4 +115,31 @@ fn renewed_credentials_are_read() {
 #[test]
 fn a_renewed_nkey_is_read() {
     a_node_connects_again_with_a_renewed_file("--nkey", nkey);
+}
+
+#[test]
+fn the_token_of_a_url_is_sent_and_never_printed() {
+    let Some(server) = Server::with(&["--auth", "s3@cret"]) else {
+        return;
+    };
+    for (token, said) in [("s3%40cret", "does not run"), ("no-cret", "nats://TOKEN@")] {
+        let url = server.url().replace("//", &format!("//{token}@"));
+        let body = r#"{"type": "read"}"#;
+        let output = Output::run(&["call", "n1", body, "--server", &url, "--log", "debug"]);
+        assert!(output.stderr.contains(said), "{output:?}");
+        assert!(!output.stderr.contains("cret"), "{output:?}");
+    }
+}
+
+#[test]
+fn the_help_does_not_print_the_password_of_the_environment() {
+    let mut help = glomer_nats(&["call", "--help"]);
+    let output = help
+        .env("NATS_URL", "nats://ann:hunter2@127.0.0.1:1")
+        .output();
+    let help = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(
+        help.contains("NATS_URL") && !help.contains("hunter2"),
+        "{help}"
+    );
 }

@@ -8,6 +8,7 @@ mod credentials;
 mod deployment;
 #[cfg(feature = "test")]
 mod early_end;
+mod failover;
 mod faults;
 mod in_process;
 mod limits;

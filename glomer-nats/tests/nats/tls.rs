@@ -1,12 +1,13 @@
 //! Tests encrypted connections, with certificates that the test creates.
 
+use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
 use glomer_nats_support::{Output, Running, Server, until};
 use tempfile::TempDir;
 
-use crate::cluster::PLAIN;
+use crate::cluster::{PLAIN, carrier_at};
 
 /// A certificate authority, and its certificates for the servers' address and for a client.
 struct Certificates {
@@ -15,6 +16,10 @@ struct Certificates {
 
 impl Certificates {
     fn new() -> Certificates {
+        Certificates::issued_for("IP:127.0.0.1")
+    }
+
+    fn issued_for(subject: &str) -> Certificates {
         let certificates = Certificates {
             folder: TempDir::new().unwrap(),
         };
@@ -22,7 +27,7 @@ impl Certificates {
         for name in ["server", "client"] {
             certificates.create(
                 name,
-                "-CA ca.pem -CAkey ca-key.pem -addext subjectAltName=IP:127.0.0.1",
+                &format!("-CA ca.pem -CAkey ca-key.pem -addext subjectAltName={subject}"),
             );
         }
         certificates
@@ -131,4 +136,38 @@ fn a_node_reconnects_to_another_server_of_an_encrypted_cluster() {
         let output = call(&servers[1], &certificates.client_options());
         output.stdout.contains("read_ok")
     });
+}
+
+#[test]
+fn the_services_leave_a_lame_duck_for_a_server_with_the_same_host_name() {
+    let certificates = Certificates::issued_for("DNS:localhost");
+    let options = certificates.server_options();
+    let Some(mut servers) = Server::cluster_with(3, &words(&options)) else {
+        return;
+    };
+    let url = servers[0].url().replace("127.0.0.1", "localhost");
+    let options = certificates.client_options();
+    let services =
+        Running::start(&[&["services", "--server", &url], &words(&options)[..]].concat());
+    services.prints("the services of the cluster default run");
+    servers[0].end_as_lame_duck();
+    services.prints("the services have moved");
+}
+
+#[test]
+fn a_carrier_logs_the_certificate_that_keeps_it_from_reconnecting() {
+    let certificates = Certificates::new();
+    let Some(mut server) = Server::with(&words(&certificates.server_options())) else {
+        return;
+    };
+    let options = certificates.client_options();
+    let node = carrier_at(&server.url(), "n1", "n1", &words(&options), &PLAIN);
+    node.prints("n1 is ready");
+    server.kill();
+    let untrusted = Certificates::new();
+    for file in ["server.pem", "server-key.pem"] {
+        fs::copy(untrusted.path(file), certificates.path(file)).unwrap();
+    }
+    server.serve();
+    node.prints("invalid peer certificate");
 }
