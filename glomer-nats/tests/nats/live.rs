@@ -206,7 +206,7 @@ fn faults_of_a_killed_test_expire() {
 
 /// Runs the nodes of the challenges.
 #[test]
-#[ignore = "two minutes, after cargo build -p challenges --examples"]
+#[ignore = "slow: .ci/full nats"]
 fn the_challenges_are_valid_over_nats() {
     let available = [
         "--consistency-models",

@@ -314,7 +314,7 @@ async fn lin_kv_is_linearizable_while_the_leader_of_its_stream_is_killed() {
 }
 
 #[tokio::test]
-#[ignore = "a minute or two: the same for longer"]
+#[ignore = "slow: .ci/full nats"]
 async fn lin_kv_is_linearizable_while_its_leader_is_killed_repeatedly() {
     killed(10).await;
 }
