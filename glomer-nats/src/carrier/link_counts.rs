@@ -30,6 +30,7 @@ impl LinkCounts {
         }
     }
 
+    #[cfg(feature = "test")]
     pub(crate) fn sent_to(&self, dest: &str) -> u64 {
         self.sent.get(dest).copied().unwrap_or(0)
     }
