@@ -146,19 +146,30 @@ pub(super) fn open(path: &Path) -> io::Result<File> {
 /// Returns the parts of a range that are not holes of a file, in pieces of at most [`CHUNK`] bytes. Storage
 /// engines reserve gigabytes as holes.
 pub(super) fn data_in(file: &File, range: Range<u64>) -> io::Result<Vec<Range<u64>>> {
+    Ok(find_data(range, |from| seek(file, from))?)
+}
+
+fn find_data(
+    range: Range<u64>,
+    seek: impl Fn(SeekFrom) -> Result<u64, Errno>,
+) -> Result<Vec<Range<u64>>, Errno> {
     let mut pieces = Vec::new();
     let mut offset = range.start;
     while offset < range.end {
-        let start = match seek(file, SeekFrom::Data(offset)) {
+        let end = match seek(SeekFrom::Hole(offset)) {
             Err(Errno::NXIO) => break,
-            start => start?,
+            hole => hole?.min(range.end),
         };
-        offset = seek(file, SeekFrom::Hole(start))?
-            .min(start + CHUNK)
-            .min(range.end);
-        if start < offset {
-            pieces.push(start..offset);
+        let starts = (offset..end).step_by(CHUNK as usize);
+        pieces.extend(starts.map(|start| start..end.min(start + CHUNK)));
+        if end == range.end {
+            break;
         }
+        // Seek data only from a hole. From within data, macOS may skip to the next region.
+        offset = match seek(SeekFrom::Data(end)) {
+            Err(Errno::NXIO) => break,
+            data => data?,
+        };
     }
     Ok(pieces)
 }
@@ -167,4 +178,44 @@ pub(super) fn read(file: &File, range: &Range<u64>) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; (range.end - range.start) as usize];
     file.read_exact_at(&mut bytes, range.start)?;
     Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LENGTH: u64 = 9 * CHUNK;
+    const DATA: [Range<u64>; 2] = [CHUNK..3 * CHUNK + 5, 6 * CHUNK..7 * CHUNK];
+
+    /// Seeks in a file with [`DATA`], and finds data only at the start of a region.
+    fn seek_like_macos(from: SeekFrom) -> Result<u64, Errno> {
+        let found = match from {
+            SeekFrom::Data(offset) => DATA
+                .iter()
+                .map(|data| data.start)
+                .find(|start| *start >= offset),
+            SeekFrom::Hole(offset) if offset < LENGTH => {
+                let around = DATA.iter().find(|data| data.contains(&offset));
+                Some(around.map_or(offset, |data| data.end))
+            }
+            _ => None,
+        };
+        found.ok_or(Errno::NXIO)
+    }
+
+    #[test]
+    fn all_data_is_found_even_if_a_seek_skips_the_rest_of_a_region() {
+        let pieces = [
+            CHUNK..2 * CHUNK,
+            2 * CHUNK..3 * CHUNK,
+            3 * CHUNK..3 * CHUNK + 5,
+            6 * CHUNK..7 * CHUNK,
+        ];
+        assert_eq!(find_data(WHOLE, seek_like_macos).unwrap(), pieces);
+        let within = find_data(3 * CHUNK + 1..6 * CHUNK + 2, seek_like_macos).unwrap();
+        assert_eq!(
+            within,
+            [3 * CHUNK + 1..3 * CHUNK + 5, 6 * CHUNK..6 * CHUNK + 2]
+        );
+    }
 }
