@@ -214,7 +214,8 @@ fn report_slow(call: &WatchedCall, thread: &WatchedThread, took: Duration) {
     if call.watch.ends_process && !is_debugged() {
         report(format_args!(
             "\nglomer error: {text}\nThis ends the process, with all its tests, since nothing else can stop a \
-             handler. {TIMEOUT_VARIABLE}=60 would wait for 60 s."
+             handler. {TIMEOUT_VARIABLE}=60 would wait for 60 s. In a debugger, set {TIMEOUT_VARIABLE}=0 to wait \
+             forever."
         ));
         process::exit(FAILED);
     }
@@ -239,7 +240,7 @@ impl Watch {
     }
 }
 
-/// Returns whether a debugger is attached to this process.
+/// Returns whether a debugger is attached to this process. Without `/proc`, as on macOS, it returns `false`.
 fn is_debugged() -> bool {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let tracer = status

@@ -372,6 +372,7 @@ fn a_handler_that_never_returns_is_reported_and_ends_the_tests() {
         assert!(named.contains(part), "{part} is not in {named}");
     }
     assert!(last.starts_with("This ends the process"), "{last}");
+    assert!(last.contains("GLOMER_PATIENCE=0"), "{last}");
 }
 
 #[test]
