@@ -54,7 +54,7 @@ jobs:
       # `--all-targets` leaves out the test programs that `cargo test` does not run, and overrides `--test`.
       - run: cargo check --locked --workspace --test '*' --features glomer-test/logs,glomer-test/seeded-hashes
       # This job installs no browser, so tests may be skipped.
-      - run: CI=false cargo test-all --locked
+      - run: CI=false cargo test-all --locked --no-fail-fast
       - run: cargo glomer challenge all --clock virtual
       - uses: actions/upload-artifact@v7
         if: failure()

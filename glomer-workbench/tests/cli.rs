@@ -618,10 +618,11 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
 #[test]
 fn a_program_that_cannot_start_is_reported_with_a_solution() {
     let sandbox = Sandbox::new();
-    let cases = [
-        ("#!/no/such/interpreter\n", "the interpreter of"),
-        ("echo hello\n", "#!/usr/bin/env python3"),
-    ];
+    let mut cases = vec![("#!/no/such/interpreter\n", "the interpreter of")];
+    // On macOS, `posix_spawnp` gives a script without `#!` to the shell.
+    if !cfg!(target_os = "macos") {
+        cases.push(("echo hello\n", "#!/usr/bin/env python3"));
+    }
     for (node, part) in cases {
         fs::write(sandbox.path("node.sh"), node).unwrap();
         let output = sandbox.echo(&[]);
