@@ -16,7 +16,7 @@ jobs:
       - run: rustup toolchain install stable --profile minimal
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install -y musl-tools
-      - run: .ci/release
+      - run: .ci/release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.machine }}

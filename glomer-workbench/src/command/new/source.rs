@@ -39,7 +39,7 @@ impl Source {
             let rev = None;
             return Ok(Source::Git { url, rev });
         }
-        installed().or_else(built).ok_or_else(|| {
+        released().or_else(installed).or_else(built).ok_or_else(|| {
             io::Error::other(
                 "this command does not know where it was installed from; select the source of \
                  Glomer's crates with `--git URL` or `--path DIR`",
@@ -94,6 +94,14 @@ fn nearby(clone: &Path, folder: &Path) -> Option<PathBuf> {
 
 fn is_clone(folder: &Path) -> bool {
     folder.join("glomer-runtime/Cargo.toml").is_file()
+}
+
+/// Returns the commit that `.ci/release` has built this command from.
+fn released() -> Option<Source> {
+    Some(Source::Git {
+        url: option_env!("GLOMER_RELEASE_URL")?.to_owned(),
+        rev: Some(option_env!("GLOMER_RELEASE_COMMIT")?.to_owned()),
+    })
 }
 
 /// Reads the record that `cargo install` keeps beside the folder of its programs.
