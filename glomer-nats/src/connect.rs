@@ -245,13 +245,6 @@ impl ServerArgs {
         if !self.is_given() {
             return vec!["nats://127.0.0.1:4222".parse().expect("it is a URL")];
         }
-        let without_login = |server: &ServerAddr| {
-            let mut url = server.clone().into_inner();
-            // These calls fail only without a host, and then the URL has no login.
-            let _ = url.set_username("");
-            let _ = url.set_password(None);
-            ServerAddr::from_url(url).expect("the scheme is unchanged")
-        };
         self.server.iter().map(without_login).collect()
     }
 
@@ -332,6 +325,14 @@ impl ServerArgs {
             self.urls()
         )
     }
+}
+
+pub(crate) fn without_login(server: &ServerAddr) -> ServerAddr {
+    let mut url = server.clone().into_inner();
+    // These calls fail only without a host, and then the URL has no login.
+    let _ = url.set_username("");
+    let _ = url.set_password(None);
+    ServerAddr::from_url(url).expect("the scheme is unchanged")
 }
 
 fn is_address(server: &ServerAddr) -> bool {

@@ -78,7 +78,10 @@
 //! Writes that only its node has seen are then lost to the cluster.
 //!
 //! The carrier that started first remains, by the clocks of the two machines. A carrier of an older
-//! version that announces no start time counts as the first.
+//! version that announces no start time counts as the first, and two of those may both keep running.
+//!
+//! A carrier objects until it has exited, even if it is about to end. So wait for its exit before you
+//! replace it, or let a supervisor restart carriers, as the [deployment] does.
 //!
 //! # Metrics
 //!

@@ -60,6 +60,10 @@ impl Journal {
         }
     }
 
+    pub(super) fn end(&self) -> u64 {
+        self.first + self.entries.len() as u64
+    }
+
     /// Returns the entries from a number on, up to `limit` bytes, but at least one if any exists.
     pub(super) fn page(&self, from: u64, limit: usize) -> Page {
         let start = from.max(self.first);

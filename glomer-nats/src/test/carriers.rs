@@ -148,11 +148,6 @@ impl Carriers {
         self.step(node, Step::Reserve, LEASE).await
     }
 
-    /// Returns whether a node's carrier replies to a request.
-    pub(super) async fn is_reachable(&self, node: &Name) -> bool {
-        self.send(node, &Request::Status).await.is_ok()
-    }
-
     /// Ends the reservation of a node, if this test has one.
     pub(super) async fn release(&self, node: &Name) -> Option<NodeRecord> {
         self.step(node, Step::Reserve, 0).await.ok()
@@ -225,6 +220,8 @@ impl Carriers {
 
     /// Returns the journal of one of so many nodes, and the number of missing entries.
     pub(super) async fn journal(&self, node: &Name, nodes: usize) -> Result<(Vec<Entry>, u64)> {
+        // Nodes that gossip may add entries during each round trip, so that no page is ever empty.
+        let end = self.reserve(node).await?.journal_end.unwrap_or(u64::MAX);
         let mut entries = Vec::new();
         let mut lost = 0;
         let mut from = 0;
@@ -237,9 +234,7 @@ impl Carriers {
             };
             lost += page.lost;
             from = page.next;
-            if page.entries.is_empty() {
-                return Ok((entries, lost));
-            }
+            let is_last = page.entries.is_empty() || page.next >= end;
             for mut entry in page.entries {
                 room = room.saturating_sub(entry.message.get().len());
                 if room == 0 {
@@ -251,6 +246,9 @@ impl Carriers {
                 } else {
                     lost += 1
                 }
+            }
+            if is_last {
+                return Ok((entries, lost));
             }
         }
     }

@@ -181,6 +181,16 @@ impl LiveCluster {
                 names[node]
             ));
         }
+        if let Some(node) = before
+            .iter()
+            .position(|record| record.link_counts.is_none())
+        {
+            driver.engine.warn(format!(
+                "the carrier of {} is of an older version, so a message that NATS loses may count \
+                 against the nodes; use the same version for the test and the nodes",
+                names[node]
+            ));
+        }
         driver.watch();
         driver.engine.start(Duration::ZERO);
         let mut noticed = None;
@@ -201,6 +211,7 @@ impl LiveCluster {
         let zero = i64::try_from((zero + origin).as_nanos())?;
         let read = join_all(names.iter().map(|name| carriers.journal(name, names.len()))).await;
         let mut journals = Vec::new();
+        let mut unreachable = None;
         for (name, read) in names.iter().zip(read) {
             let (entries, unread) = match read {
                 Ok((entries, 0)) => (entries, None),
@@ -210,7 +221,11 @@ impl LiveCluster {
                         "{lost} entries were discarded before the end, so the counts of messages are too low"
                     )),
                 ),
-                Err(error) => (Vec::new(), Some(error.to_string())),
+                Err(error) => {
+                    // A carrier that has restarted keeps no journal.
+                    unreachable = Some(name);
+                    (Vec::new(), Some(error.to_string()))
+                }
             };
             journals.push(entries);
             if let Some(why) = unread {
@@ -225,15 +240,12 @@ impl LiveCluster {
         let mut errors = NodeErrors::default();
         let mut caveats = Vec::new();
         let mut violation = None;
-        let mut link_ends = Vec::new();
-        let mut unreachable = None;
         for (node, (name, after)) in names.iter().zip(after).enumerate() {
             let NodeRecord {
                 restarts,
                 remarks: diagnostics,
                 mishap: failure,
                 was_disconnected,
-                link_counts,
                 ..
             } = match after {
                 Ok(record) => record,
@@ -243,7 +255,6 @@ impl LiveCluster {
                     continue;
                 }
             };
-            link_ends.extend(link_counts.map(|counts| (name, counts)));
             if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
                 let ends = counted(ends as usize, "time");
                 caveats.push(format!(
@@ -276,7 +287,7 @@ impl LiveCluster {
         if outage.is_none() && run.problem.is_none() {
             outage = match unreachable {
                 Some(name) => Some(Outage::unreachable(name)),
-                None => Outage::check_links(carriers, &link_ends).await,
+                None => Outage::check_links(carriers, names).await.err(),
             };
         }
         if outage.is_none() && !interrupt.load(Ordering::Relaxed) {

@@ -34,9 +34,10 @@
 //! completed. After a shorter outage, a passing run ends with "Valid, but …". Any other run counts
 //! as not completed, since the outage may be the cause. These count as outages, too:
 //!
-//! - The test's server stalls for 2 s, or a carrier is out of reach, or stalls for 2.5 s.
-//! - A message between nodes is still missing 5 s after the run, as when the route between two servers
-//!   was down. Carriers number these messages during a run.
+//! - The test's server stalls for 2 s.
+//! - A carrier restarts, is out of reach, or stalls for 2.5 s.
+//! - A message between nodes is missing for 2.5 s, as when the route between two servers is down.
+//!   Carriers number these messages during a run.
 //! - A service leaves a request unanswered for 5 s.
 //!
 //! `init` comes from `carrier` instead of a client such as `c0`, so a node may send to that name. A node without `GLOMER_DISK`
@@ -69,6 +70,7 @@ use tokio::runtime::Handle;
 use self::carriers::Carriers;
 use self::drive::LiveCluster;
 use crate::cluster_args::ClusterArgs;
+use crate::connect::without_login;
 use crate::{Name, Result};
 
 /// The options of the test.
@@ -123,6 +125,26 @@ pub(crate) async fn run(args: Args, workloads: Workloads) -> Result<ExitCode> {
         print_error(&format_args!("glomer-nats: {error}"));
         failed()
     }))
+}
+
+/// Removes passwords and tokens from the words of options.
+fn without_secrets(words: &[String]) -> Vec<String> {
+    let mut kept = Vec::new();
+    let mut words = words.iter().cloned();
+    while let Some(word) = words.next() {
+        let is_url = kept.last().is_some_and(|option| option == "--server");
+        if word == "--password" {
+            words.next();
+        } else if is_url
+            && word.contains('@')
+            && let Ok(server) = word.parse()
+        {
+            kept.push(without_login(&server).into_inner().into());
+        } else if !word.starts_with("--password=") {
+            kept.push(word);
+        }
+    }
+    kept
 }
 
 async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
@@ -190,6 +212,13 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         // The schedule may be that of a run in virtual time.
         Some(_) => given.time.clock = Some(ClockKind::Real),
         None => given.nodes = nodes,
+    }
+    let typed = std::mem::take(&mut options.given.others);
+    options.given.others = without_secrets(&typed);
+    if options.given.others != typed {
+        eprintln!(
+            "Printed and stored commands omit your password or token. Add it when you repeat a run."
+        );
     }
     if !fresh {
         // The command that reruns a test finds the earlier run's data.

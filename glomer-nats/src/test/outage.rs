@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use futures_util::future::{join_all, select_all};
+use futures_util::future::try_join_all;
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::Run;
@@ -16,14 +16,15 @@ use crate::Name;
 use crate::carrier::link_counts::LinkCounts;
 use crate::nats::Nats;
 
-/// Time after which a message or a request to a service counts as lost.
+/// Time after which a request to a service counts as lost.
 const OVERDUE: Duration = Duration::from_secs(5);
 
 /// Time without a reply after which the server counts as stalled.
 const STALL: Duration = Duration::from_secs(2);
 
-/// The same for a carrier. It is longer, so that a stall of the test's own server is named as such.
-const CARRIER_STALL: Duration = Duration::from_millis(2500);
+/// The same for a carrier, or a message between nodes. It is longer, so that a stall of the test's own
+/// server is named as such.
+const LINK_STALL: Duration = Duration::from_millis(2500);
 
 /// Time between two questions to the server or a carrier.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -49,24 +50,26 @@ impl Outage {
 
     pub(super) fn unreachable(node: &Name) -> Outage {
         Outage {
-            what: format!("the carrier of {node} did not reply to the test for a while"),
+            what: format!(
+                "the carrier of {node} restarted, or did not reply to the test for a while"
+            ),
             remedy: CHECK_ROUTES,
         }
     }
 
-    /// Waits until the server stalls, or a carrier is out of reach.
+    /// Waits until the server stalls, a carrier is out of reach, or a message between nodes is missing.
     pub(super) async fn wait(nats: &Nats, carriers: &Carriers, nodes: &[Name]) -> Outage {
-        let watch = |node| {
-            Box::pin(async move {
-                while timeout(CARRIER_STALL, carriers.is_reachable(node)).await == Ok(true) {
-                    sleep(PAUSE).await;
+        let watch_links = async {
+            loop {
+                if let Err(outage) = Outage::check_links(carriers, nodes).await {
+                    return outage;
                 }
-                Outage::unreachable(node)
-            })
+                sleep(PAUSE).await;
+            }
         };
         tokio::select! {
-            stall = Outage::wait_for_stall(nats) => stall,
-            (outage, ..) = select_all(nodes.iter().map(watch)) => outage,
+            outage = Outage::wait_for_stall(nats) => outage,
+            outage = watch_links => outage,
         }
     }
 
@@ -84,36 +87,27 @@ impl Outage {
         }
     }
 
-    /// Waits for the messages between nodes that were in flight when these counts were taken.
-    pub(super) async fn check_links(
-        carriers: &Carriers,
-        counts: &[(&Name, LinkCounts)],
-    ) -> Option<Outage> {
-        let deadline = Instant::now() + OVERDUE;
-        let checks = counts
-            .iter()
-            .map(|(dest, _)| Outage::check_arrivals(carriers, dest, counts, deadline));
-        join_all(checks).await.into_iter().flatten().next()
-    }
-
-    async fn check_arrivals(
-        carriers: &Carriers,
-        dest: &Name,
-        counts: &[(&Name, LinkCounts)],
-        deadline: Instant,
-    ) -> Option<Outage> {
+    /// Waits for the messages that the nodes have sent each other so far.
+    pub(super) async fn check_links(carriers: &Carriers, nodes: &[Name]) -> Result<(), Outage> {
+        let before = link_counts(carriers, nodes).await?;
+        let deadline = Instant::now() + LINK_STALL;
         loop {
             let is_overdue = Instant::now() >= deadline;
-            let Ok(record) = carriers.reserve(dest).await else {
-                return Some(Outage::unreachable(dest));
+            let now = link_counts(carriers, nodes).await?;
+            let missing = now.iter().find_map(|(dest, arrivals)| {
+                let (src, _) = before.iter().find(|(src, departures)| {
+                    arrivals.arrived_from(src.as_str()) < departures.sent_to(dest.as_str())
+                })?;
+                Some((src, dest))
+            });
+            let Some((src, dest)) = missing else {
+                return Ok(());
             };
-            let latest = record.link_counts?;
-            let (src, _) = counts.iter().find(|(src, at_end)| {
-                latest.arrived_from(src.as_str()) < at_end.sent_to(dest.as_str())
-            })?;
             if is_overdue {
-                return Some(Outage {
-                    what: format!("NATS lost a message from {src} to {dest}"),
+                return Err(Outage {
+                    what: format!(
+                        "NATS lost a message from {src} to {dest}, or delayed it for {LINK_STALL:?}"
+                    ),
                     remedy: CHECK_ROUTES,
                 });
             }
@@ -155,6 +149,20 @@ impl Outage {
         }
         run
     }
+}
+
+/// Returns the counts of all carriers that keep any.
+async fn link_counts<'a>(
+    carriers: &Carriers,
+    nodes: &'a [Name],
+) -> Result<Vec<(&'a Name, LinkCounts)>, Outage> {
+    let counts = try_join_all(nodes.iter().map(|node| async move {
+        match timeout(LINK_STALL, carriers.reserve(node)).await {
+            Ok(Ok(record)) => Ok(record.link_counts.map(|counts| (node, counts))),
+            _ => Err(Outage::unreachable(node)),
+        }
+    }));
+    Ok(counts.await?.into_iter().flatten().collect())
 }
 
 /// Returns the problem of a run that no node is to blame for.

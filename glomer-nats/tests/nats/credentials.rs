@@ -143,3 +143,27 @@ fn the_help_does_not_print_the_password_of_the_environment() {
         "{help}"
     );
 }
+
+#[cfg(feature = "test")]
+#[test]
+fn a_test_neither_prints_nor_stores_its_password() {
+    let Some(server) = Server::with(&["--user", "ann", "--pass", "hunter2"]) else {
+        return;
+    };
+    let url = server.url().replace("//", "//ann:hunter2@");
+    let node = crate::cluster::carrier_at(&url, "n1", "n1", &[], &PLAIN);
+    node.prints("n1 is ready");
+    let store = tempfile::tempdir().unwrap();
+    let words = format!(
+        "test --server {url} --user ann --password hunter2 --cluster test -w echo --time-limit 1 \
+         --probes false --store"
+    );
+    let args: Vec<_> = words.split(' ').chain(store.path().to_str()).collect();
+    let mut text = format!("{:?}", Output::run(&args));
+    for file in ["schedule.json", "index.html"] {
+        let stored = fs::read_to_string(store.path().join("latest").join(file)).unwrap();
+        assert!(stored.contains(&server.url()), "{file} has no command");
+        text += &stored;
+    }
+    assert!(!text.contains("hunter2"));
+}

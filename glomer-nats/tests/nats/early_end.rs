@@ -1,8 +1,9 @@
 //! A run is not completed after a crash, or after a loss that no fault asked for.
 
 use std::fs;
+use std::time::Duration;
 
-use glomer_nats_support::{Link, Running, Server, glomer_nats, until};
+use glomer_nats_support::{Link, Output, Running, Server, delayed, glomer_nats, until};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -425,8 +426,7 @@ fn a_short_outage_of_a_route_neither_ends_a_run_nor_counts_against_a_node() {
         wait_for_route(&servers[0], false);
         links.iter().for_each(Link::restore);
         assert_eq!(test.command.ends(), Some(code));
-        test.command
-            .prints("n1 did not reply to the test for a while");
+        test.command.prints("did not reply to the test for a while");
     }
 }
 
@@ -443,4 +443,40 @@ fn a_run_outlasts_a_pause_of_the_server_of_a_carrier() {
     servers[1].resume();
     assert_eq!(test.command.ends(), Some(0));
     test.command.prints("when it lost its connection to NATS");
+}
+
+#[test]
+fn a_node_is_not_blamed_after_its_carrier_was_replaced() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let program = scripted("", "print('busy', file=sys.stderr); body['echo'] = 'wrong'");
+    let first = carriers(&server, &["n1"], &program).remove(0);
+    let test = LongTest::with(&server, "--time-limit 4 --no-shrink");
+    first.prints("n1: busy");
+    // The test does not run while the node has no carrier, so only the missing journal shows the restart.
+    test.command.signal(Signal::SIGSTOP);
+    drop(first);
+    let _second = carriers(&server, &["n1"], &program);
+    test.command.signal(Signal::SIGCONT);
+    test.ends_with("the carrier of n1 restarted");
+}
+
+#[test]
+fn a_distant_test_ends_although_its_nodes_keep_sending() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    // The interval is far below the test's round trip.
+    let gossip = "signal.signal(signal.SIGALRM, lambda *_: os.write(1, b'{\"src\": \"n1\", \"dest\": \"n1\", \"body\": {\"type\": \"x\"}}\\n')); \
+        signal.setitimer(signal.ITIMER_REAL, 0.02, 0.02)";
+    let program = scripted(gossip, "");
+    let _nodes = carriers(&server, &["n1"], &program);
+    let url = delayed(&server.url(), Duration::from_millis(100));
+    let store = TempDir::new().unwrap();
+    let words =
+        format!("test --server {url} --cluster test -w echo --time-limit 1 --probes false --store");
+    let args: Vec<_> = words.split(' ').chain(store.path().to_str()).collect();
+    let output = Output::run(&args);
+    assert_eq!(output.code, 0, "{output:?}");
 }
