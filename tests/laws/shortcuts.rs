@@ -75,9 +75,10 @@ fn check_poller(seed: u64, rng: &Rng) -> (String, Tally) {
     let workload = if slow_type == "echo" { "echo" } else { "g-set" };
     let call = pick(rng, "select read");
     let rounds = rng.range(200..6_000);
+    // With few clients, slow reads can occupy them all before the first `add`. That run is rightly inconclusive.
     let options = format!(
-        "-w {workload} --node-count 2 --time-limit 2 --rate 8 --clock virtual --no-shrink --seed {seed} \
-         -- {call} {slow_type} {rounds}"
+        "-w {workload} --node-count 2 --concurrency 16 --time-limit 2 --rate 8 --clock virtual --no-shrink \
+         --seed {seed} -- {call} {slow_type} {rounds}"
     );
     let arguments = ["test", "--bin", POLLER]
         .into_iter()
