@@ -60,8 +60,9 @@ impl Failover {
         let Server {
             addr, last_error, ..
         } = server;
-        // The client records the error of each attempt, except that of the name's lookup.
-        let error = last_error.as_deref().unwrap_or("its name does not resolve");
+        // The client records no error in these two cases.
+        let unrecorded = "its name does not resolve, or TLS has no name to verify it by";
+        let error = last_error.as_deref().unwrap_or(unrecorded);
         let before = self.logged.insert(addr.clone(), error.to_owned());
         if before.as_deref() != Some(error) {
             // The error may quote a line of the server.
