@@ -107,6 +107,7 @@ impl Carrier {
             let why = format!("it is for {dest}");
             return self.refuse(now, &line, &why);
         }
+
         let is_node = self.identity.has_node(src);
         if let Some(run) = &mut self.run {
             run.service_calls.arrived(&envelope);
@@ -114,6 +115,7 @@ impl Carrier {
                 run.link_counts.note_arrival(src, number);
             }
         }
+
         let is_client = !is_node && !message::is_service(src);
         // The test's clients have reply subjects. What a node forwards has a clock, and a custom service
         // only replies.
@@ -138,11 +140,13 @@ impl Carrier {
             }
             return;
         }
+
         self.node_is_new &= !is_client;
         // In a run, the messages of nodes have a clock. One without is from a process before the run.
         if self.life == Life::Starting && sent.is_none() && !message::is_service(src) {
             return self.drop_message(now, &line, sent, Drop::Down);
         }
+
         match self.links.outcome(src, is_client) {
             LinkOutcome::Lost(why) => self.drop_message(now, &line, sent, why),
             LinkOutcome::Arrives(after, again) => {

@@ -39,6 +39,7 @@ impl Carrier {
         if envelope.dest == CARRIER {
             return self.handle_init_reply(now, &envelope);
         }
+
         if let Some(reply) = message::reply_subject(&envelope.dest) {
             let reply = Subject::from(reply);
             if !reply.is_valid() {
@@ -62,6 +63,7 @@ impl Carrier {
             self.note_sent(now, &line);
             return self.push(outbound(reply, body));
         }
+
         let subject = match self.subject(&envelope.dest) {
             Ok(subject) => subject,
             Err(error) => {
@@ -73,6 +75,7 @@ impl Carrier {
             let text = self.too_long("a line", line.len(), HEADER);
             return self.drop_long_line(now, &line, &text);
         }
+
         let mut number = None;
         if let Some(run) = &mut self.run
             && envelope.src == self.identity.id.as_str()

@@ -128,6 +128,7 @@ impl Carrier {
         let epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         let epoch = epoch.as_nanos().try_into().unwrap_or(u64::MAX);
         let announcer = Announcer::new(Presence::new(&identity, epoch, random));
+
         Self {
             identity,
             announcer,
@@ -384,6 +385,7 @@ impl Carrier {
             let id = &self.identity.id;
             tracing::info!("the faults of the links of {id} have expired");
         }
+
         while let Some(Reverse(next)) = self.delayed.peek()
             && next.due <= now
             && let Some(Reverse(Delayed { sent, line, .. })) = self.delayed.pop()
@@ -391,6 +393,7 @@ impl Carrier {
             self.delayed_bytes -= line.len();
             self.deliver(now, &line, sent);
         }
+
         if self
             .reservation
             .take_if(|(_, until)| *until <= now)
@@ -404,6 +407,7 @@ impl Carrier {
                 return Some(Order::Kill);
             }
         }
+
         let over = |until: &mut Option<Duration>| until.take_if(|until| *until <= now).is_some();
         if over(&mut self.killed_until) {
             Some(Order::Start)

@@ -149,6 +149,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         cluster.name(),
         SERVICES.join(", ")
     );
+
     let done = loop {
         let nats = services.nats.clone();
         let successor = tokio::select! {
@@ -165,6 +166,7 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         let server = services.nats.client.server_info().server_name;
         tracing::info!("the services have moved to the server {server}");
     };
+
     // Always reply to the remaining requests.
     done.and(services.stop().await).map(|()| ExitCode::SUCCESS)
 }
