@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use glomer_nats_support::{Link, Output, Running, Server, delayed, glomer_nats, until};
+use glomer_nats_support::{Link, Running, Server, delayed, glomer_nats, until};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -24,8 +24,12 @@ impl LongTest {
     }
 
     fn with(server: &Server, options: &str) -> LongTest {
+        LongTest::at(&server.url(), options)
+    }
+
+    fn at(url: &str, options: &str) -> LongTest {
         let folder = TempDir::new().unwrap();
-        let mut command = glomer_nats(&["test", "--server", &server.url(), "--cluster", "test"]);
+        let mut command = glomer_nats(&["test", "--server", url, "--cluster", "test"]);
         command
             .args(["-w", "echo", "--rate", "30"])
             .args(options.split(' '))
@@ -450,7 +454,9 @@ fn a_node_is_not_blamed_after_its_carrier_was_replaced() {
     let Some(server) = Server::start() else {
         return;
     };
-    let program = scripted("", "print('busy', file=sys.stderr); body['echo'] = 'wrong'");
+    // All echoes are wrong, so the only client has got two such replies when the node is busy.
+    let wrong = "send = lambda dest, right=send, **body: right(dest, **{**body, 'echo': 'wrong'})";
+    let program = scripted(wrong, "print('busy', file=sys.stderr)");
     let first = carriers(&server, &["n1"], &program).remove(0);
     let test = LongTest::with(&server, "--time-limit 4 --no-shrink");
     first.prints("n1: busy");
@@ -473,10 +479,6 @@ fn a_distant_test_ends_although_its_nodes_keep_sending() {
     let program = scripted(gossip, "");
     let _nodes = carriers(&server, &["n1"], &program);
     let url = delayed(&server.url(), Duration::from_millis(100));
-    let store = TempDir::new().unwrap();
-    let words =
-        format!("test --server {url} --cluster test -w echo --time-limit 1 --probes false --store");
-    let args: Vec<_> = words.split(' ').chain(store.path().to_str()).collect();
-    let output = Output::run(&args);
-    assert_eq!(output.code, 0, "{output:?}");
+    let mut test = LongTest::at(&url, "--time-limit 1 --probes false");
+    assert_eq!(test.command.ends(), Some(0));
 }
