@@ -24,6 +24,8 @@ fn survives_a_partition() {
     cluster.partition(["n0", "n1"], ["n2", "n3", "n4"]);
     cluster.call("n0", Broadcast { message: 7.into() }).unwrap();
     cluster.run_for(secs(5));
+    assert!(cluster.call("n4", Read {}).unwrap().is_empty());
+
     cluster.heal();
     cluster.run_for(secs(5));
     assert!(cluster.call("n4", Read {}).unwrap().contains(&7.into()));
@@ -68,18 +70,6 @@ fn the_deepest_value_spreads_and_a_deeper_one_is_refused() {
         let error = nested(depth).unwrap_err().to_string();
         assert!(error.contains("more than 122"), "{error}");
     }
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_value_that_no_peer_would_read_is_refused() {
-    let mut cluster = Cluster::<State>::new(2).start();
-    // The request still fits into a line.
-    let message = format!("\"{}\"", "x".repeat((16 << 20) - 100));
-    let message = serde_json::from_str(&message).unwrap();
-    let error = cluster.call("n0", Broadcast { message }).unwrap_err();
-    assert_eq!(error.code(), Error::MALFORMED_REQUEST);
-    assert!(error.text().contains("the limit is 16777031"), "{error}");
 }
 
 /// Kills all nodes at once, repeatedly, while values arrive. Returns the acknowledged values that
@@ -228,4 +218,20 @@ fn no_value_is_lost_under_all_faults_except_lying_disks() {
     let forgetful = storm().shrink(Duration::ZERO);
     let tests = forgetful.run_programs(|_| Program::of::<State>().in_memory());
     assert!(tests.refused().is_some(), "{tests}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_value_that_no_peer_would_read_is_refused() {
+        let mut cluster = Cluster::<State>::new(2).start();
+        // The request still fits into a line.
+        let message = format!("\"{}\"", "x".repeat((16 << 20) - 100));
+        let message = serde_json::from_str(&message).unwrap();
+        let error = cluster.call("n0", Broadcast { message }).unwrap_err();
+        assert_eq!(error.code(), Error::MALFORMED_REQUEST);
+        assert!(error.text().contains("the limit is 16777031"), "{error}");
+    }
 }

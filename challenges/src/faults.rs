@@ -93,10 +93,14 @@ macro_rules! searches {
             search_with_every_fault(0..3);
         }
 
-        #[test]
-        #[ignore = "slow: .ci/full searches"]
-        fn slow_survives_every_fault_in_a_long_search() {
-            search_with_every_fault(3..100);
+        mod every_fault {
+            mod slow {
+                #[test]
+                #[ignore = "slow"]
+                fn survives_a_long_search() {
+                    super::super::search_with_every_fault(3..100);
+                }
+            }
         }
     };
 }

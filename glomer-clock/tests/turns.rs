@@ -217,26 +217,10 @@ fn a_suspended_program_stands_still_and_then_continues() {
     }
 }
 
-/// The environment variable that selects the process to kill.
-const VICTIM: &str = "GLOMER_CLOCK_VICTIM";
-
-/// Does nothing by itself. The next test starts it as the process to kill.
-#[test]
-fn victim() {
-    if env::var_os(VICTIM).is_none() {
-        return;
-    }
-    // Both processes hold standard error open as long as they live.
-    let script = format!("sleep 1000 & echo started >&2; {COUNTS}");
-    let mut program = Program::spawn(shell(&script), 1).unwrap();
-    let _ = program.turn(Duration::ZERO, b"");
-}
-
 #[test]
 fn nothing_stays_behind_when_the_tracer_is_killed() {
-    let mut victim = Command::new(env::current_exe().unwrap())
-        .args(["--exact", "turns::victim", "--nocapture"])
-        .env(VICTIM, "1")
+    let mut victim = glomer_test_machine::child("victim")
+        .arg("--nocapture")
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
@@ -251,4 +235,17 @@ fn nothing_stays_behind_when_the_tracer_is_killed() {
     victim.wait().unwrap();
     // The read ends when no process has standard error open.
     stderr.read_to_string(&mut line).unwrap();
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn victim() {
+        // Both processes hold standard error open as long as they live.
+        let script = format!("sleep 1000 & echo started >&2; {COUNTS}");
+        let mut program = Program::spawn(shell(&script), 1).unwrap();
+        let _ = program.turn(Duration::ZERO, b"");
+    }
 }

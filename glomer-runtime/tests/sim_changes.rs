@@ -1,6 +1,6 @@
 //! Changes to single messages: in a network, and in a test through its environment variable.
 
-use std::process::{Command, Output};
+use std::process::Output;
 
 use glomer_runtime::Rng;
 use glomer_runtime::prelude::*;
@@ -63,23 +63,10 @@ fn note(notes: &mut Notes, cx: &Context, value: u64) {
     }
 }
 
-#[test]
-#[ignore = "the test below runs it with changes"]
-fn the_second_note_arrives() {
-    let mut cluster = Cluster::<Notes>::new(2).start();
-    for value in 1..=3 {
-        cluster.call("n0", Note { value }).unwrap();
-    }
-    cluster.run_for(secs(1));
-    let notes = cluster.state("n1", |notes| notes.0.clone());
-    assert!(notes.contains(&2), "n1 has {notes:?}");
-}
-
-/// Runs the test above with these changes.
+/// Runs the child with these changes.
 fn with_changes(changes: &str) -> (Output, String) {
-    let test = "sim_changes::the_second_note_arrives";
-    let output = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "--ignored", "--nocapture", test])
+    let output = glomer_test_machine::child("the_second_note_arrives")
+        .arg("--nocapture")
         .env("GLOMER_WHAT_IF", changes)
         .output()
         .unwrap();
@@ -112,5 +99,21 @@ fn an_environment_variable_changes_messages_of_a_test() {
         assert!(!output.status.success());
         let why = format!("GLOMER_WHAT_IF: {why}");
         assert!(text.contains(&why), "{text}");
+    }
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn the_second_note_arrives() {
+        let mut cluster = Cluster::<Notes>::new(2).start();
+        for value in 1..=3 {
+            cluster.call("n0", Note { value }).unwrap();
+        }
+        cluster.run_for(secs(1));
+        let notes = cluster.state("n1", |notes| notes.0.clone());
+        assert!(notes.contains(&2), "n1 has {notes:?}");
     }
 }

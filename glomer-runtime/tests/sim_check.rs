@@ -4,7 +4,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Health, Latency, check, ms};
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -53,19 +53,10 @@ fn a_test_that_is_not_deterministic_is_reported() {
     assert!(text.contains("not deterministic"), "{text}");
 }
 
-#[test]
-#[ignore = "fails on purpose, for the tests below to run it"]
-fn fails_on_purpose() {
-    check(0..200, fails_now_and_then);
-}
-
-/// Runs the test above with this seed, if any.
+/// Runs the failing child with this seed, if any.
 fn run_failing_test(seed: Option<&str>) -> (Output, String) {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command
-        .args(["--exact", "--ignored", "sim_check::fails_on_purpose"])
-        .env_remove("GLOMER_SEED")
-        .env("RUST_BACKTRACE", "0");
+    let mut command = glomer_test_machine::child("fails_on_purpose");
+    command.env_remove("GLOMER_SEED").env("RUST_BACKTRACE", "0");
     if let Some(seed) = seed {
         command.env("GLOMER_SEED", seed);
     }
@@ -79,7 +70,7 @@ fn a_failure_prints_its_seed_its_trace_and_its_command() {
     let (output, text) = run_failing_test(None);
     assert!(!output.status.success());
     let expected = "seed 24 fails, and none before it; to run it alone:\n    \
-                GLOMER_SEED=24 cargo test -p glomer-runtime-tests sim_check::fails_on_purpose \
+                GLOMER_SEED=24 cargo test -p glomer-runtime-tests sim_check::child::fails_on_purpose \
                 -- --include-ignored\n";
     assert!(text.contains(expected), "{text}");
     assert!(text.contains("twice 24 is 48, which is bad"), "{text}");
@@ -112,30 +103,6 @@ fn a_check_without_seeds_fails() {
     check([], |_| {});
 }
 
-#[test]
-#[ignore = "another test runs it in a process of its own, and reads its warnings"]
-fn idle_faults() {
-    let mut cluster = Cluster::<()>::new(2).disk_latency(SLOW).start();
-    cluster.drop_next("n0", "n1", "Double");
-    cluster.delay_next("n0", "n1", "double", std::time::Duration::ZERO);
-    let _ = cluster.hold_next("n1", "n0", "double");
-    cluster.partition(["n0"], ["n1"]);
-    cluster.partition_one_way(["n0"], ["n1"]);
-    cluster.set_loss(0.5);
-    cluster.set_duplicate(0.5);
-    cluster.slow(2.0);
-    cluster.set_latency(SLOW);
-    cluster.set_link_latency("n0", "n1", SLOW);
-    cluster.set_disk_latency("n0", SLOW);
-    cluster.set_disk_health("n0", Health::Failing);
-    cluster.set_disk_health("n1", Health::Lying);
-    cluster.call("n0", Double { n: 1 }).unwrap();
-    cluster.drop_next("n0", "c1", "double_ok");
-    cluster.call("n0", Double { n: 1 }).unwrap_err();
-    cluster.crash("n1");
-    cluster.pause("n1");
-}
-
 const SLOW: Latency = Latency::constant(ms(5));
 
 /// A node that stores each request and passes it on to `n1`.
@@ -150,45 +117,9 @@ fn relay(_: &Relay, cx: &Context) {
     }
 }
 
-#[test]
-#[ignore = "another test runs it in a process of its own, and reads its warnings"]
-fn faults_in_many_seeds() {
-    check(0..4, |seed| {
-        let mut cluster = Cluster::<Relay>::new(2)
-            .seed(seed)
-            .disk_latency(SLOW)
-            .start();
-        // These end before they meet anything.
-        cluster.set_duplicate(0.5);
-        cluster.set_duplicate(0.0);
-        cluster.run_for(ms(1));
-        // The network has no latency to multiply.
-        cluster.slow(2.0);
-        cluster.call("n0", RelayOn {}).unwrap();
-        cluster.slow(1.0);
-        cluster.run_for(ms(100));
-
-        cluster.set_latency(SLOW);
-        cluster.set_link_latency("n0", "n1", SLOW);
-        cluster.set_disk_latency("n0", SLOW);
-        cluster.set_disk_health("n1", Health::Lying);
-        cluster.call("n0", RelayOn {}).unwrap();
-        cluster.run_for(ms(100));
-        cluster.crash("n1");
-        // This one has an effect with a single seed.
-        cluster.set_loss(1.0);
-        if seed == 2 {
-            cluster.call("n0", RelayOn {}).unwrap();
-            cluster.run_for(ms(100));
-        }
-    });
-}
-
-/// Runs an ignored test, which must pass, and returns its warnings.
+/// Runs a child, which must pass, and returns its warnings.
 fn warnings_of(test: &str) -> String {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    let command = command.args(["--ignored", "--exact", &format!("sim_check::{test}")]);
-    let output = command.output().unwrap();
+    let output = glomer_test_machine::child(test).output().unwrap();
     let warnings = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{warnings}");
     warnings
@@ -224,4 +155,72 @@ fn faults_that_did_nothing_are_named_although_the_test_passes() {
         assert!(warnings.contains(warning), "{warning} is not in {warnings}");
     }
     assert!(!warnings.contains("double_ok"), "{warnings}");
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn fails_on_purpose() {
+        check(0..200, fails_now_and_then);
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn idle_faults() {
+        let mut cluster = Cluster::<()>::new(2).disk_latency(SLOW).start();
+        cluster.drop_next("n0", "n1", "Double");
+        cluster.delay_next("n0", "n1", "double", std::time::Duration::ZERO);
+        let _ = cluster.hold_next("n1", "n0", "double");
+        cluster.partition(["n0"], ["n1"]);
+        cluster.partition_one_way(["n0"], ["n1"]);
+        cluster.set_loss(0.5);
+        cluster.set_duplicate(0.5);
+        cluster.slow(2.0);
+        cluster.set_latency(SLOW);
+        cluster.set_link_latency("n0", "n1", SLOW);
+        cluster.set_disk_latency("n0", SLOW);
+        cluster.set_disk_health("n0", Health::Failing);
+        cluster.set_disk_health("n1", Health::Lying);
+        cluster.call("n0", Double { n: 1 }).unwrap();
+        cluster.drop_next("n0", "c1", "double_ok");
+        cluster.call("n0", Double { n: 1 }).unwrap_err();
+        cluster.crash("n1");
+        cluster.pause("n1");
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn faults_in_many_seeds() {
+        check(0..4, |seed| {
+            let mut cluster = Cluster::<Relay>::new(2)
+                .seed(seed)
+                .disk_latency(SLOW)
+                .start();
+            // These end before they meet anything.
+            cluster.set_duplicate(0.5);
+            cluster.set_duplicate(0.0);
+            cluster.run_for(ms(1));
+            // The network has no latency to multiply.
+            cluster.slow(2.0);
+            cluster.call("n0", RelayOn {}).unwrap();
+            cluster.slow(1.0);
+            cluster.run_for(ms(100));
+
+            cluster.set_latency(SLOW);
+            cluster.set_link_latency("n0", "n1", SLOW);
+            cluster.set_disk_latency("n0", SLOW);
+            cluster.set_disk_health("n1", Health::Lying);
+            cluster.call("n0", RelayOn {}).unwrap();
+            cluster.run_for(ms(100));
+            cluster.crash("n1");
+            // This one has an effect with a single seed.
+            cluster.set_loss(1.0);
+            if seed == 2 {
+                cluster.call("n0", RelayOn {}).unwrap();
+                cluster.run_for(ms(100));
+            }
+        });
+    }
 }

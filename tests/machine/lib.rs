@@ -1,6 +1,6 @@
 //! Finds what tests need on this machine, and shows which tests are skipped.
 
-mod built;
+mod child;
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -9,7 +9,19 @@ use std::{env, thread};
 
 use glomer_clock::{Error, Program};
 
-pub use self::built::built;
+pub use self::child::{again, child};
+
+/// Returns the folder of the programs that Cargo has built for the running test, such as `target/debug`.
+pub fn built() -> PathBuf {
+    // The depth of the test program depends on Cargo's layout, but each layout has a folder `build` there.
+    let test = env::current_exe().unwrap();
+    let profile = test
+        .ancestors()
+        .find(|folder| folder.join("build").is_dir());
+    profile
+        .expect("the test is in a folder of Cargo")
+        .to_owned()
+}
 
 /// Says that the running test is skipped, entirely or in part.
 pub fn skip(reason: &str) {

@@ -170,29 +170,34 @@ fn values_of_operations_are_json_as_in_their_messages() {
 }
 
 #[test]
-#[ignore = "fails on purpose; the next test runs it in a terminal"]
-fn loses_values() {
-    let search = Test::new(Broadcast::default()).nodes(2).seeds([0]);
-    let tests = search.run_programs(|node| bugs::program("never-forwards", node));
-    tests.assert_valid();
-}
-
-#[test]
 fn a_test_announces_its_failure_before_it_shrinks_and_fits_the_terminal() {
     let output = Command::new("python3")
         .args(["-c", TERMINAL, "60"])
         .arg(std::env::current_exe().unwrap())
-        .args(["layout::loses_values", "--exact", "--ignored"])
+        .args(["layout::child::loses_values", "--exact", "--ignored"])
         .env_remove("RUST_TEST_NOCAPTURE")
         .output();
     let text = stdout(&output.unwrap());
     let (running, _) = text.split_once("FAILED").expect(&text);
     assert!(
-        running.contains("layout::loses_values: The run with seed 0 is invalid. Shrinking it."),
+        running
+            .contains("layout::child::loses_values: The run with seed 0 is invalid. Shrinking it."),
         "{text}"
     );
     let (_, why) = text.split_once("\nWhy: ").expect(&text);
     let (why, _) = why.split_once("Report: ").expect(&text);
     assert!(why.contains("The write of "), "{text}");
     assert!(why.lines().all(|line| line.chars().count() <= 60), "{text}");
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn loses_values() {
+        let search = Test::new(Broadcast::default()).nodes(2).seeds([0]);
+        let tests = search.run_programs(|node| bugs::program("never-forwards", node));
+        tests.assert_valid();
+    }
 }

@@ -232,16 +232,6 @@ fn a_loop_is_named_under_faults() {
     assert!(warnings.contains("n1 is in a loop"), "{warnings}");
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_loop_is_bounded_under_faults() {
-    let test = partitioned_for(100).probes(true).require_progress();
-    let tests = test.run_programs(|node| bugs::program("never-creates", node));
-    let total = tests.refused().unwrap().run.journal.total();
-    // At full speed, the loop would cause 400,000 events under the partition alone.
-    assert!(total < 250_000, "{total}");
-}
-
 mod waits_for_peer {
     use std::time::Duration;
 
@@ -363,18 +353,6 @@ mod drafts {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_new_write_in_each_failed_attempt_hides_no_loop() {
-    let test = Test::new(Echoes).nodes(1).concurrency(1).rate(5.0);
-    let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
-    let test = test.time_limit(secs(3)).require_progress().seeds([1]);
-    let tests = test.run_programs(|_| Program::of::<drafts::State>());
-    let total = tests.refused().unwrap().run.journal.total();
-    // At full speed, the loop would send several million messages.
-    assert!(total < 200_000, "{total}");
-}
-
 mod gossip {
     use glomer_runtime::prelude::*;
 
@@ -437,4 +415,30 @@ fn gossip_that_still_loops_at_the_end_has_a_warning_and_periodic_gossip_has_none
         "{warnings}"
     );
     endless.assert_valid();
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_loop_is_bounded_under_faults() {
+        let test = partitioned_for(100).probes(true).require_progress();
+        let tests = test.run_programs(|node| bugs::program("never-creates", node));
+        let total = tests.refused().unwrap().run.journal.total();
+        // At full speed, the loop would cause 400,000 events under the partition alone.
+        assert!(total < 250_000, "{total}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_new_write_in_each_failed_attempt_hides_no_loop() {
+        let test = Test::new(Echoes).nodes(1).concurrency(1).rate(5.0);
+        let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
+        let test = test.time_limit(secs(3)).require_progress().seeds([1]);
+        let tests = test.run_programs(|_| Program::of::<drafts::State>());
+        let total = tests.refused().unwrap().run.journal.total();
+        // At full speed, the loop would send several million messages.
+        assert!(total < 200_000, "{total}");
+    }
 }

@@ -3,7 +3,6 @@
 //! These nodes block for some seconds, so their runs are slow on any machine.
 
 use std::env;
-use std::process::Command;
 
 use glomer_runtime::sim::{Latency, ms};
 use glomer_test_machine::with_clock_protocol;
@@ -100,10 +99,10 @@ fn a_test_prints_past_the_captured_output() {
         return test.run::<blocking::State>().assert_valid();
     }
 
-    let name = "speed::a_test_prints_past_the_captured_output";
-    let mut child = Command::new(env::current_exe().unwrap());
-    let output = child.args(["--exact", name]).env(CHILD, "1").output();
-    let output = output.unwrap();
+    let output = glomer_test_machine::again()
+        .env(CHILD, "1")
+        .output()
+        .unwrap();
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{output:?}");
     assert!(text.contains("seed 4: The run is slower than"), "{text}");

@@ -115,15 +115,19 @@ fn the_correct_nodes_pass_these_schedules() {
     }
 }
 
-#[test]
-#[ignore = "writes the missing files of the folder `schedules`"]
-fn write_missing_schedules() {
-    for (name, test) in bugs().filter(|(name, _)| !schedule_of(name).exists()) {
-        let search = test.shrink(secs(3)).seeds(0..1_000);
-        let tests = search.run_programs(node(name, false));
-        let smallest = tests
-            .smallest()
-            .unwrap_or_else(|| panic!("{name}: {tests}"));
-        fs::write(schedule_of(name), smallest.schedule.to_json().unwrap()).unwrap();
+mod tool {
+    use super::*;
+
+    #[test]
+    #[ignore = "tool"]
+    fn write_missing_schedules() {
+        for (name, test) in bugs().filter(|(name, _)| !schedule_of(name).exists()) {
+            let search = test.shrink(secs(3)).seeds(0..1_000);
+            let tests = search.run_programs(node(name, false));
+            let smallest = tests
+                .smallest()
+                .unwrap_or_else(|| panic!("{name}: {tests}"));
+            fs::write(schedule_of(name), smallest.schedule.to_json().unwrap()).unwrap();
+        }
     }
 }

@@ -203,25 +203,6 @@ fn median_runs(name: &'static str, test: &Test, searches: usize, limit: u64) -> 
 }
 
 #[test]
-#[ignore = "prints the table of README.md; run it with --release"]
-fn table() {
-    println!("| mistake | with invariants | clients alone | all single deviations |");
-    println!("| --- | ---: | ---: | ---: |");
-    for planted in chosen() {
-        print!("| `{}` |", planted.name);
-        let clients = (planted.test)().tolerate_unknown().shrink(Duration::ZERO);
-        for test in [(planted.add_invariants)(clients.clone()), clients] {
-            match median_runs(planted.name, &test, SEARCHES, limit()) {
-                Some(runs) => print!(" {runs} |"),
-                None => print!(" >{} |", limit()),
-            }
-            io::stdout().flush().unwrap();
-        }
-        println!(" {} |", exhaustive(planted));
-    }
-}
-
-#[test]
 fn all_faults_blame_the_raft_with_stale_reads_and_not_the_correct_one() {
     let name = "raft-confirms-old-rounds";
     let test = Test::new(GSet::default()).nemesis(faults::all());
@@ -288,5 +269,28 @@ fn the_invariants_of_a_correct_primary_forget_a_turn_that_a_crash_undid() {
     ] {
         test.run_programs(node("primary-restarts-empty", true))
             .assert_valid();
+    }
+}
+
+mod tool {
+    use super::*;
+
+    #[test]
+    #[ignore = "tool"]
+    fn table() {
+        println!("| mistake | with invariants | clients alone | all single deviations |");
+        println!("| --- | ---: | ---: | ---: |");
+        for planted in chosen() {
+            print!("| `{}` |", planted.name);
+            let clients = (planted.test)().tolerate_unknown().shrink(Duration::ZERO);
+            for test in [(planted.add_invariants)(clients.clone()), clients] {
+                match median_runs(planted.name, &test, SEARCHES, limit()) {
+                    Some(runs) => print!(" {runs} |"),
+                    None => print!(" >{} |", limit()),
+                }
+                io::stdout().flush().unwrap();
+            }
+            println!(" {} |", exhaustive(planted));
+        }
     }
 }

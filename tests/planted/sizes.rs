@@ -38,23 +38,6 @@ pub(crate) fn row(test: &Test, program: impl Fn(usize) -> Program + Sync) -> Opt
     Some(format!("{operations} | {} | {seconds:.1}", after.size()))
 }
 
-#[test]
-#[ignore = "prints a table of README.md; run it alone, with --release"]
-fn table() {
-    println!("| mistake | seen by | operations | smallest run | processor time (s) |");
-    println!("| --- | --- | ---: | --- | ---: |");
-    for planted in chosen() {
-        let clients = (planted.test)().tolerate_unknown();
-        let invariants = (planted.add_invariants)(clients.clone());
-        let found = [("clients", clients), ("invariants", invariants)]
-            .into_iter()
-            .find_map(|(seen_by, test)| Some((seen_by, row(&test, node(planted.name, false))?)));
-        if let Some((seen_by, cells)) = found {
-            println!("| `{}` | {seen_by} | {cells} |", planted.name);
-        }
-    }
-}
-
 /// With some seeds, this bug shows after hundreds of operations, and few of them can be removed.
 #[test]
 fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
@@ -84,4 +67,27 @@ fn a_deep_failure_shrinks_in_a_short_run_and_says_so() {
     let [first, second] = [&first, &second].map(|tests| tests.smallest().unwrap());
     assert!(second.is_remembered);
     assert_eq!(first.outcome.run.history, second.outcome.run.history);
+}
+
+mod tool {
+    use super::*;
+
+    #[test]
+    #[ignore = "tool"]
+    fn table() {
+        println!("| mistake | seen by | operations | smallest run | processor time (s) |");
+        println!("| --- | --- | ---: | --- | ---: |");
+        for planted in chosen() {
+            let clients = (planted.test)().tolerate_unknown();
+            let invariants = (planted.add_invariants)(clients.clone());
+            let found = [("clients", clients), ("invariants", invariants)]
+                .into_iter()
+                .find_map(|(seen_by, test)| {
+                    Some((seen_by, row(&test, node(planted.name, false))?))
+                });
+            if let Some((seen_by, cells)) = found {
+                println!("| `{}` | {seen_by} | {cells} |", planted.name);
+            }
+        }
+    }
 }

@@ -210,21 +210,6 @@ fn a_run_without_states_is_not_valid() {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_program_that_does_not_reply_is_named() {
-    let sandbox = Sandbox::new();
-    let node = sandbox.node(&[SHOWS_STATE]);
-    script(&sandbox, "#!/bin/sh\nwhile read -r line; do :; done");
-    let output = sandbox.test(&node, "--time-limit 2 --always ./check.py");
-    let printed = stderr(&output);
-    assert_eq!(output.status.code(), Some(255), "{printed}");
-    assert!(
-        printed.contains("did not reply within 10s") && printed.contains("flush"),
-        "{printed}"
-    );
-}
-
 /// Writes the program of the documentation that demands equal states.
 fn demand_agreement(sandbox: &Sandbox) {
     let page = include_str!("../../docs/how-to/invariants.md");
@@ -400,4 +385,23 @@ fn a_run_without_states_ends_no_search_unless_all_runs_are_like_it() {
     let (code, text) = from_size(1_000);
     assert_eq!(code, Some(2), "{text}");
     assert!(text.contains("showed a state to --always"), "{text}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_program_that_does_not_reply_is_named() {
+        let sandbox = Sandbox::new();
+        let node = sandbox.node(&[SHOWS_STATE]);
+        script(&sandbox, "#!/bin/sh\nwhile read -r line; do :; done");
+        let output = sandbox.test(&node, "--time-limit 2 --always ./check.py");
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(255), "{printed}");
+        assert!(
+            printed.contains("did not reply within 10s") && printed.contains("flush"),
+            "{printed}"
+        );
+    }
 }

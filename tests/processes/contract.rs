@@ -196,64 +196,6 @@ fn failed_challenge(name: &str, variant: &str) -> Value {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_the_efficient_broadcasts_must_survive_partitions() {
-    for name in ["3d", "3e"] {
-        let result = failed_challenge(name, "star");
-        assert_eq!(result["verdict"], "invalid", "{result}");
-        let targets = result["targets"].as_array().unwrap();
-        assert!(
-            targets.len() == 3 && targets.iter().all(|target| target["met"] == true),
-            "{result}"
-        );
-        assert!(
-            result["under_partitions"]
-                .as_str()
-                .unwrap()
-                .contains("(partition)"),
-            "{result}"
-        );
-    }
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_refusals_meet_no_target() {
-    let met = |result: &Value| [0, 1, 2].map(|target| result["targets"][target]["met"] == true);
-    // With all broadcasts, this node would need 24 messages for an operation.
-    let result = failed_challenge("3e", "sends-twice refuses-writes");
-    assert!(
-        result["messages_per_operation"].as_f64() < Some(20.0),
-        "{result}"
-    );
-    assert_eq!(met(&result), [false, true, true], "{result}");
-    let types = result["why"][1].as_str().unwrap();
-    assert!(
-        types.contains(" messages: ") && types.contains(" `"),
-        "{types}"
-    );
-
-    let result = failed_challenge("3e", "star refuses-reads");
-    assert_eq!(met(&result), [true, false, false], "{result}");
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_replica_must_apply_each_write_but_need_not_resend() {
-    let result = failed_challenge("6b", "replica-keeps-first");
-    let why = result["why"].to_string();
-    assert!(why.contains("'s second write to key "), "{why}");
-
-    for variant in ["sends-once", "name-decides"] {
-        let (code, text) = glomer(&Sandbox::new(), "challenge 6b", variant);
-        assert!(
-            code == Some(0) && text.contains("Challenge 6b is done, but n"),
-            "{text}"
-        );
-    }
-}
-
-#[test]
 fn a_challenge_has_the_caveat_about_refusals() {
     let (code, text) = glomer(&Sandbox::new(), "challenge 3a", "refuses-writes");
     assert!(
@@ -264,4 +206,66 @@ fn a_challenge_has_the_caveat_about_refusals() {
         text.ends_with("operations got an error without a fault.\n"),
         "{text}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_efficient_broadcasts_must_survive_partitions() {
+        for name in ["3d", "3e"] {
+            let result = failed_challenge(name, "star");
+            assert_eq!(result["verdict"], "invalid", "{result}");
+            let targets = result["targets"].as_array().unwrap();
+            assert!(
+                targets.len() == 3 && targets.iter().all(|target| target["met"] == true),
+                "{result}"
+            );
+            assert!(
+                result["under_partitions"]
+                    .as_str()
+                    .unwrap()
+                    .contains("(partition)"),
+                "{result}"
+            );
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn refusals_meet_no_target() {
+        let met = |result: &Value| [0, 1, 2].map(|target| result["targets"][target]["met"] == true);
+        // With all broadcasts, this node would need 24 messages for an operation.
+        let result = failed_challenge("3e", "sends-twice refuses-writes");
+        assert!(
+            result["messages_per_operation"].as_f64() < Some(20.0),
+            "{result}"
+        );
+        assert_eq!(met(&result), [false, true, true], "{result}");
+        let types = result["why"][1].as_str().unwrap();
+        assert!(
+            types.contains(" messages: ") && types.contains(" `"),
+            "{types}"
+        );
+
+        let result = failed_challenge("3e", "star refuses-reads");
+        assert_eq!(met(&result), [true, false, false], "{result}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_replica_must_apply_each_write_but_need_not_resend() {
+        let result = failed_challenge("6b", "replica-keeps-first");
+        let why = result["why"].to_string();
+        assert!(why.contains("'s second write to key "), "{why}");
+
+        for variant in ["sends-once", "name-decides"] {
+            let (code, text) = glomer(&Sandbox::new(), "challenge 6b", variant);
+            assert!(
+                code == Some(0) && text.contains("Challenge 6b is done, but n"),
+                "{text}"
+            );
+        }
+    }
 }

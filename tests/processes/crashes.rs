@@ -93,23 +93,6 @@ fn assert_found(fault: &str, wrong: &str, fixed: &str, why: &str) {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_finds_a_node_that_replies_before_it_writes() {
-    assert_found("kill", "replies-first", "appends", "killed right after");
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_finds_a_node_that_rewrites_its_only_file() {
-    assert_found(
-        "kill",
-        "rewrites",
-        "renames",
-        "killed right after its truncation of `set`",
-    );
-}
-
-#[test]
 fn a_search_finds_a_node_that_never_syncs() {
     assert_found(
         "power-loss",
@@ -295,22 +278,6 @@ const OUTCOMES: &[(&str, &[&str])] = &[
     ("rotation", &["a=x b=old"]),
     ("links", &["a=old1 b=old1 c=old1"]),
 ];
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_power_loss_leaves_what_file_systems_may_leave() {
-    if !has_tracer() {
-        return;
-    }
-    let (outcomes, _) = outcomes(60, "");
-    assert_eq!(outcomes.len(), OUTCOMES.len());
-    for (scenario, possible) in OUTCOMES {
-        let mut expected: BTreeSet<String> = possible.iter().map(ToString::to_string).collect();
-        // One power loss in a hundred leaves this.
-        expected.retain(|rare| rare != "a=n" || outcomes[*scenario].contains(rare));
-        assert_eq!(outcomes[*scenario], expected, "{scenario}");
-    }
-}
 
 #[test]
 fn a_power_loss_keeps_everything_after_a_call_that_it_does_not_know() {
@@ -542,4 +509,41 @@ fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
         text.contains("no kill lands inside a turn in real time"),
         "{text}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_finds_a_node_that_replies_before_it_writes() {
+        assert_found("kill", "replies-first", "appends", "killed right after");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_finds_a_node_that_rewrites_its_only_file() {
+        assert_found(
+            "kill",
+            "rewrites",
+            "renames",
+            "killed right after its truncation of `set`",
+        );
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_power_loss_leaves_what_file_systems_may_leave() {
+        if !has_tracer() {
+            return;
+        }
+        let (outcomes, _) = outcomes(60, "");
+        assert_eq!(outcomes.len(), OUTCOMES.len());
+        for (scenario, possible) in OUTCOMES {
+            let mut expected: BTreeSet<String> = possible.iter().map(ToString::to_string).collect();
+            // One power loss in a hundred leaves this.
+            expected.retain(|rare| rare != "a=n" || outcomes[*scenario].contains(rare));
+            assert_eq!(outcomes[*scenario], expected, "{scenario}");
+        }
+    }
 }

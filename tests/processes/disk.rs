@@ -70,12 +70,6 @@ fn acknowledged_values_survive_a_kill() {
 }
 
 #[test]
-#[ignore = "a soak, described in .github/MAINTAINING.md"]
-fn acknowledged_values_survive_two_hundred_kills() {
-    kill_under_load(200);
-}
-
-#[test]
 fn a_node_that_uses_a_disk_stops_without_a_folder() {
     let mut node = Process::start(env!("CARGO_BIN_EXE_journal"), &[]);
     node.init();
@@ -225,4 +219,16 @@ fn a_folder_of_a_newer_version_is_refused_and_not_changed() {
     assert!(!stderr.contains("empty"), "{stderr}");
     assert_eq!(std::fs::read_to_string(&file).unwrap(), newer);
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
+}
+
+mod slow {
+    mod soaks {
+        use super::super::*;
+
+        #[test]
+        #[ignore = "slow"]
+        fn acknowledged_values_survive_two_hundred_kills() {
+            kill_under_load(200);
+        }
+    }
 }

@@ -225,16 +225,6 @@ fn a_test_draws_the_same_runs_as_a_search() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_test_draws_the_same_runs_as_a_swarm() {
-    assert_same_runs(broadcast().swarm(), "--swarm");
-    let test = broadcast().swarm().rate(30.0).concurrency(6);
-    let test = test.latency(Latency::constant(ms(40)));
-    let limits = "--rate 30 --concurrency 2n --latency 40 --delivery on-time --nemesis-interval 2";
-    assert_same_runs(test.nemesis_interval(secs(2)), &format!("--swarm {limits}"));
-}
-
-#[test]
 fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
     let test = without_values().swarm().latency(Latency::constant(ms(50)));
     for (options, mean) in [("--latency 7 --latency-dist uniform", 7), ("--rate 5", 0)] {
@@ -252,5 +242,20 @@ fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
             [ms(mean)],
             "{options}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_test_draws_the_same_runs_as_a_swarm() {
+        assert_same_runs(broadcast().swarm(), "--swarm");
+        let test = broadcast().swarm().rate(30.0).concurrency(6);
+        let test = test.latency(Latency::constant(ms(40)));
+        let limits =
+            "--rate 30 --concurrency 2n --latency 40 --delivery on-time --nemesis-interval 2";
+        assert_same_runs(test.nemesis_interval(secs(2)), &format!("--swarm {limits}"));
     }
 }

@@ -81,12 +81,17 @@ fn a_node_that_misses_a_relative_path_gets_its_directory() {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_node_that_writes_without_end_in_a_turn_is_ended() {
-    let sandbox = Sandbox::new();
-    let endless = "    while held: sys.stdout.write('x\\n' * 1000000)\n    send(\"clock\", done)";
-    let node = sandbox.node(&[("    send(\"clock\", done)", endless)]);
-    let output = sandbox.test(&node, "--seed 1");
-    assert_eq!(output.status.code(), Some(1));
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_that_writes_without_end_in_a_turn_is_ended() {
+        let sandbox = Sandbox::new();
+        let endless =
+            "    while held: sys.stdout.write('x\\n' * 1000000)\n    send(\"clock\", done)";
+        let node = sandbox.node(&[("    send(\"clock\", done)", endless)]);
+        let output = sandbox.test(&node, "--seed 1");
+        assert_eq!(output.status.code(), Some(1));
+    }
 }

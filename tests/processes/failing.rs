@@ -3,7 +3,6 @@
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
-use std::process::Command;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
@@ -191,24 +190,10 @@ fn a_test_names_its_page() {
 }
 
 #[test]
-#[ignore = "the test below runs it with changes"]
-fn flooding_loses_a_value() {
-    Test::new(workloads::Broadcast::default())
-        .nodes(2)
-        .concurrency(2)
-        .rate(5.0)
-        .time_limit(secs(5))
-        .seeds([1])
-        .run::<Flood>()
-        .assert_valid();
-}
-
-#[test]
 fn an_environment_variable_changes_messages_of_a_test() {
     let run = |changes: &str| {
-        let output = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "--ignored", "--nocapture"])
-            .arg("failing::flooding_loses_a_value")
+        let output = glomer_test_machine::child("flooding_loses_a_value")
+            .arg("--nocapture")
             .env("GLOMER_WHAT_IF", changes)
             .output()
             .unwrap();
@@ -261,4 +246,21 @@ fn the_copy_of_a_test_with_its_own_check_omits_what_the_schedule_replaces() {
         text.contains(" without `nodes`, `time_limit` and `seeds`:"),
         "{text}"
     );
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn flooding_loses_a_value() {
+        Test::new(workloads::Broadcast::default())
+            .nodes(2)
+            .concurrency(2)
+            .rate(5.0)
+            .time_limit(secs(5))
+            .seeds([1])
+            .run::<Flood>()
+            .assert_valid();
+    }
 }

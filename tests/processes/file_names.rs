@@ -138,29 +138,33 @@ fn a_crash_that_only_variants_meet_is_no_caveat() {
     assert!(text.contains("Everything looks good"), "{text}");
 }
 
-/// Law 17 of `tests/laws/README.md`. It needs hundreds of runs of one node, so it is not among the drawn cases.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_random_names_change_the_rate_of_no_bug_much() {
-    if !has_tracer() {
-        return;
-    }
-    let search = "-w g-set --node-count 1 --time-limit 5 --clock virtual --nemesis kill --no-shrink --seed 0 --runs 40";
-    let failures = |name: &str| count_invalid(&removes_first(name, 20), search, "renames").1;
-    let fixed = failures("'new'");
-    assert!(fixed >= 15, "{fixed}");
-    for name in [
-        RANDOM_LETTERS,
-        "'tmp' + ''.join('0123456789abcXYZ'[byte % 16] for byte in os.urandom(6))",
-        "os.urandom(16).hex() + '.tmp'",
-        "os.urandom(4).hex() + '.tmp'",
-        "__import__('base64').urlsafe_b64encode(os.urandom(18)).decode() + '.tmp'",
-        "str(int.from_bytes(os.urandom(4), 'big'))",
-    ] {
-        let random = failures(name);
-        assert!(
-            3 * random >= 2 * fixed,
-            "{name}: {random}, and {fixed} with a fixed name"
-        );
+mod slow {
+    use super::*;
+
+    /// Law 17 of `tests/laws/README.md`. It needs hundreds of runs of one node, so it is not among the drawn cases.
+    #[test]
+    #[ignore = "slow"]
+    fn random_names_change_the_rate_of_no_bug_much() {
+        if !has_tracer() {
+            return;
+        }
+        let search = "-w g-set --node-count 1 --time-limit 5 --clock virtual --nemesis kill --no-shrink --seed 0 --runs 40";
+        let failures = |name: &str| count_invalid(&removes_first(name, 20), search, "renames").1;
+        let fixed = failures("'new'");
+        assert!(fixed >= 15, "{fixed}");
+        for name in [
+            RANDOM_LETTERS,
+            "'tmp' + ''.join('0123456789abcXYZ'[byte % 16] for byte in os.urandom(6))",
+            "os.urandom(16).hex() + '.tmp'",
+            "os.urandom(4).hex() + '.tmp'",
+            "__import__('base64').urlsafe_b64encode(os.urandom(18)).decode() + '.tmp'",
+            "str(int.from_bytes(os.urandom(4), 'big'))",
+        ] {
+            let random = failures(name);
+            assert!(
+                3 * random >= 2 * fixed,
+                "{name}: {random}, and {fixed} with a fixed name"
+            );
+        }
     }
 }

@@ -191,8 +191,7 @@ fn a_skip_is_visible_and_a_missing_tool_fails_in_ci() {
         return assert!(!has_tracer() && tool(&name).is_none());
     }
     for is_ci in [false, true] {
-        let output = Command::new(env::current_exe().unwrap())
-            .args(["--exact", NAME])
+        let output = glomer_test_machine::again()
             .env("MISSING_TOOL", "no-such-tool")
             .env("CI", is_ci.to_string())
             .output()

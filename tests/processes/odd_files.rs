@@ -154,22 +154,6 @@ fn a_read_only_folder_is_no_error_and_an_unreadable_file_is_named() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_stores_a_sparse_file_with_its_holes() {
-    if !has_tracer() {
-        return;
-    }
-    let sandbox = sandbox(NODE);
-    let (code, text) = glomer(&sandbox, &format!("{SEARCH} --nemesis kill"), "sparse");
-    assert_eq!(code, Some(1), "{text}");
-    assert_eq!(sandbox.kept("node-logs/n0.disk/data/settings"), "inside");
-    let stored = sandbox.0.path().join("store/latest/node-logs/n0.disk/set");
-    let about = stored.metadata().unwrap();
-    assert_eq!(about.len(), 1 << 30);
-    assert!(about.blocks() < 100, "{about:?}");
-}
-
-#[test]
 fn an_interruption_keeps_a_small_disk_and_no_part_of_a_large_one() {
     let [from, to] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let nodes = ["n0", "n1"].map(|name| name.parse::<NodeName>().unwrap());
@@ -182,4 +166,24 @@ fn an_interruption_keeps_a_small_disk_and_no_part_of_a_large_one() {
     assert_eq!(missing, [to.path().join("n1.disk")]);
     assert!(!missing[0].exists());
     assert_eq!(fs::read(to.path().join("n0.disk/data")).unwrap(), [1; 3]);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_stores_a_sparse_file_with_its_holes() {
+        if !has_tracer() {
+            return;
+        }
+        let sandbox = sandbox(NODE);
+        let (code, text) = glomer(&sandbox, &format!("{SEARCH} --nemesis kill"), "sparse");
+        assert_eq!(code, Some(1), "{text}");
+        assert_eq!(sandbox.kept("node-logs/n0.disk/data/settings"), "inside");
+        let stored = sandbox.0.path().join("store/latest/node-logs/n0.disk/set");
+        let about = stored.metadata().unwrap();
+        assert_eq!(about.len(), 1 << 30);
+        assert!(about.blocks() < 100, "{about:?}");
+    }
 }

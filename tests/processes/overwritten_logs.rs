@@ -25,14 +25,18 @@ fn assert_caveat_unless_appended(clock: &str) {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_an_overwritten_log_is_a_caveat_in_real_time() {
-    assert_caveat_unless_appended("real");
-}
-
-#[test]
 fn an_overwritten_log_is_a_caveat_under_the_tracer() {
     if has_tracer() {
         assert_caveat_unless_appended("virtual");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_overwritten_log_is_a_caveat_in_real_time() {
+        assert_caveat_unless_appended("real");
     }
 }

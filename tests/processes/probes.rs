@@ -48,18 +48,6 @@ fn a_stuck_node_function_or_key_is_named_under_any_faults() {
     ]);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_stuck_node_function_or_key_is_named_in_other_workloads() {
-    assert_stuck(&[
-        ("unique-ids", "stuck:5:node:20", "n2 is stuck."),
-        ("g-set", "stuck:5:node:11", "n2 is stuck."),
-        ("lin-kv", "stuck:2:function:11", "n2 is stuck on `"),
-        ("txn-list-append", "stuck:2:key:30", "n2 is stuck on key "),
-        ("kafka", "stuck:5:node:11", "n2 is stuck."),
-    ]);
-}
-
 /// Checks that each flaw of n2 is a caveat, and a failure with `--require-progress`.
 fn assert_stuck(cases: &[(&str, &str, &str)]) {
     for &(workload, flaw, caveat) in cases {
@@ -183,28 +171,6 @@ fn a_write_and_a_committed_offset_must_become_visible() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_challenge_needs_storage_and_replication() {
-    let missed: &str = "each write must reach all nodes";
-    check(
-        "challenge 5a",
-        &[UNSTEADY, "forgets"],
-        1,
-        "lacks the committed offset",
-    );
-    check(
-        "challenge 6a",
-        &[UNSTEADY, "forgets"],
-        1,
-        "lacks the write to key ",
-    );
-    check("challenge 6a", &[UNSTEADY], 0, "is done");
-    check("challenge 6b", &[UNSTEADY], 1, missed);
-    check("challenge 6b", &[UNSTEADY, "defaults-to-0"], 1, missed);
-    check("challenge 6c", &[UNSTEADY, "chats"], 1, missed);
-}
-
-#[test]
 fn the_failures_of_different_probes_do_not_add_up() {
     let (sandbox, _) = check(
         &format!("{REGISTERS} --require-progress"),
@@ -248,14 +214,6 @@ fn a_function_that_also_fails_its_probes_is_invalid_beside_a_stuck_node() {
         "refuses-broadcasts",
     ];
     check(SETS, &program, 1, "n0 is stuck on `broadcast`");
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_final_polls_suit_a_node_that_fetches_each_message() {
-    let command: &str =
-        "test -w kafka --node-count 1 --concurrency 2 --time-limit 40 --rate 80 --turn-latency 10";
-    check(command, &[UNSTEADY], 0, GOOD);
 }
 
 #[test]
@@ -430,4 +388,49 @@ fn a_passing_run_says_what_it_survived() {
         text.contains("6 × served") && text.contains("1 × of all nodes"),
         "{text}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_stuck_node_function_or_key_is_named_in_other_workloads() {
+        assert_stuck(&[
+            ("unique-ids", "stuck:5:node:20", "n2 is stuck."),
+            ("g-set", "stuck:5:node:11", "n2 is stuck."),
+            ("lin-kv", "stuck:2:function:11", "n2 is stuck on `"),
+            ("txn-list-append", "stuck:2:key:30", "n2 is stuck on key "),
+            ("kafka", "stuck:5:node:11", "n2 is stuck."),
+        ]);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_challenge_needs_storage_and_replication() {
+        let missed: &str = "each write must reach all nodes";
+        check(
+            "challenge 5a",
+            &[UNSTEADY, "forgets"],
+            1,
+            "lacks the committed offset",
+        );
+        check(
+            "challenge 6a",
+            &[UNSTEADY, "forgets"],
+            1,
+            "lacks the write to key ",
+        );
+        check("challenge 6a", &[UNSTEADY], 0, "is done");
+        check("challenge 6b", &[UNSTEADY], 1, missed);
+        check("challenge 6b", &[UNSTEADY, "defaults-to-0"], 1, missed);
+        check("challenge 6c", &[UNSTEADY, "chats"], 1, missed);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn final_polls_suit_a_node_that_fetches_each_message() {
+        let command: &str = "test -w kafka --node-count 1 --concurrency 2 --time-limit 40 --rate 80 --turn-latency 10";
+        check(command, &[UNSTEADY], 0, GOOD);
+    }
 }

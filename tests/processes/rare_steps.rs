@@ -31,28 +31,6 @@ fn assert_found(bug: &str) {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_finds_bugs_in_a_snapshot_and_in_a_recovery() {
-    if has_tracer() {
-        assert_found("removes-first");
-        assert_found("recovery-rewrites");
-    }
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_finds_the_other_bugs_of_a_log_and_passes_the_right_one() {
-    if !has_tracer() {
-        return;
-    }
-    let bugs = "no-checksum repair-rewrites keeps-torn-tail promotes-new-snapshot truncates-first snapshot-in-place \
-                syncs-after-rename no-folder-sync";
-    bugs.split(' ').for_each(assert_found);
-    let (code, text) = glomer(&sandbox(WAL), &format!("{SEARCH} --runs 100"), "right");
-    assert_eq!(code, Some(0), "{text}");
-}
-
-#[test]
 fn a_kill_counts_from_the_kind_of_step_that_its_schedule_names() {
     if !has_tracer() {
         return;
@@ -163,30 +141,6 @@ fn a_restart_crashes_at_the_call_that_its_schedule_names() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_shrinking_drops_a_needless_crash_of_a_restart_and_names_the_crash_in_a_snapshot() {
-    if !has_tracer() {
-        return;
-    }
-    let sandbox = sandbox(&WAL.replace("SNAPSHOT_EVERY = 10", "SNAPSHOT_EVERY = 6"));
-    let add = |index| json!({"thread": 0, "at": 0.1 * f64::from(index), "f": "add", "value": format!("{index}")});
-    let schedule = json!({
-        "version": 8, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 3.0,
-        "operations": Vec::from_iter((0..12).map(add)),
-        "faults": crash("kill", r#"#glomer/crash {:from-step [:remove "snapshot"] :in-restart 1}"#),
-    });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
-    let options = "--schedule run.json --clock virtual --probes false --shrink-limit 600";
-    let (code, text) = glomer(&sandbox, options, "removes-first");
-    assert!(
-        code == Some(1) && text.contains("right after its removal of `snapshot`."),
-        "{text}"
-    );
-    let smallest = sandbox.kept("smallest/schedule.json");
-    assert!(!smallest.contains(":in-restart"), "{smallest}");
-}
-
-#[test]
 fn the_explanation_names_both_crashes_of_an_outage() {
     if !has_tracer() {
         return;
@@ -257,13 +211,63 @@ fn the_explanation_lists_crashes_only_if_the_run_needs_each() {
     assert_eq!(minimal.matches(named).count(), 1, "{minimal}");
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_finds_a_read_of_a_record_that_is_not_durable() {
-    if !has_tracer() {
-        return;
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_finds_bugs_in_a_snapshot_and_in_a_recovery() {
+        if has_tracer() {
+            assert_found("removes-first");
+            assert_found("recovery-rewrites");
+        }
     }
-    let search = format!("{SEARCH} --runs 100 --no-shrink");
-    let (code, failures) = count_invalid(&sandbox(WAL), &search, "shows-unsynced");
-    assert!(code == Some(1) && failures >= 4, "{code:?}, {failures}");
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_finds_the_other_bugs_of_a_log_and_passes_the_right_one() {
+        if !has_tracer() {
+            return;
+        }
+        let bugs = "no-checksum repair-rewrites keeps-torn-tail promotes-new-snapshot truncates-first snapshot-in-place \
+                syncs-after-rename no-folder-sync";
+        bugs.split(' ').for_each(assert_found);
+        let (code, text) = glomer(&sandbox(WAL), &format!("{SEARCH} --runs 100"), "right");
+        assert_eq!(code, Some(0), "{text}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn shrinking_drops_a_needless_crash_of_a_restart_and_names_the_crash_in_a_snapshot() {
+        if !has_tracer() {
+            return;
+        }
+        let sandbox = sandbox(&WAL.replace("SNAPSHOT_EVERY = 10", "SNAPSHOT_EVERY = 6"));
+        let add = |index| json!({"thread": 0, "at": 0.1 * f64::from(index), "f": "add", "value": format!("{index}")});
+        let schedule = json!({
+            "version": 8, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 3.0,
+            "operations": Vec::from_iter((0..12).map(add)),
+            "faults": crash("kill", r#"#glomer/crash {:from-step [:remove "snapshot"] :in-restart 1}"#),
+        });
+        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+        let options = "--schedule run.json --clock virtual --probes false --shrink-limit 600";
+        let (code, text) = glomer(&sandbox, options, "removes-first");
+        assert!(
+            code == Some(1) && text.contains("right after its removal of `snapshot`."),
+            "{text}"
+        );
+        let smallest = sandbox.kept("smallest/schedule.json");
+        assert!(!smallest.contains(":in-restart"), "{smallest}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_finds_a_read_of_a_record_that_is_not_durable() {
+        if !has_tracer() {
+            return;
+        }
+        let search = format!("{SEARCH} --runs 100 --no-shrink");
+        let (code, failures) = count_invalid(&sandbox(WAL), &search, "shows-unsynced");
+        assert!(code == Some(1) && failures >= 4, "{code:?}, {failures}");
+    }
 }

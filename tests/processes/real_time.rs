@@ -25,18 +25,6 @@ for count, request in enumerate(map(json.loads, sys.stdin)):
 pub(crate) const ECHO: &str = "-w echo --node-count 1 --time-limit 1 --rate 10 --seed 1";
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_suspended_command_says_that_it_was_late() {
-    let sandbox = echo_node(
-        "if count == 1: os.kill(os.getppid(), signal.SIGSTOP); time.sleep(2); os.kill(os.getppid(), signal.SIGCONT)",
-    );
-    let (code, text) = glomer(&sandbox, ECHO, "");
-    let warning = "Glomer itself was up to";
-    assert!(code == Some(0) && text.contains(warning), "{text}");
-    assert!(sandbox.results()["warnings"].to_string().contains(warning));
-}
-
-#[test]
 fn a_node_skips_its_syncs_only_on_the_disk_of_a_test() {
     if !cfg!(target_os = "linux") {
         return skip("needs LD_PRELOAD");
@@ -67,5 +55,21 @@ int fdatasync(int file) { fputs("synced\n", stderr); return 0; }"#;
         assert!(sandbox.kept("history.edn").contains(":broadcast"), "{text}");
         let log = sandbox.kept("node-logs/n0.log");
         assert_eq!(log.contains("synced"), syncs, "{set_up}: {text}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_suspended_command_says_that_it_was_late() {
+        let sandbox = echo_node(
+            "if count == 1: os.kill(os.getppid(), signal.SIGSTOP); time.sleep(2); os.kill(os.getppid(), signal.SIGCONT)",
+        );
+        let (code, text) = glomer(&sandbox, ECHO, "");
+        let warning = "Glomer itself was up to";
+        assert!(code == Some(0) && text.contains(warning), "{text}");
+        assert!(sandbox.results()["warnings"].to_string().contains(warning));
     }
 }

@@ -1,7 +1,6 @@
 //! The commands on the folder of a test of replicas.
 
 use std::env;
-use std::process::Command;
 
 use glomer_runtime::sim::ms;
 use glomer_test_support::or_set;
@@ -40,7 +39,6 @@ fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
 #[test]
 fn a_replay_warns_if_the_checks_skip_its_last_value() {
     // The test starts itself, to read its standard error.
-    const NAME: &str = "replicas::a_replay_warns_if_the_checks_skip_its_last_value";
     if let Ok(calls) = env::var("REPLAYED_CALLS") {
         return glomer_test::replica::replay::<or_set::OrSet<{ or_set::RIGHT }>, _>(&calls);
     }
@@ -52,8 +50,8 @@ fn a_replay_warns_if_the_checks_skip_its_last_value() {
         n1.apply(u2)
     "#;
     for (end, warns) in [("", true), ("n1.value()", true), ("n0.value()", false)] {
-        let output = Command::new(env::current_exe().unwrap())
-            .args([NAME, "--exact", "--nocapture"])
+        let output = glomer_test_machine::again()
+            .arg("--nocapture")
             .env("REPLAYED_CALLS", format!("{start}{end}"))
             .output()
             .unwrap();

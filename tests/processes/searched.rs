@@ -179,18 +179,6 @@ fn a_restarted_process_gets_a_new_connection() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_the_limit_of_shrinking_is_an_option() {
-    // One replay takes all turns that a second of the limit allows. The default limit suffices.
-    let (code, text) = test(
-        &Sandbox::new(),
-        "--seed 0 --choose lies=true --time-limit 20 --shrink-limit 1 -- options busy",
-    );
-    assert_eq!(code, Some(1), "{text}");
-    assert!(text.contains("the search reached its limit"), "{text}");
-}
-
-#[test]
 fn the_last_line_names_an_option_that_no_node_offered() {
     let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --choose lise=true");
     assert_eq!(code, Some(0), "{text}");
@@ -226,5 +214,21 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
             }
         }
         assert!(left_out > 0);
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_limit_of_shrinking_is_an_option() {
+        // One replay takes all turns that a second of the limit allows. The default limit suffices.
+        let (code, text) = test(
+            &Sandbox::new(),
+            "--seed 0 --choose lies=true --time-limit 20 --shrink-limit 1 -- options busy",
+        );
+        assert_eq!(code, Some(1), "{text}");
+        assert!(text.contains("the search reached its limit"), "{text}");
     }
 }

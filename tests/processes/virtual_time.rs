@@ -100,24 +100,6 @@ fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_endless_turns_without_delay_are_reported_with_their_nodes() {
-    let sandbox = Sandbox::new();
-    let node = sandbox.node(&[(
-        r#""next": next_gossip"#,
-        r#""next": next_gossip if me == "n0" else now"#,
-    )]);
-    let output = sandbox.test(&node, "--seed 1");
-    assert_eq!(output.status.code(), Some(255));
-    let printed = stderr(&output);
-    assert!(
-        printed.contains("a task or a timer of n1, n2 runs without end"),
-        "{printed}"
-    );
-    assert_eq!(sandbox.results()["problem"]["type"], "time-stands-still");
-}
-
-#[test]
 fn a_hanging_node_is_reported_by_name() {
     let sandbox = Sandbox::new();
     let node = sandbox.node(&[(
@@ -489,27 +471,6 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
     );
 }
 
-#[cfg(target_os = "linux")]
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_blocking_handler_is_reported_although_the_run_is_valid() {
-    let sandbox = Sandbox::new();
-    let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
-    let output = Command::new(COMMAND)
-        .args(options.split(' '))
-        .args([env!("CARGO_BIN_EXE_turns"), "--", "blocking"])
-        .current_dir(sandbox.0.path())
-        .output()
-        .unwrap();
-    let printed = stderr(&output);
-    assert_eq!(output.status.code(), Some(0), "{printed}");
-    assert!(
-        printed.contains("n0 reported an error: `echo` at "),
-        "{printed}"
-    );
-    assert!(printed.contains("on n0 blocks its thread"), "{printed}");
-}
-
 #[test]
 fn options_for_virtual_time_are_refused_in_real_time() {
     let sandbox = Sandbox::new();
@@ -552,5 +513,48 @@ fn without_a_workload_the_command_says_which_one_the_node_speaks() {
         let (code, printed) = sandbox.glomer(&args);
         assert_eq!(code, Some(1), "{printed}");
         assert_eq!(printed.contains(advice), is_advised, "{printed}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn endless_turns_without_delay_are_reported_with_their_nodes() {
+        let sandbox = Sandbox::new();
+        let node = sandbox.node(&[(
+            r#""next": next_gossip"#,
+            r#""next": next_gossip if me == "n0" else now"#,
+        )]);
+        let output = sandbox.test(&node, "--seed 1");
+        assert_eq!(output.status.code(), Some(255));
+        let printed = stderr(&output);
+        assert!(
+            printed.contains("a task or a timer of n1, n2 runs without end"),
+            "{printed}"
+        );
+        assert_eq!(sandbox.results()["problem"]["type"], "time-stands-still");
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    #[ignore = "slow"]
+    fn a_blocking_handler_is_reported_although_the_run_is_valid() {
+        let sandbox = Sandbox::new();
+        let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
+        let output = Command::new(COMMAND)
+            .args(options.split(' '))
+            .args([env!("CARGO_BIN_EXE_turns"), "--", "blocking"])
+            .current_dir(sandbox.0.path())
+            .output()
+            .unwrap();
+        let printed = stderr(&output);
+        assert_eq!(output.status.code(), Some(0), "{printed}");
+        assert!(
+            printed.contains("n0 reported an error: `echo` at "),
+            "{printed}"
+        );
+        assert!(printed.contains("on n0 blocks its thread"), "{printed}");
     }
 }

@@ -115,24 +115,30 @@ fn kafka_efficient() {
     );
 }
 
-#[test]
-#[ignore = "builds glomer-nats, so `.ci/full nats` runs it"]
-fn tally() {
-    with(
-        "tally",
-        ("glomer-nats", "tally"),
-        &[],
-        |stored_disks| {
-            let mut wire = stored_disks.start(&["n0"], &["n0"]);
-            for _ in 0..3 {
-                done(&mut wire, "n0", json!({"type": "add"}));
-            }
-            wire.finish();
-        },
-        |stored_disks| {
-            let mut wire = stored_disks.start(&["n0"], &["n0"]);
-            assert_eq!(wire.call("n0", json!({"type": "read"}))["value"], 3);
-            wire.finish();
-        },
-    );
+mod slow {
+    mod nats {
+        use super::super::*;
+
+        #[test]
+        #[ignore = "slow"]
+        fn tally() {
+            with(
+                "tally",
+                ("glomer-nats", "tally"),
+                &[],
+                |stored_disks| {
+                    let mut wire = stored_disks.start(&["n0"], &["n0"]);
+                    for _ in 0..3 {
+                        done(&mut wire, "n0", json!({"type": "add"}));
+                    }
+                    wire.finish();
+                },
+                |stored_disks| {
+                    let mut wire = stored_disks.start(&["n0"], &["n0"]);
+                    assert_eq!(wire.call("n0", json!({"type": "read"}))["value"], 3);
+                    wire.finish();
+                },
+            );
+        }
+    }
 }

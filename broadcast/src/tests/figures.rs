@@ -93,23 +93,6 @@ fn five_nodes_without_latency() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_twenty_five_nodes_with_constant_latency() {
-    assert_figures(large(20), |figures| {
-        figures.messages <= 2.0 && figures.median <= 260 && figures.max <= 350
-    });
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_twenty_five_nodes_with_exponential_latency() {
-    let test = large(20).latency(Latency::exponential(ms(100))).seeds(0..3);
-    assert_figures(test, |figures| {
-        figures.messages <= 4.0 && figures.median <= 500
-    });
-}
-
-#[test]
 fn five_nodes_with_partitions() {
     let test = with_faults(small(40), Partition);
     assert_figures(test, |figures| {
@@ -117,27 +100,48 @@ fn five_nodes_with_partitions() {
     });
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_twenty_five_nodes_with_partitions() {
-    let test = with_faults(large(40), Partition).seeds(0..3);
-    assert_figures(test, |figures| {
-        figures.messages <= 8.0 && figures.disagreed <= secs(3)
-    });
-}
+mod slow {
+    use super::*;
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_twenty_five_nodes_with_every_other_fault() {
-    // With seed 1, the nemesis never kills all nodes at once, which would lose all values.
-    let one = large(40).seeds([1]);
-    let lossy = large(40).seeds([1]).p_loss(0.1);
-    assert_figures(with_faults(one, Kill), |figures| {
-        figures.disagreed <= secs(3)
-    });
-    for faults in [Faults::from(Pause), Loss.into(), Duplicate.into()] {
-        assert_figures(with_faults(lossy.clone(), faults), |figures| {
+    #[test]
+    #[ignore = "slow"]
+    fn twenty_five_nodes_with_constant_latency() {
+        assert_figures(large(20), |figures| {
+            figures.messages <= 2.0 && figures.median <= 260 && figures.max <= 350
+        });
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn twenty_five_nodes_with_exponential_latency() {
+        let test = large(20).latency(Latency::exponential(ms(100))).seeds(0..3);
+        assert_figures(test, |figures| {
+            figures.messages <= 4.0 && figures.median <= 500
+        });
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn twenty_five_nodes_with_partitions() {
+        let test = with_faults(large(40), Partition).seeds(0..3);
+        assert_figures(test, |figures| {
+            figures.messages <= 8.0 && figures.disagreed <= secs(3)
+        });
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn twenty_five_nodes_with_every_other_fault() {
+        // With seed 1, the nemesis never kills all nodes at once, which would lose all values.
+        let one = large(40).seeds([1]);
+        let lossy = large(40).seeds([1]).p_loss(0.1);
+        assert_figures(with_faults(one, Kill), |figures| {
             figures.disagreed <= secs(3)
         });
+        for faults in [Faults::from(Pause), Loss.into(), Duplicate.into()] {
+            assert_figures(with_faults(lossy.clone(), faults), |figures| {
+                figures.disagreed <= secs(3)
+            });
+        }
     }
 }

@@ -5,12 +5,6 @@ use glomer_test::workloads::Kafka;
 use crate::faults::{all, few_runs_are_inconclusive, searches, sparing_a_majority, storm};
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_are_inconclusive() {
-    few_runs_are_inconclusive::<State>(Kafka::default());
-}
-
-#[test]
 fn logs_keep_messages_and_offsets_under_all_faults() {
     storm(Kafka::default(), all())
         .tolerate_unknown()
@@ -34,3 +28,13 @@ fn every_node_lists_a_committed_offset() {
 }
 
 searches!(storm(Kafka::default(), sparing_a_majority()).concurrency(6));
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn few_runs_are_inconclusive() {
+        super::few_runs_are_inconclusive::<State>(Kafka::default());
+    }
+}

@@ -35,39 +35,10 @@ fn succeeded(cluster: &Cluster<State>) -> usize {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_are_inconclusive() {
-    few_runs_are_inconclusive::<State>(LinKv::default());
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_linearizable_on_a_bad_network() {
-    for nodes in [3, 5] {
-        storm(LinKv::default(), network())
-            .always(invariants)
-            .nodes(nodes)
-            .require_failover()
-            .run::<State>()
-            .assert_valid();
-    }
-}
-
-#[test]
 fn linearizable_after_any_single_deviation() {
     Test::new(LinKv::default())
         .exhaustive(1)
         .always(one_leader)
-        .run::<State>()
-        .assert_valid();
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_linearizable_when_nodes_are_paused_and_restarted() {
-    storm(LinKv::default(), all())
-        .require_failover()
-        .tolerate_unknown()
         .run::<State>()
         .assert_valid();
 }
@@ -82,17 +53,6 @@ fn killed() -> Test {
 #[test]
 fn linearizable_when_any_nodes_are_killed() {
     killed().run::<State>().assert_valid();
-}
-
-/// A node that has lost its disk must not vote as if it had never voted.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_linearizable_when_disks_are_wiped() {
-    let faults: Faults = (Kill, Wipe, Partition).into();
-    storm(LinKv::default(), faults)
-        .tolerate_unknown()
-        .run::<State>()
-        .assert_valid();
 }
 
 /// Writes a key, kills all nodes at once, and returns the answers afterwards.
@@ -393,27 +353,71 @@ searches!(
         .always(invariants)
 );
 
-/// Messages of an earlier term reach a node that leads again.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_linearizable_with_late_copies_and_kills() {
-    storm(LinKv::default(), (LateCopy, Kill).into())
-        .always(invariants)
-        .tolerate_unknown()
-        .seeds(0..100)
-        .run::<State>()
-        .assert_valid();
-}
+mod slow {
+    use super::*;
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_linearizable_with_each_pair_of_faults() {
-    for (first, faults) in (0..).step_by(3).zip(pairs(&sparing_a_majority())) {
-        storm(LinKv::default(), faults)
-            .always(invariants)
+    #[test]
+    #[ignore = "slow"]
+    fn few_runs_are_inconclusive() {
+        super::few_runs_are_inconclusive::<State>(LinKv::default());
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn linearizable_on_a_bad_network() {
+        for nodes in [3, 5] {
+            storm(LinKv::default(), network())
+                .always(invariants)
+                .nodes(nodes)
+                .require_failover()
+                .run::<State>()
+                .assert_valid();
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn linearizable_when_nodes_are_paused_and_restarted() {
+        storm(LinKv::default(), all())
+            .require_failover()
             .tolerate_unknown()
-            .seeds(first..first + 3)
             .run::<State>()
             .assert_valid();
+    }
+
+    /// A node that has lost its disk must not vote as if it had never voted.
+    #[test]
+    #[ignore = "slow"]
+    fn linearizable_when_disks_are_wiped() {
+        let faults: Faults = (Kill, Wipe, Partition).into();
+        storm(LinKv::default(), faults)
+            .tolerate_unknown()
+            .run::<State>()
+            .assert_valid();
+    }
+
+    /// Messages of an earlier term reach a node that leads again.
+    #[test]
+    #[ignore = "slow"]
+    fn linearizable_with_late_copies_and_kills() {
+        storm(LinKv::default(), (LateCopy, Kill).into())
+            .always(invariants)
+            .tolerate_unknown()
+            .seeds(0..100)
+            .run::<State>()
+            .assert_valid();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn linearizable_with_each_pair_of_faults() {
+        for (first, faults) in (0..).step_by(3).zip(pairs(&sparing_a_majority())) {
+            storm(LinKv::default(), faults)
+                .always(invariants)
+                .tolerate_unknown()
+                .seeds(first..first + 3)
+                .run::<State>()
+                .assert_valid();
+        }
     }
 }

@@ -58,12 +58,6 @@ fn snapshots_and_appends_travel_in_pieces_and_only_to_nodes_that_answer() {
     catches_up_in_pieces(200);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_follower_catches_up_with_a_store_beyond_the_line_limit() {
-    catches_up_in_pieces(1100);
-}
-
 fn catches_up_on_a_bad_network(seed: u64) {
     let (mut cluster, leader, followers) = leave_behind(seed, 80);
     cluster.set_loss(0.2);
@@ -82,8 +76,18 @@ fn pieces_may_be_lost_or_duplicated() {
     check(0..2, catches_up_on_a_bad_network);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_pieces_may_be_lost_or_duplicated_with_many_seeds() {
-    check(2..50, catches_up_on_a_bad_network);
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_follower_catches_up_with_a_store_beyond_the_line_limit() {
+        catches_up_in_pieces(1100);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn pieces_may_be_lost_or_duplicated_with_many_seeds() {
+        check(2..50, catches_up_on_a_bad_network);
+    }
 }

@@ -148,8 +148,12 @@ fn wipes_of_one_node_cause_no_silent_loss_and_no_silent_stop() {
     search(0..30);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_wipes_of_one_node_in_a_thousand_storms() {
-    search(0..1000);
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn wipes_of_one_node_in_a_thousand_storms() {
+        search(0..1000);
+    }
 }

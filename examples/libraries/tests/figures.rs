@@ -16,11 +16,11 @@ const SEARCHES: u64 = 15;
 const CORRECT_SEEDS: Range<u64> = 0..1_000;
 
 /// Each test prints a row of the table.
-mod runs_until {
+mod tool {
     use super::{Finding, openraft, print_row};
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn lost_entries() {
         print_row("omnipaxos: lost entries", |seeds| {
             Finding::lost_entries().first_seed(seeds)
@@ -28,7 +28,7 @@ mod runs_until {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn two_values() {
         print_row("omnipaxos: two values", |seeds| {
             Finding::two_values().first_seed(seeds)
@@ -36,7 +36,7 @@ mod runs_until {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn stuck_node() {
         print_row("omnipaxos: stuck node", |seeds| {
             Finding::stuck_node().first_seed(seeds)
@@ -44,7 +44,7 @@ mod runs_until {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn pre_vote_panic() {
         print_row("raft: panic", |seeds| {
             Finding::pre_vote_panic().first_seed(seeds)
@@ -52,7 +52,7 @@ mod runs_until {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn stale_read() {
         print_row("raft: stale read", |seeds| {
             Finding::stale_read().first_seed(seeds)
@@ -60,7 +60,7 @@ mod runs_until {
     }
 
     #[test]
-    #[ignore = "takes minutes"]
+    #[ignore = "tool"]
     fn stale_read_after_restart() {
         print_row("openraft: stale read", openraft::first_seed);
     }
@@ -97,38 +97,42 @@ fn assert_at_most_a_tenth(unknown: usize) {
     assert!(unknown <= runs / 10);
 }
 
-#[test]
-#[ignore = "takes minutes"]
-fn correct_omnipaxos() {
-    let search = searches::omnipaxos_with_restarts(searches::CHORES)
-        .choose("snapshots", false)
-        .choose("campaigns_after_restart", true);
-    assert_correct(search, Test::run::<on_omnipaxos::Node>);
-}
+mod slow {
+    use super::*;
 
-#[test]
-#[ignore = "takes minutes"]
-fn correct_raft_with_reads_in_the_log() {
-    let search = searches::raft_with_restarts()
-        .choose("priorities", false)
-        .choose("read_index", false);
-    assert_correct(search, Test::run::<on_raft::Node>);
-}
+    #[test]
+    #[ignore = "slow"]
+    fn correct_omnipaxos() {
+        let search = searches::omnipaxos_with_restarts(searches::CHORES)
+            .choose("snapshots", false)
+            .choose("campaigns_after_restart", true);
+        assert_correct(search, Test::run::<on_omnipaxos::Node>);
+    }
 
-#[test]
-#[ignore = "takes minutes"]
-fn correct_raft_on_ordered_links() {
-    let search = searches::raft_with_restarts()
-        .choose("priorities", false)
-        .choose("read_index", true)
-        .links(LinkKind::Ordered);
-    assert_correct(search, Test::run::<on_raft::Node>);
-}
+    #[test]
+    #[ignore = "slow"]
+    fn correct_raft_with_reads_in_the_log() {
+        let search = searches::raft_with_restarts()
+            .choose("priorities", false)
+            .choose("read_index", false);
+        assert_correct(search, Test::run::<on_raft::Node>);
+    }
 
-#[test]
-#[ignore = "takes minutes"]
-fn correct_openraft() {
-    let options = "--nemesis partition,kill --nemesis-targets minority --nemesis-interval 3 \
+    #[test]
+    #[ignore = "slow"]
+    fn correct_raft_on_ordered_links() {
+        let search = searches::raft_with_restarts()
+            .choose("priorities", false)
+            .choose("read_index", true)
+            .links(LinkKind::Ordered);
+        assert_correct(search, Test::run::<on_raft::Node>);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn correct_openraft() {
+        let options = "--nemesis partition,kill --nemesis-targets minority --nemesis-interval 3 \
         --latency 40 --rate 10 --time-limit 15 --require-progress --recovery-time 2";
-    assert_at_most_a_tenth(openraft::assert_valid(CORRECT_SEEDS, options));
+        assert_at_most_a_tenth(openraft::assert_valid(CORRECT_SEEDS, options));
+    }
 }

@@ -180,36 +180,36 @@ fn deleted_key() {
     Finding::deleted_key().confirm();
 }
 
-/// These tests fail on purpose. `how_to` has the smallest run of the lost entries.
-mod smallest {
+/// Each test fails with the smallest run of a finding. `how_to` has the smallest run of the lost entries.
+mod tool {
     use super::{Finding, likely_stale_read};
 
     #[test]
-    #[ignore = "fails with the smallest run"]
+    #[ignore = "tool"]
     fn two_values() {
         Finding::two_values().fail();
     }
 
     #[test]
-    #[ignore = "fails with the smallest run"]
+    #[ignore = "tool"]
     fn stuck_node() {
         Finding::stuck_node().fail();
     }
 
     #[test]
-    #[ignore = "fails with the smallest run"]
+    #[ignore = "tool"]
     fn pre_vote_panic() {
         Finding::pre_vote_panic().fail();
     }
 
     #[test]
-    #[ignore = "fails with the smallest run"]
+    #[ignore = "tool"]
     fn stale_read() {
         likely_stale_read().fail();
     }
 
     #[test]
-    #[ignore = "fails with the smallest run"]
+    #[ignore = "tool"]
     fn deleted_key() {
         Finding::deleted_key().fail();
     }

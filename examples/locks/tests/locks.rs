@@ -56,16 +56,6 @@ fn no_write_is_accepted_after_a_write_of_a_later_holder() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_few_runs_are_inconclusive() {
-    let test = Test::new(Locks).nodes(3).nemesis((faults::all(), Skew));
-    let tests = test.time_limit(secs(10)).seeds(0..200).run::<Server>();
-    println!("{}", tests.evidence());
-    assert!(tests.count(Validity::True) >= 180, "{tests}");
-    tests.assert_valid();
-}
-
-#[test]
 fn the_test_finds_a_node_that_trusts_its_clock() {
     let tests = locks()
         .nemesis(Skew)
@@ -114,5 +104,19 @@ fn an_error_after_the_own_write_is_indefinite() {
             !error.is_definite() && error.text().contains("starting"),
             "{error}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn few_runs_are_inconclusive() {
+        let test = Test::new(Locks).nodes(3).nemesis((faults::all(), Skew));
+        let tests = test.time_limit(secs(10)).seeds(0..200).run::<Server>();
+        println!("{}", tests.evidence());
+        assert!(tests.count(Validity::True) >= 180, "{tests}");
+        tests.assert_valid();
     }
 }

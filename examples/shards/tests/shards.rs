@@ -18,14 +18,6 @@ fn appends_take_effect_exactly_once() {
     test.run_programs(program).assert_valid();
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_appends_take_effect_exactly_once() {
-    let tests = search().seeds(0..500).run_programs(program);
-    println!("{}", tests.evidence());
-    tests.assert_valid();
-}
-
 fn search_for(bug: Bug, test: Test) -> Tests {
     let tests = test.run_programs(|node| match node {
         0 => program(node),
@@ -91,23 +83,6 @@ fn a_failure_does_not_list_each_retry() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_each_bug_shrinks_to_a_few_operations() {
-    use Bug::{DedupNotMoved, InstallNotSaved, NoDedup, NoResume, StaleInstall};
-    for bug in [
-        NoDedup,
-        DedupNotMoved,
-        StaleInstall,
-        InstallNotSaved,
-        NoResume,
-    ] {
-        let tests = search_for(bug, search());
-        let smallest = tests.smallest().expect("the run shrinks");
-        assert!(smallest.schedule.operations.len() <= 20, "{bug:?}");
-    }
-}
-
-#[test]
 fn one_binary_has_both_roles() {
     let store = tempfile::tempdir().unwrap();
     for clock in [
@@ -130,5 +105,34 @@ fn one_binary_has_both_roles() {
             output.status.success() && !text.contains("state type"),
             "{text}"
         );
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn appends_take_effect_exactly_once() {
+        let tests = search().seeds(0..500).run_programs(program);
+        println!("{}", tests.evidence());
+        tests.assert_valid();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn each_bug_shrinks_to_a_few_operations() {
+        use Bug::{DedupNotMoved, InstallNotSaved, NoDedup, NoResume, StaleInstall};
+        for bug in [
+            NoDedup,
+            DedupNotMoved,
+            StaleInstall,
+            InstallNotSaved,
+            NoResume,
+        ] {
+            let tests = search_for(bug, search());
+            let smallest = tests.smallest().expect("the run shrinks");
+            assert!(smallest.schedule.operations.len() <= 20, "{bug:?}");
+        }
     }
 }

@@ -197,26 +197,6 @@ fn the_search_recovers_from_wrong_guesses() {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_search_at_its_limit_says_what_it_did_not_prove() {
-    let rng = Rng::seeded(1);
-    let txns = without_times(
-        &rng,
-        store::long(&rng, Store::StrictSerializable, 10_000, 10, 300),
-    );
-    let verdict = check(&txns, false, "serializable");
-    assert_eq!(verdict.validity(), Validity::True);
-    let [warning] = verdict.warnings() else {
-        panic!("{verdict:?}")
-    };
-    assert!(
-        warning.contains("did not prove that the history is serializable"),
-        "{warning}"
-    );
-    assert!(warning.contains("step limit"), "{warning}");
-}
-
 /// Returns a serial run of clients whose clocks disagree by much more than the run lasts.
 fn with_skewed_clocks(rng: &Rng) -> Vec<Txn> {
     let mut txns = store::long(rng, Store::StrictSerializable, 4_000, 8, 200);
@@ -231,50 +211,74 @@ fn with_skewed_clocks(rng: &Rng) -> Vec<Txn> {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_sessions_guide_the_search_where_clocks_disagree() {
-    let txns = with_skewed_clocks(&Rng::seeded(1));
-    for model in ["serializable", "snapshot-isolation"] {
-        assert_proved(&txns, model, 1);
-    }
-}
-
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_hard_part_hides_no_violation_on_other_keys() {
-    let rng = Rng::seeded(1);
-    let hard = store::long(&rng, Store::StrictSerializable, 10_000, 10, 300);
-    let mut txns = without_times(&rng, hard);
-    // Keys 1000 and 1001 each have two writers. Each reader saw one of them, and both writers of the other key.
-    let writers =
-        (0..4).map(|id| vec![Op::Write(1000 + id / 2, id as u64), Op::Write(2000 + id, 9)]);
-    let readers = (0..4).map(|id| {
-        let others = [0, 1].map(|other| Op::Read(2002 - id / 2 * 2 + other, vec![9]));
-        [&[Op::Read(1000 + id / 2, vec![id as u64])], &others[..]].concat()
-    });
-    for (process, ops) in (100_000..).zip(writers.chain(readers)) {
-        let start = 2 * process;
-        let end = Some(2 * process + 1);
-        let outcome = Outcome::Ok(());
-        txns.push(Txn {
-            process,
-            client: process,
-            start,
-            end,
-            outcome,
-            ops,
-        });
-    }
-    let verdict = check(&txns, false, "serializable");
-    let kinds = verdict.get("anomaly-types").unwrap().to_string();
-    assert_eq!(kinds, "(:serializable-violation)");
-}
-
-#[test]
 fn a_store_with_snapshot_isolation_is_not_strictly_serializable() {
     for seed in 0..10 {
         let txns = store::long(&Rng::seeded(seed), Store::Snapshot, 1_000, 10, 8);
         let verdict = check(&txns, false, "strict-serializable");
         assert_eq!(verdict.validity(), Validity::False, "seed {seed}");
+    }
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_search_at_its_limit_says_what_it_did_not_prove() {
+        let rng = Rng::seeded(1);
+        let txns = without_times(
+            &rng,
+            store::long(&rng, Store::StrictSerializable, 10_000, 10, 300),
+        );
+        let verdict = check(&txns, false, "serializable");
+        assert_eq!(verdict.validity(), Validity::True);
+        let [warning] = verdict.warnings() else {
+            panic!("{verdict:?}")
+        };
+        assert!(
+            warning.contains("did not prove that the history is serializable"),
+            "{warning}"
+        );
+        assert!(warning.contains("step limit"), "{warning}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn sessions_guide_the_search_where_clocks_disagree() {
+        let txns = with_skewed_clocks(&Rng::seeded(1));
+        for model in ["serializable", "snapshot-isolation"] {
+            assert_proved(&txns, model, 1);
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_hard_part_hides_no_violation_on_other_keys() {
+        let rng = Rng::seeded(1);
+        let hard = store::long(&rng, Store::StrictSerializable, 10_000, 10, 300);
+        let mut txns = without_times(&rng, hard);
+        // Keys 1000 and 1001 each have two writers. Each reader saw one of them, and both writers of the other key.
+        let writers =
+            (0..4).map(|id| vec![Op::Write(1000 + id / 2, id as u64), Op::Write(2000 + id, 9)]);
+        let readers = (0..4).map(|id| {
+            let others = [0, 1].map(|other| Op::Read(2002 - id / 2 * 2 + other, vec![9]));
+            [&[Op::Read(1000 + id / 2, vec![id as u64])], &others[..]].concat()
+        });
+        for (process, ops) in (100_000..).zip(writers.chain(readers)) {
+            let start = 2 * process;
+            let end = Some(2 * process + 1);
+            let outcome = Outcome::Ok(());
+            txns.push(Txn {
+                process,
+                client: process,
+                start,
+                end,
+                outcome,
+                ops,
+            });
+        }
+        let verdict = check(&txns, false, "serializable");
+        let kinds = verdict.get("anomaly-types").unwrap().to_string();
+        assert_eq!(kinds, "(:serializable-violation)");
     }
 }

@@ -204,63 +204,6 @@ fn faults_of_a_killed_test_expire() {
     nodes[0].prints("the faults of the links of n1 have expired");
 }
 
-/// Runs the nodes of the challenges.
-#[test]
-#[ignore = "slow: .ci/full nats"]
-fn the_challenges_are_valid_over_nats() {
-    let available = [
-        "--consistency-models",
-        "read-committed",
-        "--availability",
-        "total",
-    ];
-    // With other seeds, three kinds of faults may leave the nodes without a majority during the
-    // whole run. This also happens in virtual time.
-    let raft = ["--concurrency", "4n", "--seed", "6"];
-    let workloads = [
-        ("echo", "echo", "partition", &[][..]),
-        ("broadcast", "broadcast-node", "partition,kill", &[]),
-        ("unique-ids", "unique_ids", "partition", &[][..]),
-        ("g-set", "g_set", "partition", &[][..]),
-        ("g-counter", "g_counter", "partition,kill", &[][..]),
-        ("pn-counter", "pn_counter", "partition", &[][..]),
-        ("kafka", "kafka", "partition,pause", &[][..]),
-        ("kafka", "kafka_efficient", "partition,pause", &[][..]),
-        (
-            "txn-rw-register",
-            "txn_rw_register",
-            "partition",
-            &available,
-        ),
-        ("lin-kv", "lin_kv", "partition,kill,pause", &raft),
-    ];
-    for (workload, name, faults, options) in workloads {
-        let Some(server) = Server::start() else {
-            return;
-        };
-        let url = server.url();
-        let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
-        services.prints("the services of the cluster test run");
-        let node = example(name);
-        // Each node gets a disk of its own.
-        let disks = TempDir::new().unwrap();
-        let start = |id: &&str| {
-            let disk = format!("GLOMER_DISK={}", disks.path().join(id).display());
-            let program = ["env", &disk, node.to_str().unwrap()];
-            carrier(&server, id, &NODES.join(","), &[], &program)
-        };
-        let nodes: Vec<Running> = NODES.iter().map(start).collect();
-        for (node, id) in nodes.iter().zip(NODES) {
-            node.prints(&format!("{id} is ready"));
-        }
-        let mut more = vec!["--nemesis", faults, "--time-limit", "10"];
-        more.extend(options);
-        let (output, _store, results) = tested(&server, workload, &more);
-        println!("{name}: {} {}", results["valid?"], results["stats"]);
-        assert_eq!(output.code, 0, "{name}: {output:?}");
-    }
-}
-
 #[test]
 fn a_cluster_without_nodes_is_an_error_with_its_name() {
     let Some(server) = Server::start() else {
@@ -363,4 +306,65 @@ fn a_node_that_sends_once_loses_values_to_a_failover() {
         results["why"].to_string().contains("the failover"),
         "{results}"
     );
+}
+
+mod slow {
+    use super::*;
+
+    /// Runs the nodes of the challenges.
+    #[test]
+    #[ignore = "slow"]
+    fn the_challenges_are_valid_over_nats() {
+        let available = [
+            "--consistency-models",
+            "read-committed",
+            "--availability",
+            "total",
+        ];
+        // With other seeds, three kinds of faults may leave the nodes without a majority during the
+        // whole run. This also happens in virtual time.
+        let raft = ["--concurrency", "4n", "--seed", "6"];
+        let workloads = [
+            ("echo", "echo", "partition", &[][..]),
+            ("broadcast", "broadcast-node", "partition,kill", &[]),
+            ("unique-ids", "unique_ids", "partition", &[][..]),
+            ("g-set", "g_set", "partition", &[][..]),
+            ("g-counter", "g_counter", "partition,kill", &[][..]),
+            ("pn-counter", "pn_counter", "partition", &[][..]),
+            ("kafka", "kafka", "partition,pause", &[][..]),
+            ("kafka", "kafka_efficient", "partition,pause", &[][..]),
+            (
+                "txn-rw-register",
+                "txn_rw_register",
+                "partition",
+                &available,
+            ),
+            ("lin-kv", "lin_kv", "partition,kill,pause", &raft),
+        ];
+        for (workload, name, faults, options) in workloads {
+            let Some(server) = Server::start() else {
+                return;
+            };
+            let url = server.url();
+            let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
+            services.prints("the services of the cluster test run");
+            let node = example(name);
+            // Each node gets a disk of its own.
+            let disks = TempDir::new().unwrap();
+            let start = |id: &&str| {
+                let disk = format!("GLOMER_DISK={}", disks.path().join(id).display());
+                let program = ["env", &disk, node.to_str().unwrap()];
+                carrier(&server, id, &NODES.join(","), &[], &program)
+            };
+            let nodes: Vec<Running> = NODES.iter().map(start).collect();
+            for (node, id) in nodes.iter().zip(NODES) {
+                node.prints(&format!("{id} is ready"));
+            }
+            let mut more = vec!["--nemesis", faults, "--time-limit", "10"];
+            more.extend(options);
+            let (output, _store, results) = tested(&server, workload, &more);
+            println!("{name}: {} {}", results["valid?"], results["stats"]);
+            assert_eq!(output.code, 0, "{name}: {output:?}");
+        }
+    }
 }

@@ -313,8 +313,12 @@ async fn lin_kv_is_linearizable_while_the_leader_of_its_stream_is_killed() {
     killed(1).await;
 }
 
-#[tokio::test]
-#[ignore = "slow: .ci/full nats"]
-async fn lin_kv_is_linearizable_while_its_leader_is_killed_repeatedly() {
-    killed(10).await;
+mod slow {
+    use super::*;
+
+    #[tokio::test]
+    #[ignore = "slow"]
+    async fn lin_kv_is_linearizable_while_its_leader_is_killed_repeatedly() {
+        killed(10).await;
+    }
 }

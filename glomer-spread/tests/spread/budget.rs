@@ -37,28 +37,32 @@ fn with_latency_and_load_a_hub_sends_values_in_batches() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_reordered_messages_cost_few_additional_messages() {
-    let figures = figures(25, 100.0, Latency::exponential(ms(100)), 20);
-    assert!(figures.per_op <= 4.0, "{figures}");
-    assert!(figures.stable <= 500.0, "{figures}");
-}
-
-#[test]
 fn with_low_load_a_value_arrives_after_the_latency_of_one_link() {
     let figures = figures(25, 1.0, Latency::constant(ms(100)), 100);
     assert!(figures.median <= 100.1, "{figures}");
     assert!(figures.max <= 350.0, "{figures}");
 }
 
-/// The documentation contains the current results of
-/// `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_the_table_in_the_documentation_has_the_measured_figures() {
-    let table = include_str!("../../DESIGN.md");
-    for (nodes, rate) in [(5, 50.0), (25, 5.0), (25, 1_000.0), (1_000, 50.0)] {
-        let row = Cost::measure(nodes, rate).row();
-        assert!(table.contains(&row), "not in the table:\n{row}");
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn reordered_messages_cost_few_additional_messages() {
+        let figures = figures(25, 100.0, Latency::exponential(ms(100)), 20);
+        assert!(figures.per_op <= 4.0, "{figures}");
+        assert!(figures.stable <= 500.0, "{figures}");
+    }
+
+    /// The documentation contains the current results of
+    /// `cargo bench --manifest-path benches/Cargo.toml --bench spread`.
+    #[test]
+    #[ignore = "slow"]
+    fn the_table_in_the_documentation_has_the_measured_figures() {
+        let table = include_str!("../../DESIGN.md");
+        for (nodes, rate) in [(5, 50.0), (25, 5.0), (25, 1_000.0), (1_000, 50.0)] {
+            let row = Cost::measure(nodes, rate).row();
+            assert!(table.contains(&row), "not in the table:\n{row}");
+        }
     }
 }

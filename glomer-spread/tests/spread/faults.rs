@@ -272,39 +272,9 @@ fn small_clusters_agree_after_any_faults() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_more_clusters_agree_after_any_faults() {
-    check(100..1_000, |seed| {
-        agree_after_faults(seed, STARS, None);
-    });
-    check(2..12, |seed| {
-        agree_after_faults(seed, GROUPS, None);
-    });
-}
-
-/// The same test with more seeds. `.github/MAINTAINING.md` has the command.
-#[test]
-#[ignore = "takes minutes"]
-fn soak_in_stars() {
-    check(1_000..10_000, |seed| {
-        agree_after_faults(seed, STARS, None);
-    });
-}
-
-#[test]
 fn large_clusters_agree_after_any_faults() {
     check(0..2, |seed| {
         agree_after_faults(seed, GROUPS, None);
-    });
-}
-
-/// The same test with a thousand large clusters. `.github/MAINTAINING.md` has the command.
-#[test]
-#[ignore = "takes minutes"]
-fn soak_in_groups() {
-    check(0..1_000, |seed| {
-        let silent_after = agree_after_faults(seed, GROUPS, None);
-        println!("seed {seed}: silent after {silent_after:?}");
     });
 }
 
@@ -422,18 +392,55 @@ fn values_reach_all_nodes_without_a_working_hub() {
     }
 }
 
-/// Each mechanism of repair is necessary: without it, the runs above fail.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_without_any_part_of_the_repair_some_clusters_disagree() {
-    const MUTATIONS: [(&str, &str); 4] = [
-        ("requests for missing values", "want"),
-        ("reports of what a node has", "have"),
-        ("requests for a sign of life", "ask"),
-        ("notices that all nodes have all values", "done"),
-    ];
-    for (what, part) in MUTATIONS {
-        let agrees = |seed| catch_unwind(|| agree_after_faults(seed, STARS, Some(part))).is_ok();
-        assert!(!(0..40).all(agrees), "without {what} all seeds agree");
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn more_clusters_agree_after_any_faults() {
+        check(100..1_000, |seed| {
+            agree_after_faults(seed, STARS, None);
+        });
+        check(2..12, |seed| {
+            agree_after_faults(seed, GROUPS, None);
+        });
+    }
+
+    /// Each mechanism of repair is necessary: without it, the runs above fail.
+    #[test]
+    #[ignore = "slow"]
+    fn without_any_part_of_the_repair_some_clusters_disagree() {
+        const MUTATIONS: [(&str, &str); 4] = [
+            ("requests for missing values", "want"),
+            ("reports of what a node has", "have"),
+            ("requests for a sign of life", "ask"),
+            ("notices that all nodes have all values", "done"),
+        ];
+        for (what, part) in MUTATIONS {
+            let agrees =
+                |seed| catch_unwind(|| agree_after_faults(seed, STARS, Some(part))).is_ok();
+            assert!(!(0..40).all(agrees), "without {what} all seeds agree");
+        }
+    }
+
+    mod soaks {
+        use super::*;
+
+        #[test]
+        #[ignore = "slow"]
+        fn in_stars() {
+            check(1_000..10_000, |seed| {
+                agree_after_faults(seed, STARS, None);
+            });
+        }
+
+        #[test]
+        #[ignore = "slow"]
+        fn in_groups() {
+            check(0..1_000, |seed| {
+                let silent_after = agree_after_faults(seed, GROUPS, None);
+                println!("seed {seed}: silent after {silent_after:?}");
+            });
+        }
     }
 }

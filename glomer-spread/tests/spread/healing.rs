@@ -120,14 +120,6 @@ fn a_partition_with_fast_links() {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_partition_with_slow_links_and_load() {
-    for partition in [one_apart, halves, ring] {
-        each(SLOW, partition, heal, 8.0, secs(3));
-    }
-}
-
 fn pause_in(setting: Setting) {
     let pause: Fault = |cluster, nodes| cluster.pause(&nodes[0]);
     let resume: Fault = |cluster, nodes| cluster.resume(&nodes[0]);
@@ -189,65 +181,6 @@ fn a_killed_and_restarted_node() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_other_faults_with_slow_links_and_load() {
-    pause_in(SLOW);
-    lose_in(SLOW);
-    duplicate_in(SLOW);
-    kill_in(SLOW, 4);
-}
-
-/// Two halves of the cluster each hold many values that the other half lacks.
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
-    const NODES: usize = 25;
-    const VALUES: u64 = 10_000;
-    check(0..3, |seed| {
-        let mut cluster = Cluster::<State>::new(NODES)
-            .seed(seed)
-            .latency(Latency::constant(ms(100)))
-            .record_all()
-            .start();
-        let names: Vec<String> = cluster.nodes().map(str::to_owned).collect();
-        halves(&mut cluster, &names);
-        for message in 0..2 * VALUES {
-            let side = message as usize % 2 * (NODES / 2);
-            let index = side + message as usize / 2 % (NODES / 2);
-            cluster.invoke(&names[index], Broadcast { message });
-            cluster.run_for(Duration::from_micros(250));
-        }
-        cluster.run_for(secs(10));
-        let healed = cluster.now();
-        cluster.heal();
-        assert!(
-            cluster.run_until_quiet(secs(60)),
-            "the nodes never stop sending"
-        );
-        for name in &names {
-            assert_eq!(
-                cluster.call(name, Read {}).unwrap().len() as u64,
-                2 * VALUES
-            );
-        }
-        let mut sizes: Vec<usize> = Vec::new();
-        for entry in cluster.journal().entries() {
-            if let EntryKind::Sent { line, .. } = &entry.what
-                && entry.at >= healed
-                && line.contains(r#""type":"spread""#)
-            {
-                sizes.push(line.len());
-            }
-        }
-        let count = sizes.len();
-        let longest = sizes.iter().max().unwrap();
-        println!("seed {seed}: {count} messages, the longest has {longest} bytes");
-        assert!(count <= 12 * NODES, "{count} messages");
-        assert!(*longest <= 32 * 1024, "{longest} bytes");
-    });
-}
-
-#[test]
 fn a_clock_that_leaps_during_a_measurement_does_not_delay_values() {
     check(0..20, |seed| {
         let mut cluster = Cluster::with(5, |_| State::timed())
@@ -276,4 +209,75 @@ fn a_clock_that_leaps_during_a_measurement_does_not_delay_values() {
             assert_eq!(held.len(), 10, "{node} has {held:?}");
         }
     });
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_partition_with_slow_links_and_load() {
+        for partition in [one_apart, halves, ring] {
+            each(SLOW, partition, heal, 8.0, secs(3));
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn other_faults_with_slow_links_and_load() {
+        pause_in(SLOW);
+        lose_in(SLOW);
+        duplicate_in(SLOW);
+        kill_in(SLOW, 4);
+    }
+
+    /// Two halves of the cluster each hold many values that the other half lacks.
+    #[test]
+    #[ignore = "slow"]
+    fn a_long_partition_is_repaired_in_few_messages_of_bounded_size() {
+        const NODES: usize = 25;
+        const VALUES: u64 = 10_000;
+        check(0..3, |seed| {
+            let mut cluster = Cluster::<State>::new(NODES)
+                .seed(seed)
+                .latency(Latency::constant(ms(100)))
+                .record_all()
+                .start();
+            let names: Vec<String> = cluster.nodes().map(str::to_owned).collect();
+            halves(&mut cluster, &names);
+            for message in 0..2 * VALUES {
+                let side = message as usize % 2 * (NODES / 2);
+                let index = side + message as usize / 2 % (NODES / 2);
+                cluster.invoke(&names[index], Broadcast { message });
+                cluster.run_for(Duration::from_micros(250));
+            }
+            cluster.run_for(secs(10));
+            let healed = cluster.now();
+            cluster.heal();
+            assert!(
+                cluster.run_until_quiet(secs(60)),
+                "the nodes never stop sending"
+            );
+            for name in &names {
+                assert_eq!(
+                    cluster.call(name, Read {}).unwrap().len() as u64,
+                    2 * VALUES
+                );
+            }
+            let mut sizes: Vec<usize> = Vec::new();
+            for entry in cluster.journal().entries() {
+                if let EntryKind::Sent { line, .. } = &entry.what
+                    && entry.at >= healed
+                    && line.contains(r#""type":"spread""#)
+                {
+                    sizes.push(line.len());
+                }
+            }
+            let count = sizes.len();
+            let longest = sizes.iter().max().unwrap();
+            println!("seed {seed}: {count} messages, the longest has {longest} bytes");
+            assert!(count <= 12 * NODES, "{count} messages");
+            assert!(*longest <= 32 * 1024, "{longest} bytes");
+        });
+    }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::env;
-use std::process::Command;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
@@ -52,8 +51,7 @@ fn with_short_lines(test: fn()) {
         test();
         return println!("{DONE}");
     }
-    let output = Command::new(env::current_exe().unwrap())
-        .args(["--exact", std::thread::current().name().unwrap()])
+    let output = glomer_test_machine::again()
         .arg("--show-output")
         .env("GLOMER_MAX_LINE", limit)
         .output()

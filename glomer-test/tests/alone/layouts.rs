@@ -8,15 +8,13 @@ use tempfile::TempDir;
 
 use super::{assert_stored, failure};
 
-#[test]
-#[ignore = "another test runs it"]
-fn prints_a_failure() {
-    println!("{}", failure());
-}
-
 fn run(program: &Path) -> String {
     let mut command = Command::new(program);
-    command.args(["layouts::prints_a_failure", "--ignored", "--nocapture"]);
+    command.args([
+        "layouts::child::prints_a_failure",
+        "--ignored",
+        "--nocapture",
+    ]);
     let output = command.output().unwrap();
     assert!(output.status.success(), "{output:?}");
     String::from_utf8(output.stdout).unwrap()
@@ -43,7 +41,7 @@ fn each_layout_has_a_stored_run_a_recipe_and_a_cache() {
 
         let text = run(&program);
         let base = dir.path().join(base);
-        let folder = base.join("glomer-reports/my_node.layouts.prints_a_failure");
+        let folder = base.join("glomer-reports/my_node.layouts.child.prints_a_failure");
         assert!(
             text.contains(folder.to_str().unwrap()),
             "{programs}: {text}"
@@ -54,5 +52,15 @@ fn each_layout_has_a_stored_run_a_recipe_and_a_cache() {
             fs::read_dir(base.join("glomer-smallest")).unwrap().count(),
             1
         );
+    }
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn prints_a_failure() {
+        println!("{}", failure());
     }
 }

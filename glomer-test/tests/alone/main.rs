@@ -1,8 +1,5 @@
 //! Tests of `Test`, in a program that has neither the workbench nor the reader of histories.
 
-#[path = "../../../tests/machine/built.rs"]
-#[expect(unreachable_pub, reason = "a library exports it")]
-mod built;
 mod in_process;
 mod layouts;
 mod search;
@@ -28,7 +25,7 @@ fn generate(counter: &mut Counter) -> u64 {
 
 /// Returns the path for the run of a test of this program.
 fn folder_of(test: &str) -> PathBuf {
-    let reports = built::built().join("glomer-reports");
+    let reports = glomer_test_machine::built().join("glomer-reports");
     let folder = reports.join(format!("alone.{test}"));
     let _ = fs::remove_dir_all(&folder);
     let _ = fs::remove_file(&folder);

@@ -1,7 +1,6 @@
 //! The lines of `log` and `tracing` reach the log of their node. Loggers belong to a process, so each test starts one.
 
 use std::path::Path;
-use std::process::Command;
 use std::{env, fs};
 
 use glomer_runtime::prelude::*;
@@ -40,27 +39,9 @@ impl log::Log for Own {
     fn flush(&self) {}
 }
 
-#[test]
-#[ignore = "another test starts it, and it fails"]
-fn fails() {
-    let test: Test = Test::new(workloads::Broadcast::default()).nodes(1);
-    test.rate(10.0)
-        .time_limit(secs(2))
-        .run::<Forgetful>()
-        .assert_valid();
-}
-
-#[test]
-#[ignore = "another test starts it, and it fails"]
-fn fails_with_a_logger() {
-    log::set_logger(&Own).unwrap();
-    log::set_max_level(log::LevelFilter::Debug);
-    fails();
-}
-
 fn output(test: &str, seed: Option<&str>) -> String {
-    let output = Command::new(env::current_exe().unwrap())
-        .args(["--ignored", "--exact", "--nocapture", test])
+    let output = glomer_test_machine::child(test)
+        .arg("--nocapture")
         .envs(seed.map(|seed| ("GLOMER_SEED", seed)))
         .output();
     String::from_utf8(output.unwrap().stderr).unwrap()
@@ -73,7 +54,7 @@ fn the_lines_are_in_the_stored_log_and_with_a_seed_between_the_messages() {
         "DEBUG features::logs: by log ",
         "INFO features::logs: by tracing value=",
     ];
-    let text: String = output("logs::fails", None);
+    let text: String = output("fails", None);
     let folder = text
         .lines()
         .find_map(|line| line.strip_prefix("For a report, run: glomer explain "));
@@ -83,7 +64,7 @@ fn the_lines_are_in_the_stored_log_and_with_a_seed_between_the_messages() {
         assert!(log.contains(line) && !text.contains(line), "{log}{text}");
     }
 
-    let text: String = output("logs::fails", Some("0"));
+    let text: String = output("fails", Some("0"));
     let (_, rest) = text.split_once("broadcast message=").expect(&text);
     let (between, _) = rest.split_once("broadcast_ok").expect(&text);
     for line in lines {
@@ -94,10 +75,32 @@ fn the_lines_are_in_the_stored_log_and_with_a_seed_between_the_messages() {
 
 #[test]
 fn the_logger_of_the_user_keeps_its_lines() {
-    let text: String = output("logs::fails_with_a_logger", Some("0"));
+    let text: String = output("fails_with_a_logger", Some("0"));
     assert!(text.contains("own logger: by log "), "{text}");
     assert!(
         text.contains("n0: INFO features::logs: by tracing"),
         "{text}"
     );
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn fails() {
+        let test: Test = Test::new(workloads::Broadcast::default()).nodes(1);
+        test.rate(10.0)
+            .time_limit(secs(2))
+            .run::<Forgetful>()
+            .assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn fails_with_a_logger() {
+        log::set_logger(&Own).unwrap();
+        log::set_max_level(log::LevelFilter::Debug);
+        fails();
+    }
 }

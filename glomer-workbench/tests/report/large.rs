@@ -104,17 +104,20 @@ fn ten_minutes(store: &Path) -> PathBuf {
     store.join("latest")
 }
 
-/// Prints how long the report takes to open and to search for 400. Default: a new run of ten
-/// minutes; `GLOMER_REPORT` selects the folder of another run.
-#[test]
-#[ignore = "measures"]
-fn times() {
-    let browser = browser().expect("a browser");
-    let dir = TempDir::new().unwrap();
-    let run = env::var_os("GLOMER_REPORT").map(PathBuf::from);
-    let run = run.unwrap_or_else(|| ten_minutes(&dir.path().join("store")));
-    let run = fs::canonicalize(run).expect("a stored run");
-    let script = format!(
+mod tool {
+    use super::*;
+
+    /// Prints how long the report takes to open and to search for 400. Default: a new run of ten
+    /// minutes; `GLOMER_REPORT` selects the folder of another run.
+    #[test]
+    #[ignore = "tool"]
+    fn times() {
+        let browser = browser().expect("a browser");
+        let dir = TempDir::new().unwrap();
+        let run = env::var_os("GLOMER_REPORT").map(PathBuf::from);
+        let run = run.unwrap_or_else(|| ten_minutes(&dir.path().join("store")));
+        let run = fs::canonicalize(run).expect("a stored run");
+        let script = format!(
         "const frame = Object.assign(document.createElement('iframe'), {{ width: 1280, height: 900 }});
          const until = async (condition) => {{
              while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
@@ -133,39 +136,40 @@ fn times() {
          console.log(`MEASURED opened in ${{opened}} ms, answered in ${{found}} ms`);",
         run.display()
     );
-    let file = dir.path().join("times.html");
-    fs::write(
-        &file,
-        format!("<meta charset=utf-8><body><script type=module>{script}</script>"),
-    )
-    .unwrap();
-    let mut child = Command::new(browser)
-        .args([
-            "--headless",
-            "--no-sandbox",
-            "--disable-gpu",
-            "--no-first-run",
-        ])
-        .args([
-            "--disable-background-networking",
-            "--disable-component-update",
-        ])
-        .args(["--allow-file-access-from-files", "--enable-logging=stderr"])
-        .arg("--remote-debugging-port=0")
-        .arg(format!("--user-data-dir={}", dir.path().display()))
-        .arg(format!("file://{}", file.display()))
-        .stderr(Stdio::piped())
-        .process_group(0)
-        .spawn()
+        let file = dir.path().join("times.html");
+        fs::write(
+            &file,
+            format!("<meta charset=utf-8><body><script type=module>{script}</script>"),
+        )
         .unwrap();
-    let lines = BufReader::new(child.stderr.take().unwrap()).lines();
-    let measured = lines
-        .map(Result::unwrap)
-        .find(|line| line.contains("CONSOLE"));
-    // On Debian, the child is a script that waits for the browser.
-    killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL).unwrap();
-    child.wait().unwrap();
-    let measured = measured.expect("the browser ended");
-    let (_, text) = measured.split_once("MEASURED ").expect(&measured);
-    println!("{}", text.split('"').next().unwrap());
+        let mut child = Command::new(browser)
+            .args([
+                "--headless",
+                "--no-sandbox",
+                "--disable-gpu",
+                "--no-first-run",
+            ])
+            .args([
+                "--disable-background-networking",
+                "--disable-component-update",
+            ])
+            .args(["--allow-file-access-from-files", "--enable-logging=stderr"])
+            .arg("--remote-debugging-port=0")
+            .arg(format!("--user-data-dir={}", dir.path().display()))
+            .arg(format!("file://{}", file.display()))
+            .stderr(Stdio::piped())
+            .process_group(0)
+            .spawn()
+            .unwrap();
+        let lines = BufReader::new(child.stderr.take().unwrap()).lines();
+        let measured = lines
+            .map(Result::unwrap)
+            .find(|line| line.contains("CONSOLE"));
+        // On Debian, the child is a script that waits for the browser.
+        killpg(Pid::from_raw(child.id().cast_signed()), Signal::SIGKILL).unwrap();
+        child.wait().unwrap();
+        let measured = measured.expect("the browser ended");
+        let (_, text) = measured.split_once("MEASURED ").expect(&measured);
+        println!("{}", text.split('"').next().unwrap());
+    }
 }

@@ -519,16 +519,72 @@ fn the_diagram_knows_what_became_of_each_message() {
     }
 }
 
-/// Checks the time line, the keys, the search and the lanes of the diagram.
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_long_run_can_be_navigated() {
+fn all_clients_share_a_lane_on_a_narrow_page() {
+    let report = Report::with(|parts| {
+        let mut net = Net::default();
+        for (id, client) in [(1, "c1"), (2, "c2")] {
+            net.send((1, id), (client, "n0"), r#"{"type":"read"}"#);
+        }
+        parts.journal = net.0;
+    });
+    let script = "const frame = window.parent.document.createElement('iframe');
+        Object.assign(frame, { src: window.location.href, width: 400 });
+        window.parent.document.body.append(frame);
+        const names = (page) => [...page.querySelectorAll('.lamport .name')].map((it) => it.textContent);
+        const narrow = await until(() => frame.contentDocument.querySelector('.lamport .name') && names(frame.contentDocument));
+        frame.remove();
+        return [names(page), narrow]";
+    let Some(results) = run_scripts(&[(&report, "", script)]) else {
+        return;
+    };
+    assert_eq!(results, [json!([["c1", "c2", "n0"], ["clients", "n0"]])]);
+}
+
+#[test]
+fn the_diagram_is_accessible_by_keyboard() {
     let report = long();
-    for part in [1, 2] {
-        let part = report.file(&format!("messages/{part}.js"));
-        assert!(part.len() < 300_000, "{} bytes", part.len());
-    }
-    let shown = "const shown = () => find('.window output').value;
+    let script = "const lanes = () => all('.lanes button');
+        find('#messages .menu').open = true;
+        const stops = lanes().filter((it) => it.tabIndex === 0).length;
+        lanes()[0].focus();
+        lanes()[0].dispatchEvent(new window.KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true, cancelable: true }));
+        const next = lanes().indexOf(page.activeElement);
+        const search = find('.search input');
+        search.value = 'msg_id 3';
+        search.dispatchEvent(new window.Event('input', { bubbles: true }));
+        await until(() => /^[0-9,]+ message/.test(find('.search output').value));
+        const before = find('.now').value;
+        find('.search').requestSubmit();
+        await until(() => find('.message.found.here'));
+        return [stops, next, before, find('.now').value]";
+    let Some(results) = run_scripts(&[(&report, "", script)]) else {
+        return;
+    };
+    assert_eq!(
+        results,
+        [json!([
+            1,
+            1,
+            "0 ms · event 0 of 5,007",
+            "3.00 ms · event 6 of 5,007"
+        ])]
+    );
+}
+
+mod slow {
+    use super::*;
+
+    /// Checks the time line, the keys, the search and the lanes of the diagram.
+    #[test]
+    #[ignore = "slow"]
+    fn a_long_run_can_be_navigated() {
+        let report = long();
+        for part in [1, 2] {
+            let part = report.file(&format!("messages/{part}.js"));
+            assert!(part.len() < 300_000, "{} bytes", part.len());
+        }
+        let shown = "const shown = () => find('.window output').value;
         const tooltip = (text) => all('.message title').find((it) => it.textContent.includes(text));
         const here = () => find('.event p')?.textContent ?? '';
         const search = find('.search input');
@@ -539,7 +595,7 @@ fn slow_a_long_run_can_be_navigated() {
             await until(() => /^[0-9,]+ message/.test(count()));
             return count();
         };";
-    let scripts = [
+        let scripts = [
         // The time line moves to a part of the run that the page has not loaded.
         ("", "const first = shown();
             seek(0.195);
@@ -598,22 +654,22 @@ fn slow_a_long_run_can_be_navigated() {
             await until(() => lanes());
             return [folded, unfolded, messages, none, said, lanes()];"),
     ];
-    let scripts = scripts.map(|(at, script)| (at, format!("{shown} {script}")));
-    let mut visits: Vec<(&Report, &str, &str)> = (scripts.iter())
-        .map(|(at, script)| (&report, *at, script.as_str()))
-        .collect();
-    // The explanation links to its messages, which are marked.
-    let lost = Report::with(why_seven_is_lost);
-    let script = "find('.reason a[href^=\"#event\"]').click();
+        let scripts = scripts.map(|(at, script)| (at, format!("{shown} {script}")));
+        let mut visits: Vec<(&Report, &str, &str)> = (scripts.iter())
+            .map(|(at, script)| (&report, *at, script.as_str()))
+            .collect();
+        // The explanation links to its messages, which are marked.
+        let lost = Report::with(why_seven_is_lost);
+        let script = "find('.reason a[href^=\"#event\"]').click();
         await until(() => /event 0/.test(find('.now').value) && find('.lamport .here'));
         const marked = ['.lamport .cited', '.timeline .marks .cited'].map((it) => all(it).length);
         return [window.location.hash, ...marked, JSON.parse(find('.event pre').textContent)];";
-    visits.push((&lost, "", script));
-    // Long bodies make the files of messages shorter, and the search says which bodies are
-    // truncated.
-    let heavy = long_bodies();
-    let script = format!(
-        "{shown} const found = await enter('39');
+        visits.push((&lost, "", script));
+        // Long bodies make the files of messages shorter, and the search says which bodies are
+        // truncated.
+        let heavy = long_bodies();
+        let script = format!(
+            "{shown} const found = await enter('39');
         press('n');
         await until(() => here().includes('event 39'));
         const whole = find('.event pre').textContent.length;
@@ -621,98 +677,46 @@ fn slow_a_long_run_can_be_navigated() {
         press('n');
         await until(() => here().includes('event 40'));
         return [found, whole, find('.event pre').textContent.length, shown()];"
-    );
-    visits.push((&heavy, "", &script));
-    assert!(heavy.file("index.html").len() < 2 << 20);
-    let Some(results) = run_scripts(&visits) else {
-        return;
-    };
-    let [slider, keys, search, lanes, reason, heavy] = <[Value; 6]>::try_from(results).unwrap();
-    let window = |[first, last]: [&str; 2]| format!("events {first} to {last} of 5,007");
-    assert_eq!(
-        slider,
-        json!([
-            window(["0", "249"]),
-            window(["3,839", "4,088"]),
-            window(["4,089", "4,338"]),
-            125
-        ])
-    );
-    let ten = "n0 → n1, sent at 10.0 ms, received 2.990 s later. Message 10, event 20.";
-    assert_eq!(
-        keys,
-        json!([
-            ten,
-            window(["4,757", "5,006"]),
-            "message server beyond here",
-            window(["182", "431"]),
-        ])
-    );
-    let body = r#"{"type":"gossip","values":[2400],"msg_id":6}"#;
-    let [many, one] = ["357 messages", "1 message"];
-    assert_eq!(search, json!([many, 18, one, body, 1, 1]));
-    let all = "c1 c2 c3 c4 c5 c6 c7 c8 c9 c10 c11 c12 n0 n1";
-    let without_n1: Vec<String> = (1..=5).map(|client| format!("c{client} → n0")).collect();
-    assert_eq!(
-        lanes,
-        json!(["clients n0 n1", all, without_n1, "", "no messages", "n0 n1"])
-    );
-    let found = "1 message; of 1 long one only the beginning is kept";
-    let whole = "events 0 to 40 of 41";
-    assert_eq!(heavy, json!([found, 100_040, 530, whole]));
-    let hostile: Value = serde_json::from_str(HOSTILE).unwrap();
-    assert_eq!(reason, json!(["#event-0", 1, 1, hostile]));
-}
-
-#[test]
-fn all_clients_share_a_lane_on_a_narrow_page() {
-    let report = Report::with(|parts| {
-        let mut net = Net::default();
-        for (id, client) in [(1, "c1"), (2, "c2")] {
-            net.send((1, id), (client, "n0"), r#"{"type":"read"}"#);
-        }
-        parts.journal = net.0;
-    });
-    let script = "const frame = window.parent.document.createElement('iframe');
-        Object.assign(frame, { src: window.location.href, width: 400 });
-        window.parent.document.body.append(frame);
-        const names = (page) => [...page.querySelectorAll('.lamport .name')].map((it) => it.textContent);
-        const narrow = await until(() => frame.contentDocument.querySelector('.lamport .name') && names(frame.contentDocument));
-        frame.remove();
-        return [names(page), narrow]";
-    let Some(results) = run_scripts(&[(&report, "", script)]) else {
-        return;
-    };
-    assert_eq!(results, [json!([["c1", "c2", "n0"], ["clients", "n0"]])]);
-}
-
-#[test]
-fn the_diagram_is_accessible_by_keyboard() {
-    let report = long();
-    let script = "const lanes = () => all('.lanes button');
-        find('#messages .menu').open = true;
-        const stops = lanes().filter((it) => it.tabIndex === 0).length;
-        lanes()[0].focus();
-        lanes()[0].dispatchEvent(new window.KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true, cancelable: true }));
-        const next = lanes().indexOf(page.activeElement);
-        const search = find('.search input');
-        search.value = 'msg_id 3';
-        search.dispatchEvent(new window.Event('input', { bubbles: true }));
-        await until(() => /^[0-9,]+ message/.test(find('.search output').value));
-        const before = find('.now').value;
-        find('.search').requestSubmit();
-        await until(() => find('.message.found.here'));
-        return [stops, next, before, find('.now').value]";
-    let Some(results) = run_scripts(&[(&report, "", script)]) else {
-        return;
-    };
-    assert_eq!(
-        results,
-        [json!([
-            1,
-            1,
-            "0 ms · event 0 of 5,007",
-            "3.00 ms · event 6 of 5,007"
-        ])]
-    );
+        );
+        visits.push((&heavy, "", &script));
+        assert!(heavy.file("index.html").len() < 2 << 20);
+        let Some(results) = run_scripts(&visits) else {
+            return;
+        };
+        let [slider, keys, search, lanes, reason, heavy] = <[Value; 6]>::try_from(results).unwrap();
+        let window = |[first, last]: [&str; 2]| format!("events {first} to {last} of 5,007");
+        assert_eq!(
+            slider,
+            json!([
+                window(["0", "249"]),
+                window(["3,839", "4,088"]),
+                window(["4,089", "4,338"]),
+                125
+            ])
+        );
+        let ten = "n0 → n1, sent at 10.0 ms, received 2.990 s later. Message 10, event 20.";
+        assert_eq!(
+            keys,
+            json!([
+                ten,
+                window(["4,757", "5,006"]),
+                "message server beyond here",
+                window(["182", "431"]),
+            ])
+        );
+        let body = r#"{"type":"gossip","values":[2400],"msg_id":6}"#;
+        let [many, one] = ["357 messages", "1 message"];
+        assert_eq!(search, json!([many, 18, one, body, 1, 1]));
+        let all = "c1 c2 c3 c4 c5 c6 c7 c8 c9 c10 c11 c12 n0 n1";
+        let without_n1: Vec<String> = (1..=5).map(|client| format!("c{client} → n0")).collect();
+        assert_eq!(
+            lanes,
+            json!(["clients n0 n1", all, without_n1, "", "no messages", "n0 n1"])
+        );
+        let found = "1 message; of 1 long one only the beginning is kept";
+        let whole = "events 0 to 40 of 41";
+        assert_eq!(heavy, json!([found, 100_040, 530, whole]));
+        let hostile: Value = serde_json::from_str(HOSTILE).unwrap();
+        assert_eq!(reason, json!(["#event-0", 1, 1, hostile]));
+    }
 }

@@ -414,12 +414,6 @@ fn challenge() -> Test {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_kafka_shows_each_mistake() {
-    assert_found(&challenge(), Logs::new, MISTAKES);
-}
-
-#[test]
 fn failed_last_polls_show_no_loss_after_partitions() {
     let mistake = Mistake {
         name: "cannot poll in the end",
@@ -462,4 +456,14 @@ fn correct_logs_are_never_blamed() {
         ],
         Logs::new,
     );
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn kafka_shows_each_mistake() {
+        assert_found(&challenge(), Logs::new, MISTAKES);
+    }
 }

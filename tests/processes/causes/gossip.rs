@@ -71,21 +71,6 @@ fn flush(node: &mut Node, cx: &Context) {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_the_default_limit_lets_a_small_node_shrink_to_the_end() {
-    let test = Test::new(workloads::Broadcast::default())
-        .rate(10.0)
-        .time_limit(secs(20));
-    let tests = test.nemesis(faults::network()).run::<Node>();
-    let smallest = tests.smallest().unwrap();
-    assert!(smallest.is_smallest);
-    assert_eq!(smallest.schedule.operations.len(), 1);
-    // Each of the three tries on each of two hops may need its own fault, since shrinking never lengthens one.
-    assert!(smallest.schedule.faults.len() <= 6, "{smallest}");
-    Failure::within(75, tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
-}
-
-#[test]
 fn an_answer_to_an_older_message_is_drawn() {
     let test = Test::new(workloads::Broadcast::default())
         .nodes(2)
@@ -135,4 +120,23 @@ fn a_copy_is_drawn_and_named() {
         .time_limit(secs(5));
     let failure = Failure::new(test.nemesis(faults::Duplicate).run::<Sum>());
     failure.assert_shows(&["a copy"], &["The network delivered the more #", "twice"]);
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_default_limit_lets_a_small_node_shrink_to_the_end() {
+        let test = Test::new(workloads::Broadcast::default())
+            .rate(10.0)
+            .time_limit(secs(20));
+        let tests = test.nemesis(faults::network()).run::<Node>();
+        let smallest = tests.smallest().unwrap();
+        assert!(smallest.is_smallest);
+        assert_eq!(smallest.schedule.operations.len(), 1);
+        // Each of the three tries on each of two hops may need its own fault, since shrinking never lengthens one.
+        assert!(smallest.schedule.faults.len() <= 6, "{smallest}");
+        Failure::within(75, tests).assert_shows(&[], &[" sent it to ", "2 more messages followed"]);
+    }
 }

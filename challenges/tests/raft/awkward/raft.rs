@@ -98,8 +98,12 @@ fn raft_loses_nothing() {
     check(0..30, loses_nothing);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_raft_loses_nothing() {
-    check(30..1000, loses_nothing);
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn raft_loses_nothing() {
+        check(30..1000, loses_nothing);
+    }
 }

@@ -77,8 +77,12 @@ fn spread_loses_nothing() {
     check(0..30, loses_nothing);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_spread_loses_nothing() {
-    check(30..1000, loses_nothing);
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn spread_loses_nothing() {
+        check(30..1000, loses_nothing);
+    }
 }

@@ -128,18 +128,6 @@ impl Workload for Queue {
 }
 
 #[test]
-#[ignore = "fails on purpose; another test runs it and checks the output"]
-fn forgets_jobs() {
-    Test::new(Queue::default())
-        .nodes(3)
-        .rate(20.0)
-        .time_limit(secs(20))
-        .nemesis(Loss)
-        .run::<Jobs>()
-        .assert_valid();
-}
-
-#[test]
 fn the_explanation_follows_the_lost_message() {
     let queue = Queue {
         follows_messages: true,
@@ -181,14 +169,9 @@ fn a_higher_limit_shrinks_again_although_the_test_has_an_earlier_result() {
     assert_eq!((hurried, patient), (false, true));
 }
 
-/// Returns a command that runs an ignored test of this program.
+/// Returns a command that runs a child, with backtraces.
 fn command(test: &str) -> Command {
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args([
-        &format!("in_process::failing::{test}"),
-        "--exact",
-        "--ignored",
-    ]);
+    let mut command = glomer_test_machine::child(test);
     command.env("RUST_BACKTRACE", "1");
     command
 }
@@ -261,26 +244,6 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
 }
 
 #[test]
-#[ignore = "fails on purpose; another test runs it and checks the output"]
-fn objects_at_length() {
-    let [idle, busy] = [true, false].map(|is_idle: bool| {
-        Aimed::pause("worker", move |jobs: &Jobs| jobs.done.is_empty() == is_idle)
-    });
-    let faults = (
-        OneMessage::dropped("done"),
-        OneMessage::dropped("beat"),
-        idle,
-        busy,
-    );
-    let test = Test::new(Queue::default())
-        .nodes(1)
-        .time_limit(secs(1))
-        .nemesis(faults);
-    let test = test.judge(|_| panic!("{}the end", "a line\n".repeat(99)));
-    test.run::<Jobs>().assert_valid();
-}
-
-#[test]
 fn a_failed_check_prints_one_panic_with_all_of_its_text() {
     let output = command("objects_at_length").output().unwrap();
     let text = printed(&output);
@@ -315,18 +278,6 @@ struct Sleepy;
 fn nap(_: &Sleepy, echo: Value) -> Value {
     thread::sleep(ms(50));
     echo
-}
-
-#[test]
-#[ignore = "never ends; another test runs it and checks the output"]
-fn never_ends() {
-    Test::new(workloads::Echo).run::<Endless>().assert_valid();
-}
-
-#[test]
-#[ignore = "takes long; another test runs it and checks the output"]
-fn blocks() {
-    Test::new(workloads::Echo).run::<Sleepy>().assert_valid();
 }
 
 /// Runs a test until it prints a line that contains `part`, and returns the line.
@@ -366,7 +317,7 @@ fn a_handler_that_never_returns_is_reported_and_ends_the_tests() {
         &*format!("`forever` at {}:", file()),
         " on n",
         " has not returned for 1 s of real time",
-        " Test: in_process::failing::never_ends. Seed: ",
+        " Test: in_process::failing::child::never_ends. Seed: ",
         r#"\"type\":\"echo\""#,
     ] {
         assert!(named.contains(part), "{part} is not in {named}");
@@ -390,21 +341,6 @@ fn unsolved(_: &Unsolved, echo: Value) -> Value {
     panic!("no reply to {echo}")
 }
 
-#[test]
-#[ignore = "needs backtraces; another test runs it and checks the output"]
-fn panics_on_many_threads() {
-    thread::scope(|scope| {
-        for _ in 0..16 {
-            scope.spawn(|| {
-                let mut cluster = Cluster::<Unsolved>::new(1).tolerate_panics().start();
-                for _ in 0..20 {
-                    cluster.call("n0", Todo { echo: Value::Null }).unwrap_err();
-                }
-            });
-        }
-    });
-}
-
 /// The standard library lets only one thread at a time work on a backtrace.
 #[test]
 fn a_handler_that_panics_is_not_reported_as_blocking() {
@@ -412,4 +348,67 @@ fn a_handler_that_panics_is_not_reported_as_blocking() {
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{text}");
     assert!(!text.contains("blocks its thread"), "{text}");
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn forgets_jobs() {
+        Test::new(Queue::default())
+            .nodes(3)
+            .rate(20.0)
+            .time_limit(secs(20))
+            .nemesis(Loss)
+            .run::<Jobs>()
+            .assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn objects_at_length() {
+        let [idle, busy] = [true, false].map(|is_idle: bool| {
+            Aimed::pause("worker", move |jobs: &Jobs| jobs.done.is_empty() == is_idle)
+        });
+        let faults = (
+            OneMessage::dropped("done"),
+            OneMessage::dropped("beat"),
+            idle,
+            busy,
+        );
+        let test = Test::new(Queue::default())
+            .nodes(1)
+            .time_limit(secs(1))
+            .nemesis(faults);
+        let test = test.judge(|_| panic!("{}the end", "a line\n".repeat(99)));
+        test.run::<Jobs>().assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn never_ends() {
+        Test::new(workloads::Echo).run::<Endless>().assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn blocks() {
+        Test::new(workloads::Echo).run::<Sleepy>().assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn panics_on_many_threads() {
+        thread::scope(|scope| {
+            for _ in 0..16 {
+                scope.spawn(|| {
+                    let mut cluster = Cluster::<Unsolved>::new(1).tolerate_panics().start();
+                    for _ in 0..20 {
+                        cluster.call("n0", Todo { echo: Value::Null }).unwrap_err();
+                    }
+                });
+            }
+        });
+    }
 }

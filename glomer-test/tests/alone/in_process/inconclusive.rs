@@ -1,7 +1,5 @@
 //! Runs that show too little are neither green nor blamed, whatever their words and the way to run them.
 
-use std::process::Command;
-
 use glomer_test::Tests;
 use glomer_test::verdict::Reason;
 use glomer_test::workloads::TxnListAppend;
@@ -77,27 +75,11 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
     test().exhaustive(1).run::<Store>().assert_valid();
 }
 
-/// Has refusing nodes if the variable `REFUSES` is set. Some seeds are inconclusive with correct nodes.
-#[test]
-fn a_short_search() {
-    let test = Test::new(LinKv::default()).nodes(1).rate(3.0);
-    let test = test.time_limit(secs(4)).seeds(0..30);
-    let test = test.judge(|run| {
-        if run.validity() == Validity::Unknown {
-            println!("seed {} has no verdict", run.seed);
-        }
-    });
-    match std::env::var_os("REFUSES") {
-        Some(_) => refusing(test, 11).assert_valid(),
-        None => test.run::<Store>().assert_valid(),
-    }
-}
-
 #[test]
 fn the_line_of_a_seed_that_is_inconclusive_fails_only_with_the_wrong_node() {
     let run = |variables: &[(&str, &str)]| {
-        let output = Command::new(std::env::current_exe().unwrap())
-            .args(["inconclusive::a_short_search", "--nocapture"])
+        let output = glomer_test_machine::child("a_short_search")
+            .arg("--nocapture")
             .envs(variables.iter().copied())
             .output()
             .unwrap();
@@ -410,4 +392,25 @@ fn a_probe_of_cas_changes_the_value() {
     let test = Test::new(LinKv::default()).nodes(1).rate(0.0).seeds([0]);
     let text = failure(test.require_progress().run::<Unchanging>());
     assert!(text.contains("\nWhy: n0 is stuck on `cas`"), "{text}");
+}
+
+mod child {
+    use super::*;
+
+    /// Has refusing nodes if the variable `REFUSES` is set. Some seeds are inconclusive with correct nodes.
+    #[test]
+    #[ignore = "child"]
+    fn a_short_search() {
+        let test = Test::new(LinKv::default()).nodes(1).rate(3.0);
+        let test = test.time_limit(secs(4)).seeds(0..30);
+        let test = test.judge(|run| {
+            if run.validity() == Validity::Unknown {
+                println!("seed {} has no verdict", run.seed);
+            }
+        });
+        match std::env::var_os("REFUSES") {
+            Some(_) => refusing(test, 11).assert_valid(),
+            None => test.run::<Store>().assert_valid(),
+        }
+    }
 }

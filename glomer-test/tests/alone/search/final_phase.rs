@@ -116,15 +116,6 @@ fn shrinking_drops_a_cluster_whose_final_phase_never_ends() {
 }
 
 #[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_final_phase_that_never_ends_names_its_operation() {
-    let headline = endless_phase(&draining(Repeats::UntilEmpty).run::<Witnessed>());
-    for part in ["`final_step`", "`size` at n", "returned 1"] {
-        assert!(headline.contains(part), "{headline}");
-    }
-}
-
-#[test]
 fn a_final_phase_that_only_waits_ends() {
     let headline = endless_phase(&draining(Repeats::WaitsInThePast).run::<Witnessed>());
     assert!(!headline.contains("`size`"), "{headline}");
@@ -232,14 +223,27 @@ impl Fault for BlackHole {
     }
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_run_does_not_wait_a_year_for_a_message() {
-    let test = draining(Repeats::UntilEmpty).nemesis(BlackHole);
-    let test = test
-        .nemesis_interval(ms(100))
-        .nemesis_timing(glomer_test::NemesisTiming::Separate);
-    let test = test.eventually(|_: &BTreeMap<&str, &Ticking>| {});
-    let headline = endless_phase(&test.run::<Ticking>());
-    assert!(headline.contains("latency"), "{headline}");
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_final_phase_that_never_ends_names_its_operation() {
+        let headline = endless_phase(&draining(Repeats::UntilEmpty).run::<Witnessed>());
+        for part in ["`final_step`", "`size` at n", "returned 1"] {
+            assert!(headline.contains(part), "{headline}");
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_run_does_not_wait_a_year_for_a_message() {
+        let test = draining(Repeats::UntilEmpty).nemesis(BlackHole);
+        let test = test
+            .nemesis_interval(ms(100))
+            .nemesis_timing(glomer_test::NemesisTiming::Separate);
+        let test = test.eventually(|_: &BTreeMap<&str, &Ticking>| {});
+        let headline = endless_phase(&test.run::<Ticking>());
+        assert!(headline.contains("latency"), "{headline}");
+    }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::process::Command;
 use std::time::Duration;
 
 use glomer_runtime::prelude::*;
@@ -101,16 +100,10 @@ fn the_recorded_run_comes_first_and_has_the_settings_of_its_file() {
 }
 
 #[test]
-#[ignore = "the next test runs it with GLOMER_SEED"]
-fn with_a_chosen_seed() {
-    run(broadcast().regression(lost()), secs(4)).assert_valid();
-}
-
-#[test]
 fn a_chosen_seed_that_replaces_the_recorded_run_gets_a_warning() {
     for (seed, warns) in [("0", true), ("7", false)] {
-        let output = Command::new(std::env::current_exe().unwrap())
-            .args(["regression::with_a_chosen_seed", "--ignored", "--nocapture"])
+        let output = glomer_test_machine::child("with_a_chosen_seed")
+            .arg("--nocapture")
             .env("GLOMER_SEED", seed)
             .output()
             .unwrap();
@@ -204,5 +197,15 @@ fn a_wrong_file_is_refused_with_its_name_and_the_cause() {
         let text = panic.downcast::<String>().unwrap();
         assert!(text.contains(path.to_str().unwrap()), "{text}");
         assert!(text.contains(cause), "{text}");
+    }
+}
+
+mod child {
+    use super::*;
+
+    #[test]
+    #[ignore = "child"]
+    fn with_a_chosen_seed() {
+        run(broadcast().regression(lost()), secs(4)).assert_valid();
     }
 }

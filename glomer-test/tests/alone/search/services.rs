@@ -1,7 +1,6 @@
 //! Partitions that reach the services, and clients that outwait an RPC.
 
 use std::env;
-use std::process::Command;
 use std::sync::Mutex;
 
 use glomer_runtime::sim::{Latency, ms, secs};
@@ -190,11 +189,8 @@ fn a_passing_test_names_the_setting_past_the_captured_output() {
             .assert_valid();
     }
 
-    let name = "search::services::a_passing_test_names_the_setting_past_the_captured_output";
     for is_set in [false, true] {
-        let mut child = Command::new(env::current_exe().unwrap());
-        let output = child
-            .args(["--exact", name])
+        let output = glomer_test_machine::again()
             .env(CHILD, is_set.to_string())
             .output()
             .unwrap();

@@ -73,25 +73,29 @@ fn a_panic_shrinks_without_the_checker() {
     assert_eq!(workload.checks.load(Ordering::Relaxed), 4);
 }
 
-#[test]
-#[ignore = "slow: .ci/full searches"]
-fn slow_a_slow_checker_is_named() {
-    let delay = secs(10);
-    let test = test(&Pokes {
-        delay,
-        ..Pokes::default()
-    });
-    for (test, size, consequence) in [
-        (test.clone(), Some(4), "so shrinking does without it"),
-        (test.tolerate_panics(), None, "too long for shrinking"),
-    ] {
-        let tests = test.run::<Fragile>();
-        assert_eq!(operations(&tests), size);
-        let why = tests.refused().unwrap().why();
-        assert!(why.contains("the checker of pokes takes "), "{why}");
-        assert!(
-            why.contains(consequence) && !why.contains("handlers"),
-            "{why}"
-        );
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_slow_checker_is_named() {
+        let delay = secs(10);
+        let test = test(&Pokes {
+            delay,
+            ..Pokes::default()
+        });
+        for (test, size, consequence) in [
+            (test.clone(), Some(4), "so shrinking does without it"),
+            (test.tolerate_panics(), None, "too long for shrinking"),
+        ] {
+            let tests = test.run::<Fragile>();
+            assert_eq!(operations(&tests), size);
+            let why = tests.refused().unwrap().why();
+            assert!(why.contains("the checker of pokes takes "), "{why}");
+            assert!(
+                why.contains(consequence) && !why.contains("handlers"),
+                "{why}"
+            );
+        }
     }
 }
