@@ -317,10 +317,10 @@ impl Registry {
         let mut others: Vec<_> = self.others().collect();
         others.retain(|other| other.message == Some(message));
         let parts = parts_for(message);
-        for other in others.iter().take(SHOWN) {
+        for other in others.iter().take(SHOWN_IN_REPLY) {
             text.push_str(&format!("; {other}"));
         }
-        for part in parts.iter().take(SHOWN) {
+        for part in parts.iter().take(SHOWN_IN_REPLY) {
             text.push_str(&format!(
                 "; if the state has a field of the type `{part}`, {MARK_PART}"
             ));
@@ -460,6 +460,9 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
 
 /// The maximum number of functions that a message lists.
 const SHOWN: usize = 8;
+
+/// The same for the text of an error reply. Explanations shorten a long one, and would lose the advice at its end.
+const SHOWN_IN_REPLY: usize = 3;
 
 /// The error of a node that cannot start: it has no handlers, or two handlers for the same type. It
 /// names the handlers and their positions.
