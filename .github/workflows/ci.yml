@@ -47,7 +47,5 @@ jobs:
       - name: Install the rust-version of Cargo.toml
         run: rustup default "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
       - uses: Swatinem/rust-cache@v2
-      - run: cargo check --locked --workspace --all-targets
-      # `--all-targets` leaves out the test programs that `cargo test` does not run, and overrides `--test`.
-      - run: cargo check --locked --workspace --test '*' --features glomer-test/logs,glomer-test/seeded-hashes
+      - run: cargo check --locked --workspace --all-targets --features glomer-test/logs,glomer-test/seeded-hashes
       - run: cargo check --locked --manifest-path examples/libraries/Cargo.toml --all-targets

@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [released, nats, libraries, disks, languages, limits, features, searches, laws, packages, arm, macos, no_tracer, oldest_rust, first_steps, build_layout, benches, how_to, book, readme]
+        job: [released, nats, libraries, disks, languages, limits, features, searches, soaks, laws, packages, arm, macos, no_tracer, oldest_rust, first_steps, build_layout, benches, how_to, book, readme]
     runs-on: ${{ matrix.job == 'arm' && 'ubuntu-24.04-arm' || 'ubuntu-latest' }}
     timeout-minutes: 90
     env:
@@ -50,9 +50,7 @@ jobs:
       - uses: actions/checkout@v6
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: Swatinem/rust-cache@v2
-      - run: cargo check --locked --workspace --all-targets
-      # `--all-targets` leaves out the test programs that `cargo test` does not run, and overrides `--test`.
-      - run: cargo check --locked --workspace --test '*' --features glomer-test/logs,glomer-test/seeded-hashes
+      - run: cargo check --locked --workspace --all-targets --features glomer-test/logs,glomer-test/seeded-hashes
       # This job installs no browser, so tests may be skipped.
       - run: CI=false cargo test-all --locked --no-fail-fast
       - run: cargo glomer challenge all --clock virtual

@@ -9,6 +9,15 @@
 //! round measures the throughput with concurrent requests, and the round trip time with one client.
 //! The results are medians over the rounds.
 
+#[allow(
+    dead_code,
+    unreachable_pub,
+    unused_imports,
+    reason = "the tests use the rest"
+)]
+#[path = "../tests/it/support/mod.rs"]
+mod support;
+
 use std::env;
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -16,10 +25,10 @@ use std::time::{Duration, Instant};
 use async_nats::{Client, Subscriber};
 use futures_util::StreamExt;
 use futures_util::future::join_all;
-use glomer_nats_support::{Server, TIMEOUT};
 use glomer_runtime::prelude::*;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use support::{Server, TIMEOUT};
 use tokio::runtime::Runtime;
 
 /// The environment variable that selects the role of this process.

@@ -53,7 +53,7 @@
 //! assert_eq!(disk.value("value"), Some("7"));
 //! ```
 //!
-//! `glomer-runtime/tests/udp.rs` in the repository is a driver for UDP.
+//! `glomer-runtime/tests/it/custom_driver.rs` in the repository is a driver for UDP.
 //!
 //! # Rules for all drivers
 //!

@@ -169,3 +169,20 @@ pub mod __private {
     /// A second `#[handlers]` for a type implements this twice. The compiler's message then shows the name.
     pub trait WriteOneHandlersImplPerTypeAndFreeFunctionsElsewhere {}
 }
+
+/// Tests the examples in the guide to handlers, and those of `glomer-macros`, which cannot depend on this crate.
+#[cfg(doctest)]
+mod examples {
+    #[doc = include_str!("../../docs/how-to/handlers.md")]
+    mod guide {}
+    #[doc = include_str!("../../glomer-macros/src/handler.md")]
+    mod handler {}
+    #[doc = include_str!("../../glomer-macros/src/every.md")]
+    mod every {}
+    #[doc = include_str!("../../glomer-macros/src/expansion.md")]
+    mod expansion {}
+    #[doc = include_str!("../../glomer-macros/src/handlers.md")]
+    mod handlers {}
+    #[doc = include_str!("../../glomer-macros/src/parts.md")]
+    mod parts {}
+}

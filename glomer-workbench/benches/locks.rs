@@ -6,9 +6,9 @@
 use std::time::{Duration, Instant};
 
 use glomer_runtime::Rng;
-use glomer_workbench::checker::{Model, linearizable};
-use glomer_workbench::history::typed::{Operation, Outcome, TypedHistory};
-use glomer_workbench::verdict::Validity;
+use glomer_test::checker::{Model, linearizable};
+use glomer_test::history::typed::{Operation, Outcome, TypedHistory};
+use glomer_test::verdict::Validity;
 
 const HISTORIES: u64 = 1_000;
 const OPERATIONS: u64 = 200;

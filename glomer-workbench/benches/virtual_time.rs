@@ -26,10 +26,13 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use glomer_runtime::sim::Latency;
-use glomer_workbench::faults::Partition;
-use glomer_workbench::faults::plan::Plan;
-use glomer_workbench::faults::schedule::Schedule;
-use glomer_workbench::history::OpType;
+use glomer_test::faults::Partition;
+use glomer_test::faults::plan::Plan;
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::history::OpType;
+use glomer_test::internal::results::{Expectations, check_run};
+use glomer_test::verdict::Validity;
+use glomer_test::workloads::{Broadcast, Echo};
 use glomer_workbench::internal::command::options::program::ProgramOptions;
 use glomer_workbench::internal::drivers::process::{Launch, stay_on_one_core};
 use glomer_workbench::internal::drivers::turn_latency;
@@ -37,9 +40,6 @@ use glomer_workbench::internal::drivers::virtual_processes::{
     self, DetectedClock, RunControl, StateUse,
 };
 use glomer_workbench::internal::drivers::{Run, Timing};
-use glomer_workbench::internal::outcome::results::{Expectations, check_run};
-use glomer_workbench::verdict::Validity;
-use glomer_workbench::workloads::{Broadcast, Echo};
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::{TimeVal, TimeValLike};
 use serde_json::json;

@@ -4,8 +4,8 @@
 use std::time::{Duration, Instant};
 
 use glomer_runtime::sim::{Latency, ms, secs};
-use glomer_workbench::Test;
-use glomer_workbench::workloads::Broadcast;
+use glomer_test::Test;
+use glomer_test::workloads::Broadcast;
 
 // That crate has no library, so that `cargo expand -p broadcast` shows its handlers. Its `main` and tests are unused here.
 #[allow(dead_code, unused_imports)]

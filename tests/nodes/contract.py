@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -S -E
-"""A plain solution of each workload. Its arguments name variants, which `tests/processes/contract.rs` explains.
+"""A plain solution of each workload. Its arguments name variants, which `tests/it/challenge/contract.rs` explains.
 
 Sets, counters and registers gossip their whole state. n0 holds the logs, the lists and `lin-kv`.
 """

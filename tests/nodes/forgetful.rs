@@ -2,7 +2,7 @@
 //! the state of the node. With `TEST` set, the program prints the warnings of a `Test`.
 
 use glomer_runtime::prelude::*;
-use glomer_workbench::{Test, workloads};
+use glomer_test::{Test, workloads};
 
 #[derive(Default)]
 struct State;

@@ -1,13 +1,17 @@
 //! Tests the stores on a log with all faults of JetStream. It answers late or never, returns
 //! outdated records, and accepts an append after the client has given up.
 
+#[allow(unreachable_pub, reason = "the test program has this file, too")]
+#[path = "../../tests/it/support/registers.rs"]
+mod registers;
+
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use self::registers::{Answer, Clients, Op, answered, check};
 use glomer_checkers_core::history::typed::TypedHistory;
-use glomer_nats_support::registers::{Answer, Clients, Op, answered, check};
 use glomer_runtime::Rng;
 use glomer_runtime::sim::service::{Flavour, KvRequest};
 use tokio::time::sleep;

@@ -63,10 +63,13 @@ pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the
 /// use glomer_runtime::driver::Action;
 /// use glomer_runtime::{Node, prelude::*};
 ///
+/// #[derive(Default)]
+/// struct Sum(u64);
+///
 /// #[handler("add", reply = "sum")]
-/// fn add(state: &mut u64, amount: u64) -> u64 {
-///     *state += amount;
-///     *state
+/// fn add(sum: &mut Sum, amount: u64) -> u64 {
+///     sum.0 += amount;
+///     sum.0
 /// }
 ///
 /// let input = [
@@ -76,7 +79,7 @@ pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the
 /// let mut sent = Vec::new();
 ///
 /// // A driver. Without input, it waits until `deadline` at most.
-/// let mut node = Node::<u64>::new(0).unwrap();
+/// let mut node = Node::<Sum>::new(0).unwrap();
 /// let started = Instant::now();
 /// for line in input {
 ///     node.begin(started.elapsed());

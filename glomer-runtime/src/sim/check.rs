@@ -5,9 +5,8 @@ use super::idle_faults::Effects;
 use super::search::find_first;
 use crate::hooks::StateBudget;
 use crate::panic;
-use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
-use std::{env, fs, thread};
+use std::{env, thread};
 
 /// The environment variable that makes [`check`] run one seed only.
 const SEED_VARIABLE: &str = "GLOMER_SEED";
@@ -119,7 +118,6 @@ pub fn command_for(seed: u64) -> String {
         Ok(package) => format!("-p {package} "),
         Err(_) => String::new(),
     };
-    let program = program_to_name().map_or(String::new(), |name| format!("--test {name} "));
     let runs_ignored = env::args_os().any(|arg| arg == "--ignored" || arg == "--include-ignored");
     let ignored = if runs_ignored {
         " -- --include-ignored"
@@ -127,24 +125,7 @@ pub fn command_for(seed: u64) -> String {
         ""
     };
     let name = quoted(name);
-    format!("{changes}{SEED_VARIABLE}={seed} cargo test {package}{program}{name}{ignored}")
-}
-
-/// Returns the name of this test program if its manifest has `test = false`, because `cargo test` then
-/// runs it only by name.
-fn program_to_name() -> Option<String> {
-    let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?).join("Cargo.toml");
-    let manifest = fs::read_to_string(manifest).ok()?.replace(' ', "");
-    let program = env::current_exe().ok()?;
-    let (this, _hash) = program.file_name()?.to_str()?.rsplit_once('-')?;
-    let tables = manifest
-        .split("\n[")
-        .filter(|table| table.starts_with("[test]]"));
-    tables
-        .filter(|table| table.contains("\ntest=false"))
-        .filter_map(|table| table.split("\nname=\"").nth(1)?.split('"').next())
-        .find(|name| name.replace('-', "_") == this)
-        .map(str::to_owned)
+    format!("{changes}{SEED_VARIABLE}={seed} cargo test {package}{name}{ignored}")
 }
 
 /// Quotes a string as one shell word, unless the string is empty.

@@ -104,7 +104,7 @@ fn no_key_of_the_results_is_gone() {
         let args: Vec<&str> = options.split(' ').collect();
         keys("challenge", &results(&args), &mut today);
     }
-    let histories = file("../../../glomer-workbench/tests/histories");
+    let histories = file("../../../glomer-checkers/tests/histories");
     for (name, workload) in HISTORIES {
         let history = histories.join(name).join("history.edn");
         let checked = results(&["check", "-w", workload, "--json", history.to_str().unwrap()]);

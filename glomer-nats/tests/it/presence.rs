@@ -1,0 +1,101 @@
+//! Tests that each node keeps one carrier, even if the carriers cannot hear each other at first.
+
+use std::time::Duration;
+
+use crate::support::{Link, Running, Server, TIMEOUT};
+use futures_util::StreamExt;
+use nix::sys::signal::Signal;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use crate::cluster::{PLAIN, TestClient, carrier, carrier_at, carriers};
+
+const PRESENCE: &str = "glomer.test.presence";
+
+fn start_n1(server: &Server) -> Running {
+    carriers(server, &["n1"], &PLAIN).remove(0)
+}
+
+/// Asserts that `second` ends, and that `first` still serves clients.
+fn assert_first_remains(server: &Server, first: &Running, mut second: Running, error: &str) {
+    assert_eq!(second.ends(), Some(1));
+    second.prints(error);
+    first.prints(&format!("(process {}) has the same --id", second.id()));
+    let answer = TestClient::new(server).call("n1", &json!({"type": "read"}));
+    assert_eq!(answer["type"], "read_ok", "{answer}");
+}
+
+#[test]
+fn a_replacement_ends_when_the_link_of_an_idle_carrier_returns() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let link = Link::new(&server.url(), Duration::ZERO);
+    let first = carrier_at(&link.address, "n1", "n1", &[], &PLAIN);
+    first.prints("n1 is ready");
+    link.cut();
+    let second = start_n1(&server);
+    link.restore();
+    assert_first_remains(&server, &first, second, "already has a node n1");
+    assert!(!first.prints("").contains("are dropped"));
+}
+
+#[test]
+fn a_replacement_ends_when_a_paused_carrier_continues() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let first = start_n1(&server);
+    first.signal(Signal::SIGSTOP);
+    let second = start_n1(&server);
+    first.signal(Signal::SIGCONT);
+    assert_first_remains(&server, &first, second, "already has a node n1");
+}
+
+#[test]
+fn a_conflicting_carrier_ends_when_the_servers_meet_again() {
+    for (id, nodes, error) in [
+        ("n1", "n1", "already has a node n1"),
+        ("n2", "n1,n2", "this carrier has --nodes n1,n2"),
+    ] {
+        let Some((servers, links)) = Server::cluster_with_links(2) else {
+            return;
+        };
+        let first = start_n1(&servers[0]);
+        links.iter().for_each(Link::cut);
+        let second = carrier(&servers[1], id, nodes, &[], &PLAIN);
+        second.prints("is ready");
+        links.iter().for_each(Link::restore);
+        assert_first_remains(&servers[0], &first, second, error);
+    }
+}
+
+/// Plays a carrier of `08fb2924`, which replies to each announcement and compares the same two fields.
+#[tokio::test]
+async fn a_carrier_keeps_the_protocol_of_released_versions() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let released = |id: &str, is_settled: bool| {
+        let presence = json!({"id": id, "nodes": ["n1", "n2"], "incarnation": "0000000000000000",
+            "is_settled": is_settled, "host": "old", "pid": 1});
+        presence.to_string().into()
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let mut node = carrier(&server, "n1", "n1,n2", &[], &PLAIN);
+    node.prints("n1 is ready");
+
+    let objection = client.request(PRESENCE, released("n1", false)).await;
+    let objection: Value = serde_json::from_slice(&objection.unwrap().payload).unwrap();
+    assert_eq!(objection["is_settled"], true, "{objection}");
+
+    let mut announcements = client.subscribe(PRESENCE).await.unwrap();
+    for id in ["n2", "n1"] {
+        let announcement = timeout(TIMEOUT, announcements.next()).await.unwrap();
+        let inbox = announcement.unwrap().reply.unwrap();
+        client.publish(inbox, released(id, true)).await.unwrap();
+        client.flush().await.unwrap();
+    }
+    assert_eq!(node.ends(), Some(1));
+    node.prints("already has a node n1: the carrier of n1 on old");
+}

@@ -1,0 +1,119 @@
+//! Data that a part would not find again, because a write lacks its prefix or the prefix has changed.
+
+use glomer_runtime::sim::Cluster;
+use glomer_runtime::{Node, prelude::*};
+use serde_json::json;
+
+use super::names::Register;
+use crate::support::{ask, log, start};
+
+/// A part in the file of its owner.
+#[derive(Clone, Default)]
+struct Counter(u64);
+
+#[handlers]
+impl Counter {
+    #[handler("init")]
+    fn init(&mut self, cx: &Context) -> Result<(), Error> {
+        self.0 = cx.disk().load("count")?.unwrap_or(0);
+        self.0 += cx.disk().range("steps").end;
+        cx.disk().load::<u64>("total").map(drop)
+    }
+
+    fn save(&self, cx: &Context) {
+        cx.disk().put("count", &self.0);
+    }
+}
+
+impl Counter {
+    fn step(&self, cx: &Context) {
+        cx.disk().append("steps", &1);
+    }
+}
+
+#[derive(Default, Parts)]
+struct Owner {
+    #[part(prefix = "r")]
+    register: Register,
+    #[part(prefix = "c")]
+    counter: Counter,
+}
+
+#[handler("init")]
+fn init(_: &Owner, cx: &Context) -> Result<(), Error> {
+    cx.disk().load::<u64>("total").map(drop)
+}
+
+#[handler("write")]
+fn write(owner: &mut Owner, cx: &Context, by: String) {
+    match &*by {
+        "another file" => owner.register.clear(cx),
+        "another impl" => owner.counter.step(cx),
+        "a copy" => owner.counter.clone().save(cx),
+        "the part" => owner.counter.save(cx),
+        "the context of the part" => owner.counter.step(cx.of(&owner.counter)),
+        "the owner" => cx.disk().put("count", &1),
+        key => put(cx, key),
+    }
+}
+
+fn put(cx: &Context, key: &str) {
+    cx.disk().put(key, &1);
+}
+
+fn write_by(node: &mut Node<Owner>, by: &str) -> bool {
+    ask(node, "c1", json!({"type": "write", "by": by}))["type"] == "write_ok"
+}
+
+#[test]
+fn a_write_that_may_lack_the_prefix_gets_one_warning() {
+    for (by, name) in [
+        ("another impl", "c.steps"),
+        ("a copy", "c.count"),
+        ("another file", "r.value"),
+    ] {
+        let node = &mut start::<Owner>();
+        assert!(write_by(node, by) && write_by(node, by));
+        let log = log(node);
+        assert_eq!(log.lines().count(), 1, "{by}: {log}");
+        let part = format!("` uses `{name}`");
+        assert!(log.contains(&part) && log.contains("(sealed)"), "{log}");
+    }
+}
+
+#[test]
+fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
+    let node = &mut start::<Owner>();
+    for by in [
+        "the part",
+        "the context of the part",
+        "the owner",
+        "total",
+        "other",
+    ] {
+        assert!(write_by(node, by));
+        assert_eq!(log(node), "", "{by}");
+    }
+}
+
+/// Returns the log of a node that starts with this key on its disk.
+fn log_of_a_start_with(key: &str) -> Vec<String> {
+    let mut cluster = Cluster::<Owner>::new(1).start();
+    cluster.call("n0", Write { by: key.into() }).unwrap();
+    let before = cluster.log().count();
+    cluster.restart("n0");
+    let records = cluster.log().skip(before);
+    records.map(|(_, _, record)| record.text.clone()).collect()
+}
+
+#[test]
+fn data_under_another_prefix_gets_a_warning_at_the_start() {
+    for key in ["count", "old.count"] {
+        let log = log_of_a_start_with(key);
+        let text = format!("the part `counter` finds no key `c.count`, but the disk has `{key}`");
+        assert!(log.len() == 1 && log[0].contains(&text), "{log:?}");
+    }
+    for key in ["c.count", "total", "discount"] {
+        assert_eq!(log_of_a_start_with(key), [""; 0], "{key}");
+    }
+}

@@ -1,0 +1,10 @@
+//! Tests of the `glomer` command that need no node in Rust.
+
+mod cargo;
+mod check;
+mod cli;
+mod new_crate;
+mod released_types;
+mod report;
+mod slow;
+mod terminal;

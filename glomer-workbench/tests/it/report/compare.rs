@@ -1,0 +1,226 @@
+//! The comparison of two runs, in a real browser.
+
+use std::fs;
+use std::path::Path;
+
+use glomer_engine::internal::engine::journal::TimerEvent;
+use glomer_workbench::internal::report::compare::{ComparedRun, page};
+use serde_json::json;
+use tempfile::TempDir;
+
+use super::browser::{fits, run_scripts};
+use super::sample::{Net, Report};
+
+/// Creates the page that compares two runs. The network loses the second gossip message in the left
+/// run only.
+fn comparison() -> Report {
+    comparison_with_timers(&[])
+}
+
+/// Creates the same page. Only the right run has timers, at these times in ms.
+fn comparison_with_timers(timers: &[i64]) -> Report {
+    let run = |is_lost: bool| {
+        Report::with(|parts| {
+            let mut net = Net::default();
+            for (ms, id, value) in [(1000, 1, 7), (4000, 4, 8)] {
+                let request = format!(r#"{{"type":"broadcast","message":{value},"msg_id":{id}}}"#);
+                net.send((ms, id), ("c9", "n0"), &request);
+                net.recv((ms + 1, id), ("c9", "n0"), &request);
+                let gossip = format!(r#"{{"type":"gossip","message":{value}}}"#);
+                net.send((ms + 2, id + 1), ("n0", "n1"), &gossip);
+                if value == 8 && is_lost {
+                    net.lose((ms + 3, id + 1), ("n0", "n1"), &gossip)
+                } else {
+                    net.recv((ms + 3, id + 1), ("n0", "n1"), &gossip)
+                }
+            }
+            if !is_lost {
+                for ms in timers {
+                    net.0.add_timer(TimerEvent {
+                        time: ms * 1_000_000,
+                        node: "n0".to_owned(),
+                        what: "the end of a sleep".to_owned(),
+                    });
+                }
+            }
+            parts.journal = net.0;
+            parts.states = format!(r#"states("n0",[[0,0,0,"{is_lost}"]],null,1)"#);
+        })
+    };
+    let dir = TempDir::new().unwrap();
+    let runs = [("left", run(true)), ("right", run(false))];
+    for (name, run) in &runs {
+        fs::create_dir_all(dir.path().join(name).join("node-logs")).unwrap();
+        for file in ["index.html", "node-logs/n0.states.js"] {
+            fs::write(dir.path().join(name).join(file), run.file(file)).unwrap();
+        }
+    }
+    let folders = ["left", "right"].map(|name| dir.path().join(name));
+    let side = |name, dir, address| ComparedRun { name, dir, address };
+    let sides = [
+        side("left", &folders[0], "left/"),
+        side("right", &folders[1], "right/"),
+    ];
+    let page = page("Two runs", sides).unwrap();
+    fs::write(dir.path().join("index.html"), page).unwrap();
+    Report(dir)
+}
+
+#[test]
+fn timers_of_one_run_are_not_a_difference() {
+    let script = "await until(() => all('.event .tag').length === 2);
+        return [find('.now').value.split(' · ')[0], all('.event .tag').map((it) => it.textContent), find('.difference a').hash]";
+    let page = comparison_with_timers(&[2000, 3000]);
+    let Some(seen) = run_scripts(&[(&page, "", script)]) else {
+        return;
+    };
+    assert_eq!(
+        seen,
+        [json!(["4.003 s", ["dropped", "received"], "#moment-9"])]
+    );
+}
+
+#[test]
+fn the_page_opens_at_the_first_difference_and_marks_it() {
+    let page = comparison();
+    let difference = "await until(() => /event 7/.test(find('.now').value));
+        const opened = all('.event pre').length;
+        find('[name=back]').click();
+        await until(() => /event 6/.test(find('.now').value));
+        find('.difference a').click();
+        await until(() => /event 7/.test(find('.now').value));
+        return [find('.difference').textContent, opened, find('.now').value, all('.flight.cited').length, all('.flight.cited.dropped').length, all('.timeline .marks .cited').length]";
+    let keys = "const time = () => find('.now').value.split(' · ')[0];
+        await until(() => time() === '4.003 s');
+        press('ArrowLeft');
+        await until(() => time() === '4.002 s');
+        press('ArrowLeft');
+        await until(() => time() === '4.001 s');
+        press('ArrowRight');
+        await until(() => time() === '4.002 s');
+        find('[name=speed]').value = 64;
+        press(' ');
+        await until(() => time() === '4.003 s' && find('[name=play]').textContent === 'Play');
+        return true";
+    let follow = "const said = () => all('.followed output').map((it) => it.value);
+        await until(() => said().every((it) => /learned/.test(it)));
+        return [said(), all('.details .way').length]";
+    let states = "await until(() => /event 7/.test(find('.now').value));
+        const node = all('.stage .node').find((it) => it.textContent.startsWith('n0'));
+        node.dispatchEvent(new window.MouseEvent('click', { bubbles: true }));
+        await until(() => all('.state-now pre').length === 2);
+        return all('.state-now pre').map((it) => it.textContent)";
+    let visits = [
+        (&page, "", states),
+        (&page, "", difference),
+        (&page, "", keys),
+        (&page, "#follow-8", follow),
+    ];
+    let Some(results) = run_scripts(&visits) else {
+        return;
+    };
+    assert_eq!(
+        results,
+        [
+            json!(["true", "false"]),
+            json!([
+                "The runs differ from 4.003 s on. left: gossip from n0 to n1 dropped by a partition. right: gossip from n0 to n1 received. Show it",
+                2,
+                "4.003 s · event 7 of 8 · partition",
+                2,
+                1,
+                1
+            ]),
+            json!(true),
+            json!([
+                [
+                    "1 of 2 nodes learned of it; n1 never did",
+                    "all 2 nodes learned of it"
+                ],
+                2
+            ]),
+        ]
+    );
+}
+
+/// `glomer serve` also compares runs of earlier versions.
+#[test]
+fn messages_of_version_2_can_be_read() {
+    let way = ["7.162 s, from c13", "all 5 nodes learned of it"];
+    reads_messages(
+        "version-2/runs/broadcast/20261222T184125.634+0000",
+        "49",
+        way,
+    );
+}
+
+/// The nodes of this run are not named n0, n1 and so on.
+#[test]
+fn messages_of_version_3_can_be_read() {
+    let way = ["8.967 s, from c8", "all 3 nodes learned of it"];
+    reads_messages(
+        "version-3/runs/broadcast/20261223T003345.173+0000",
+        "59",
+        way,
+    );
+}
+
+/// Compares a stored run with itself, and follows a value of the messages in its second part.
+fn reads_messages(run: &str, value: &str, [way, said]: [&str; 2]) {
+    let (version, run) = run.split_once('/').unwrap();
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/stored");
+    let dir = TempDir::new().unwrap();
+    let mut unpack = std::process::Command::new("tar");
+    unpack
+        .arg("-xmzf")
+        .arg(stored.join(version).join("runs.tar.gz"));
+    assert!(
+        unpack
+            .arg(run)
+            .current_dir(&dir)
+            .status()
+            .unwrap()
+            .success()
+    );
+    fs::rename(dir.path().join(run), dir.path().join("run")).unwrap();
+    let run = ComparedRun {
+        name: "stored",
+        dir: &dir.path().join("run"),
+        address: "run/",
+    };
+    let page = page("Two runs", [run, run]).unwrap();
+    fs::write(dir.path().join("index.html"), page).unwrap();
+    let difference = "return await until(() => /^Both/.test(find('.difference').textContent))";
+    // The messages with this value are in the file.
+    let follow = "const said = () => all('.followed output').map((it) => it.value);
+        await until(() => said().every((it) => /learned/.test(it)));
+        return [said()[0], find('.way .said').textContent]";
+    let report = Report(dir);
+    let fragment = format!("#follow-{value}");
+    let visits = [(&report, "", difference), (&report, &fragment, follow)];
+    let Some(results) = run_scripts(&visits) else {
+        return;
+    };
+    assert_eq!(results, [json!(true), json!([said, way])]);
+}
+
+#[test]
+fn the_comparison_fits_a_phone_and_a_desktop() {
+    fits(&comparison().0.path().join("index.html"));
+}
+
+#[test]
+fn an_error_names_a_run_of_an_earlier_version() {
+    let dir = TempDir::new().unwrap();
+    fs::write(dir.path().join("index.html"), "<html>").unwrap();
+    let side = ComparedRun {
+        name: "Monday's run",
+        dir: dir.path(),
+        address: "",
+    };
+    let error = page("Two runs", [side, side]).unwrap_err().to_string();
+    assert!(
+        error.starts_with("Monday's run: an earlier version of Glomer wrote this run"),
+        "{error}"
+    );
+}

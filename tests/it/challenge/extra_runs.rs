@@ -1,0 +1,235 @@
+//! The runs of a challenge beside the official ones, and its options. The nodes are variants of
+//! `tests/nodes/challenger.py`.
+
+use std::fs;
+use std::process::Command;
+
+use glomer_tests::sandbox::Sandbox;
+use serde_json::{Value, json};
+
+use crate::output::{glomer, without_numbers};
+
+const NODE: &str = include_str!("../../nodes/challenger.py");
+const CHALLENGE: &str = "challenge --bin node.py --clock virtual --no-shrink";
+
+fn challenge(args: &str, expected_code: i32) -> (Sandbox, String) {
+    challenge_with(NODE, args, expected_code)
+}
+
+fn challenge_with(node: &str, args: &str, expected_code: i32) -> (Sandbox, String) {
+    let sandbox = Sandbox::new();
+    sandbox.script(node);
+    let (code, text) = glomer(&sandbox, &format!("{CHALLENGE} {args}"));
+    assert_eq!(code, Some(expected_code), "{text}");
+    (sandbox, text)
+}
+
+fn setting(sandbox: &Sandbox, name: &str) -> Value {
+    let run: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
+    run["case"]["settings"][name].clone()
+}
+
+fn schedule(sandbox: &Sandbox) -> Value {
+    serde_json::from_str(&sandbox.kept("schedule.json")).unwrap()
+}
+
+/// Returns for each start of a node whether it was asked for its states.
+fn starts(sandbox: &Sandbox) -> Vec<bool> {
+    let starts = fs::read_to_string(sandbox.0.path().join("starts")).unwrap();
+    starts.lines().map(|line| line == "True").collect()
+}
+
+fn printed<'a>(text: &'a str, subcommand: &str) -> Vec<&'a str> {
+    let start = format!("workbench {subcommand} ");
+    text.lines().filter(|line| line.contains(&start)).collect()
+}
+
+fn exit_code(sandbox: &Sandbox, command: &str) -> Option<i32> {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", command]).current_dir(&sandbox.0);
+    shell.output().unwrap().status.code()
+}
+
+#[test]
+fn a_short_run_that_fails_ends_the_challenge() {
+    let (sandbox, text) = challenge("3a --seed 1 --log-stderr -- forgets", 1);
+    assert_eq!(setting(&sandbox, "rate"), "100");
+    assert_eq!(text.matches("starting").count(), 1, "{text}");
+
+    let replica = include_str!("../../nodes/contract.py");
+    let (sandbox, _) = challenge_with(replica, "6b --seed 1 -- keeps-to-itself", 1);
+    assert_eq!(schedule(&sandbox)["time-limit"], 1.0);
+    assert_eq!(setting(&sandbox, "rate"), "1000");
+}
+
+#[test]
+fn the_command_of_a_later_run_repeats_that_run() {
+    // Only the second official run has this value. With the file `fails`, each run loses all values.
+    let bug = "else [] if os.path.exists(os.path.dirname(__file__) + '/fails') else list(set(values) - {116})}";
+    let node = NODE.replace("else values}", bug);
+    let (sandbox, text) = challenge_with(&node, "3a --seed 5 --runs 9", 1);
+    let reported = ["seed", "time-limit"].map(|key| schedule(&sandbox)[key].clone());
+    assert_eq!(reported, [json!(6), json!(20.0)], "{text}");
+
+    fs::write(sandbox.0.path().join("fails"), "").unwrap();
+    let (_, explained) = glomer(&sandbox, "explain store/latest");
+    let page = sandbox.kept("explained/index.html");
+    assert!(page.contains("--no-short-run"), "{explained}");
+    assert_eq!(exit_code(&sandbox, printed(&text, "challenge")[0]), Some(1));
+    let repeated = ["seed", "time-limit"].map(|key| schedule(&sandbox)[key].clone());
+    assert_eq!(repeated, reported);
+}
+
+#[test]
+fn json_has_the_official_figures_after_a_short_run() {
+    let (sandbox, text) = challenge("3d --seed 1 --json", 1);
+    assert_eq!(schedule(&sandbox)["time-limit"], 1.0);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(outcome["verdict"], "invalid");
+    // The nodes send each other nothing.
+    assert_eq!(outcome["targets"][0]["figure"], 0.0, "{outcome}");
+    assert_eq!(outcome["targets"][0]["met"], true);
+}
+
+/// Returns the node, which presses Ctrl-C once at its first request for which this expression is true.
+fn interrupting(condition: &str) -> String {
+    let interrupt = format!(
+        "    requests += 1
+    marker = os.path.dirname(__file__) + '/interrupted'
+    if {condition} and not os.path.exists(marker):
+        os.mkdir(marker)
+        os.kill(os.getppid(), 2)
+"
+    );
+    NODE.replace("    requests += 1\n", &interrupt)
+}
+
+#[test]
+fn a_challenge_whose_last_run_is_interrupted_is_not_done() {
+    // Only the run with many clients has so many requests so soon.
+    let node = interrupting("me == 'n0' and requests > 100 and now < SECOND");
+    let (sandbox, text) = challenge_with(&node, "4 --seed 1 --json -- counter", 255);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(outcome["done"], false);
+    assert_eq!(schedule(&sandbox)["time-limit"], 20.0);
+    assert!(!sandbox.0.path().join("store/challenges.json").exists());
+}
+
+#[test]
+fn an_interrupted_sparse_run_does_not_confirm_the_short_one() {
+    // The node is correct. It rejects requests at first, and only the sparse run has so few of them.
+    let node = interrupting("kind == 'read' and now > 2 * SECOND and requests < 30");
+    let (_, text) = challenge_with(&node, "3a --seed 1 -- rejects-at-first", 255);
+    assert!(!text.contains("is invalid"), "{text}");
+}
+
+#[test]
+fn the_short_run_of_a_slow_node_leaves_no_trace() {
+    for variant in ["refuses-at-first", "rejects-at-first", "batches"] {
+        let (sandbox, text) = challenge(&format!("3a --seed 1 --log-stderr -- {variant}"), 0);
+        assert_eq!(sandbox.stored_runs(), 1);
+        assert_eq!(text.matches("starting").count(), 1, "{text}");
+    }
+}
+
+#[test]
+fn a_node_gets_as_much_time_as_in_an_official_run() {
+    challenge("3a --seed 1 -- pauses", 0);
+}
+
+#[test]
+fn only_runs_that_may_be_stored_record_states() {
+    let (sandbox, _) = challenge("1 --runs 4 --jobs 1", 0);
+    assert_eq!(starts(&sandbox), [true, true, false, false, true]);
+
+    // Only the second run has this value.
+    let node = NODE.replace("else values}", "else list(set(values) - {116})}");
+    let (sandbox, _) = challenge_with(&node, "3a --seed 5 --runs 9 --jobs 1", 1);
+    assert_eq!(starts(&sandbox)[2..4], [false, true]);
+    assert!(sandbox.kept("node-logs/n0.states.js").len() > 100);
+
+    // The explanation of a stuck node needs its last state.
+    let node = NODE.replace(
+        r#"kind == "broadcast" and has("pauses") and len(values) > 9 and now < 60 * SECOND"#,
+        "116 in values",
+    );
+    let (sandbox, text) = challenge_with(&node, "3a --seed 5 --runs 9 --jobs 1", 1);
+    assert_eq!(schedule(&sandbox)["seed"], 6);
+    assert!(sandbox.kept("run.json").contains(" values\""), "{text}");
+}
+
+#[test]
+fn only_runs_that_will_count_are_started() {
+    // With these messages, only the first two runs fit the limit of work.
+    let (sandbox, text) = challenge("1 --jobs 16 -- chatty", 0);
+    assert!(text.contains("All 2 runs passed"), "{text}");
+    assert_eq!(starts(&sandbox).len(), 3);
+}
+
+#[test]
+fn a_warning_of_several_runs_appears_once_and_a_late_reply_is_a_caveat() {
+    let (_, text) = challenge("4 --seed 1 --runs 2 --no-short-run -- counter late", 0);
+    let warnings = Vec::from_iter(
+        text.lines()
+            .filter(|line| line.contains("Maelstrom") || line.contains("is done")),
+    );
+    insta::assert_snapshot!(without_numbers(warnings.join("\n")));
+}
+
+#[test]
+fn a_race_between_clients_is_a_caveat_and_each_command_keeps_the_options() {
+    let options = ["--init-timeout 30", "--jobs 3", "--store other"];
+    let (sandbox, text) = challenge(&format!("4 --seed 1 {} -- counter", options.join(" ")), 0);
+    assert!(text.contains("is done, but with many clients, "), "{text}");
+    let commands = [printed(&text, "test"), printed(&text, "challenge")].concat();
+    assert_eq!(exit_code(&sandbox, commands[0]), Some(1));
+    for option in options {
+        let keeping = commands.iter().filter(|command| command.contains(option));
+        assert_eq!(keeping.count(), 3, "{text}");
+    }
+}
+
+#[test]
+fn a_bug_that_needs_many_lost_races_is_a_caveat() {
+    let (sandbox, text) = challenge("4 --seed 1 -- in-store gives-up", 0);
+    assert!(text.contains("is done, but with many clients, "), "{text}");
+    assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));
+}
+
+#[test]
+fn a_bug_that_needs_one_late_message_is_a_caveat() {
+    let (sandbox, text) = challenge("4 --seed 1 -- counter in-order", 0);
+    let caveat = "is done, but with many clients and late messages, ";
+    assert!(text.contains(caveat), "{text}");
+    let command = printed(&text, "test")[0];
+    assert_eq!(exit_code(&sandbox, command), Some(1));
+    let without_fault = command.replace("--nemesis tail-latency", "");
+    assert_eq!(exit_code(&sandbox, &without_fault), Some(0));
+}
+
+#[test]
+fn a_fixed_option_leads_to_the_equivalent_test() {
+    let (sandbox, text) = challenge("3a --seed 1 --rate 2 -- forgets", 255);
+    assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));
+    let settings = ["rate", "recovery-time"].map(|name| setting(&sandbox, name));
+    assert_eq!(settings, ["2", "10"]);
+    assert!(
+        challenge("3a --rate abc", 255)
+            .1
+            .contains("invalid value 'abc'")
+    );
+}
+
+#[test]
+fn a_challenge_keeps_a_result_that_arrives_while_it_runs() {
+    let (other, _) = challenge("3a --seed 1", 0);
+    let store = Sandbox::new();
+    let [from, to] = [other.0.path().join("store"), store.0.path().to_owned()]
+        .map(|dir| dir.join("challenges.json"));
+    let copy = format!("import sys\nopen({to:?}, 'w').write(open({from:?}).read())");
+    let args = format!("1 --seed 1 --store {}", store.0.path().display());
+    challenge_with(&NODE.replace("import sys", &copy), &args, 0);
+
+    let (_, list) = glomer(&store, "challenge --store .");
+    assert_eq!(list.matches(" done").count(), 2, "{list}");
+}

@@ -1,0 +1,5 @@
+//! `glomer challenge`.
+
+mod contract;
+mod extra_runs;
+mod slow;

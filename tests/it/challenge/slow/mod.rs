@@ -1,0 +1,5 @@
+//! Whole challenges.
+
+mod command;
+mod solutions;
+mod wrong_nodes;

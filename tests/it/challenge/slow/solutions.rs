@@ -1,0 +1,138 @@
+//! The nodes of this repository pass every challenge in virtual time, with its official options
+//! and targets.
+
+use std::process::{Command, Stdio};
+
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
+const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
+
+/// `program` is the path of a node, and what follows it on the command line.
+fn assert_passes(challenge: &str, program: &[&str]) {
+    let dir = tempfile::tempdir().unwrap();
+    let output = Command::new(COMMAND)
+        .args(["challenge", challenge, "--clock", "virtual", "--seed", "1"])
+        .arg("--bin")
+        .args(program)
+        .current_dir(dir.path())
+        .output()
+        .unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    let done = format!("Challenge {challenge} is done.\n");
+    assert!(
+        output.status.success() && printed.ends_with(&done),
+        "{printed}{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
+    let mut node = glomer_tests::Process::spawn(
+        Command::new(SOLUTION)
+            .arg("unique_ids")
+            .stderr(Stdio::piped()),
+    );
+    node.init();
+    node.receive_type("init_ok");
+    let (_, _, stderr) = node.finish();
+    assert!(!stderr.contains("warn"), "{stderr}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn echo() {
+    assert_passes("1", &[SOLUTION, "--", "echo"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn unique_ids() {
+    assert_passes("2", &[SOLUTION, "--", "unique_ids"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn broadcast_with_its_targets_for_messages_and_latency() {
+    for challenge in ["3a", "3b", "3c", "3d", "3e"] {
+        assert_passes(challenge, &[BROADCAST]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn counter() {
+    assert_passes("4", &[SOLUTION, "--", "g_counter"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn logs_on_one_node() {
+    assert_passes("5a", &[SOLUTION, "--", "kafka_single"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn logs_on_several_nodes() {
+    assert_passes("5b", &[SOLUTION, "--", "kafka"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn efficient_logs() {
+    assert_passes("5c", &[SOLUTION, "--", "kafka_efficient"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn transactions_on_one_node() {
+    assert_passes("6a", &[SOLUTION, "--", "txn_rw_register"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn read_uncommitted_transactions() {
+    assert_passes("6b", &[SOLUTION, "--", "txn_rw_register"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn read_committed_transactions() {
+    assert_passes("6c", &[SOLUTION, "--", "txn_rw_register"]);
+}
+
+/// Seed 102 draws a latency at which many replies of the `kafka` solutions are late.
+#[test]
+#[ignore = "slow"]
+fn default_searches_end_without_a_caveat() {
+    for (solution, workload) in [
+        ("echo", "echo"),
+        ("unique_ids", "unique-ids"),
+        ("g_set", "g-set"),
+        ("g_counter", "g-counter"),
+        ("pn_counter", "pn-counter"),
+        ("kafka", "kafka"),
+        ("kafka_efficient", "kafka"),
+        (
+            "txn_rw_register",
+            "txn-rw-register --consistency-models read-committed",
+        ),
+        ("lin_kv", "lin-kv"),
+        ("txn_list_append", "txn-list-append"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let search = format!("test -w {workload} --clock virtual --seed 100 --runs 5");
+        let output = Command::new(COMMAND)
+            .args(search.split(' '))
+            .args(["--bin", SOLUTION, "--", solution])
+            .current_dir(dir.path())
+            .output()
+            .unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            text.contains("Everything looks good!"),
+            "{solution}: {text}"
+        );
+    }
+}

@@ -1,0 +1,109 @@
+//! A bug that a challenge once found stays found. Each of its extra runs and probes has a node that needs it.
+
+use glomer_tests::sandbox::Sandbox;
+use serde_json::Value;
+
+const CHALLENGER: &str = include_str!("../../../nodes/challenger.py");
+const CONTRACT: &str = include_str!("../../../nodes/contract.py");
+
+const SEEDS: [u64; 3] = [1, 2, 3];
+
+/// The outcome that a node must keep.
+#[derive(Clone, Copy, Debug)]
+enum Keeps {
+    Done,
+    /// Done, with this in the caveat.
+    Caveat(&'static str),
+    /// Not done, with this in *Why*.
+    NotDone(&'static str),
+    /// Not done, and the stored run lasts one second.
+    NotDoneAtOnce,
+    NotDoneUnderPartitions,
+}
+use Keeps::{Caveat, Done, NotDone, NotDoneAtOnce, NotDoneUnderPartitions};
+
+/// What the row is for, the challenge, the node, its variant, and its outcome.
+type Row = (
+    &'static str,
+    &'static str,
+    &'static str,
+    &'static str,
+    Keeps,
+);
+
+#[rustfmt::skip]
+const EXTRA_RUNS: &[Row] = &[
+    ("the short run reports a bug sooner", "3a", CHALLENGER, "forgets", NotDoneAtOnce),
+    ("the sparse run clears a slow start", "3a", CHALLENGER, "rejects-at-first", Caveat("failed as malformed")),
+    ("partitions follow the targets", "3e", CONTRACT, "star", NotDoneUnderPartitions),
+    ("many clients race within a node", "4", CHALLENGER, "counter", Caveat("with many clients, ")),
+    ("many clients lose many races", "4", CHALLENGER, "in-store gives-up", Caveat("with many clients, ")),
+    ("a late reply is overtaken", "4", CHALLENGER, "counter in-order", Caveat("with many clients and late messages, ")),
+    ("neither run blames a slow node", "4", CHALLENGER, "in-store", Done),
+];
+
+#[rustfmt::skip]
+const PROBES: &[Row] = &[
+    ("a poll has several keys", "5a", CONTRACT, "stops-at-empty-key", NotDone("lacks offset ")),
+    ("a poll has an unused key", "5a", CONTRACT, "poll-stops-at-unused-key", NotDone("beside an unused key")),
+    ("a listing has an unused key", "5a", CONTRACT, "backwards list-stops-at-unused-key", NotDone("beside an unused key")),
+    ("an unused key is no error", "5a", CONTRACT, "refuses-unused-keys", Caveat("failed a request for")),
+    ("a commit has two keys", "5a", CONTRACT, "commits-one-key", NotDone("lacks the committed offset 1 ")),
+    ("a key has two commits", "5a", CONTRACT, "first-commit-stays", NotDone("lacks the committed offset 2 ")),
+    ("a commit leaves other keys alone", "5a", CONTRACT, "commit-replaces", NotDone("after the commit of another key")),
+    ("the offset 0 is committed", "5a", CONTRACT, "omits-0", Caveat("the committed offset 0 ")),
+    ("another node lists a commit", "5b", CONTRACT, "commits-per-node", Caveat("'s committed offset ")),
+    ("a transaction writes two keys", "6a", CONTRACT, "stores-one-key", NotDone("lacks the write to key ")),
+    ("a key has two writes", "6a", CONTRACT, "first-write-stays", NotDone("lacks the second write to key ")),
+    ("old keys are read again", "6a", CONTRACT, "evicts", NotDone("lacks the write to key ")),
+    ("a write reaches the other node", "6b", CONTRACT, "keeps-to-itself", NotDone("'s write to key ")),
+    ("both keys reach it", "6b", CONTRACT, "replicates-one-key", NotDone("'s write to key ")),
+    ("the second write reaches it", "6b", CONTRACT, "replica-keeps-first", NotDone("'s second write to key ")),
+    ("the other node overwrites", "6c", CONTRACT, "name-decides", Caveat("write over another node's value")),
+];
+
+/// Returns the result of the challenge, unless it is the expected one.
+fn wrong_result((_, challenge, node, variant, keeps): Row, seed: u64) -> Option<Value> {
+    let sandbox = Sandbox::new();
+    sandbox.script(node);
+    let command = format!(
+        "challenge {challenge} --bin node.py --clock virtual --no-shrink --json --seed {seed} -- {variant}"
+    );
+    let (code, text) = sandbox.glomer(&command.split(' ').collect::<Vec<_>>());
+    let result = serde_json::from_str::<Value>(&text).expect(&text)[0].take();
+    let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
+
+    let has = |key: &str, part: &str| result[key].to_string().contains(part);
+    let is_kept = match keeps {
+        Done => code == Some(0) && result["caveat"].is_null(),
+        Caveat(part) => code == Some(0) && has("caveat", part),
+        NotDone(part) => code == Some(1) && has("why", part),
+        NotDoneAtOnce => code == Some(1) && schedule["time-limit"] == 1.0,
+        NotDoneUnderPartitions => code == Some(1) && result["under_partitions"].is_string(),
+    };
+    (!is_kept).then_some(result)
+}
+
+fn assert_kept(rows: &[Row]) {
+    let mut wrong = Vec::new();
+    for &row @ (purpose, .., keeps) in rows {
+        for seed in SEEDS {
+            if let Some(result) = wrong_result(row, seed) {
+                wrong.push(format!("{purpose}, seed {seed}: not {keeps:?}: {result}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_extra_run_keeps_its_outcome() {
+    assert_kept(EXTRA_RUNS);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_probe_keeps_its_outcome() {
+    assert_kept(PROBES);
+}

@@ -1,0 +1,21 @@
+//! What a failure prints and stores. `INSTA_UPDATE=always` rewrites the snapshots.
+
+#[path = "../../nodes/learner/bugs.rs"]
+mod bugs;
+mod causes;
+mod command;
+mod crashes;
+mod diagrams;
+mod facts;
+mod layout;
+mod loops;
+mod noise;
+mod quotes;
+mod replicas;
+mod reports;
+mod stored_runs;
+mod test_diagrams;
+mod turns;
+mod unhandled;
+mod what_if;
+mod workloads;

@@ -1,0 +1,8 @@
+//! Searches over seeds, and shrinking.
+
+mod choices;
+mod drawing;
+mod invariants;
+mod results;
+mod shrinking;
+mod slow;
