@@ -9,9 +9,6 @@ mod disks;
 mod explain;
 mod laws;
 mod manual;
-// Not a library: its invariants would link `Test` into the node program `planted`.
-#[path = "../nodes/planted/protocols/mod.rs"]
-mod nodes;
 #[allow(dead_code, unreachable_pub)]
 #[path = "../../glomer-test/tests/it/replica/or_set.rs"]
 mod or_set;
@@ -19,8 +16,24 @@ mod output;
 mod planted;
 mod search;
 mod slow;
-#[path = "../nodes/spin_lock.rs"]
-mod spin_lock;
 mod stdio;
 mod stored;
 mod verdicts;
+
+use std::fs;
+use std::io::ErrorKind;
+use std::os::unix::fs::symlink;
+use std::path::Path;
+
+use glomer_tests::spin_lock;
+
+/// Returns the path of a program that runs the node of `bin/node.rs` with this name.
+fn bin(name: &str) -> &'static str {
+    let folder = Path::new(env!("CARGO_BIN_EXE_node")).with_file_name("nodes");
+    fs::create_dir_all(&folder).unwrap();
+    let link = folder.join(name);
+    if let Err(error) = symlink("../node", &link) {
+        assert_eq!(error.kind(), ErrorKind::AlreadyExists, "{error}");
+    }
+    link.into_os_string().into_string().unwrap().leak()
+}

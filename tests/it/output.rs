@@ -7,16 +7,15 @@ use std::process::Command;
 use glomer_test::Tests;
 use glomer_tests::sandbox::{Sandbox, TERMINAL};
 
+use crate::bin;
+
 /// Returns the output of `glomer` in a terminal of 80 by 24. `learner` and `flood` are nodes there.
 pub(crate) fn in_terminal(args: &str) -> String {
     let sandbox = Sandbox::new();
     let dir = sandbox.0.path();
     symlink(env!("CARGO_BIN_EXE_workbench"), dir.join("glomer")).unwrap();
     // A printed command has the path of the program, whose length would move the line breaks.
-    for (name, program) in [
-        ("learner", env!("CARGO_BIN_EXE_learner")),
-        ("flood", env!("CARGO_BIN_EXE_flood")),
-    ] {
+    for (name, program) in [("learner", bin("learner")), ("flood", bin("flood"))] {
         symlink(program, dir.join(name)).unwrap();
     }
     let output = Command::new("python3")

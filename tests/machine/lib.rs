@@ -5,6 +5,7 @@ mod child;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 use std::{env, thread};
 
 use glomer_clock::{Error, Program};
@@ -41,29 +42,53 @@ pub fn skip_unless_ci(reason: &str) {
     skip(reason);
 }
 
-/// Returns the path of an example of another package, and builds it with the profile of the test if it is missing.
+/// Returns the path of an example, which it first builds with the profile of the test.
 ///
 /// # Panics
-/// If the program does not exist and cannot be built.
+/// If the program cannot be built.
 pub fn example(package: &str, name: &str) -> PathBuf {
+    static BUILT: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
     let folder = built();
     let program = folder.join("examples").join(name);
-    if !program.exists() {
-        let profile = match folder.file_name().unwrap().to_str().unwrap() {
-            "debug" => "dev",
-            profile => profile,
-        };
-        let mut build = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
-        build.args(["build", "--package", package, "--example", name]);
-        assert!(
-            build
-                .args(["--profile", profile])
-                .status()
-                .unwrap()
-                .success()
-        );
+    let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
+    if built.contains(&program) {
+        return program;
     }
+
+    let profile = match folder.file_name().unwrap().to_str().unwrap() {
+        "debug" => "dev",
+        profile => profile,
+    };
+    let mut build = cargo();
+    build.args([
+        "build",
+        "--package",
+        package,
+        "--example",
+        name,
+        "--profile",
+        profile,
+    ]);
+    let output = build.output().unwrap();
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    built.push(program.clone());
     program
+}
+
+/// Returns Cargo without the variables that it has set for this test. It would build `ring` again, which watches them.
+pub fn cargo() -> Command {
+    let mut cargo = Command::new(env!("CARGO"));
+    for (name, _) in env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(name);
+        }
+    }
+    cargo
 }
 
 /// Looks for a program on the `PATH`.

@@ -2,12 +2,15 @@
 
 use glomer_runtime::prelude::*;
 
+#[derive(Default)]
+struct State;
+
 #[handler("echo", message = First)]
-fn first() {}
+fn first(_: &State) {}
 
 #[handler("echo", message = Second)]
-fn second() {}
+fn second(_: &State) {}
 
-fn main() -> std::process::ExitCode {
-    glomer_runtime::run::<()>()
+pub fn main() -> std::process::ExitCode {
+    glomer_runtime::run::<State>()
 }

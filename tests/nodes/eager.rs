@@ -63,6 +63,6 @@ fn panic(_: &State) {
     panic!("as asked");
 }
 
-fn main() -> std::process::ExitCode {
+pub fn main() -> std::process::ExitCode {
     glomer_runtime::run::<State>()
 }

@@ -22,7 +22,7 @@ fn read(_: &Journal, cx: &Context) -> Result<Vec<u64>, Error> {
     Ok(entries.into_iter().map(|(_, value)| value).collect())
 }
 
-fn main() -> std::process::ExitCode {
+pub fn main() -> std::process::ExitCode {
     let mut stdio = Stdio::new();
     if std::env::var_os("JOURNAL_IN_MEMORY").is_some() {
         stdio = stdio.disk_or_memory();

@@ -79,6 +79,6 @@ fn tick(state: &mut State, cx: &Context) {
     }
 }
 
-fn main() -> std::process::ExitCode {
+pub fn main() -> std::process::ExitCode {
     glomer_runtime::run::<State>()
 }

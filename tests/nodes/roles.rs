@@ -75,7 +75,7 @@ fn program(node: usize) -> Program {
     }
 }
 
-fn main() -> ExitCode {
+pub fn main() -> ExitCode {
     if std::env::args().any(|arg| arg == "as-state") {
         return Stdio::new().run_with(|_| program(0));
     }

@@ -48,6 +48,6 @@ fn write(_: &State) -> Result<(), Error> {
     Err(Error::temporarily_unavailable("no leader"))
 }
 
-fn main() -> std::process::ExitCode {
+pub fn main() -> std::process::ExitCode {
     glomer_runtime::run::<State>()
 }

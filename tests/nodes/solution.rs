@@ -4,7 +4,7 @@
 
 use std::process::ExitCode;
 
-fn main() -> ExitCode {
+pub fn main() -> ExitCode {
     let name: String = std::env::args().nth(1).unwrap_or_default();
     match name.as_str() {
         "echo" => challenges::echo::run(),

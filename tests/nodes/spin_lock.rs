@@ -5,7 +5,7 @@ use glomer_runtime::prelude::*;
 use glomer_runtime::sim::ms;
 
 #[derive(Debug, Default)]
-pub(crate) struct SpinLock;
+pub struct SpinLock;
 
 #[handler("init")]
 async fn init(_: &Shared<SpinLock>, cx: &Context) -> Result<(), Error> {

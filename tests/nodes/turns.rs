@@ -8,8 +8,11 @@ use std::time::Duration;
 use futures_channel::oneshot;
 use glomer_runtime::prelude::*;
 
+#[derive(Default)]
+struct State;
+
 #[handler("echo", reply = "echo")]
-fn echo(echo: String) -> String {
+fn echo(_: &State, echo: String) -> String {
     if std::env::args().any(|arg| arg == "blocking") {
         std::thread::sleep(Duration::from_millis(100));
     }
@@ -18,7 +21,7 @@ fn echo(echo: String) -> String {
 
 /// Waits for a thread that reads everything from a local port.
 #[handler("read_elsewhere", reply = "text")]
-async fn read_elsewhere(port: u16) -> Result<String, Error> {
+async fn read_elsewhere(_: &Shared<State>, port: u16) -> Result<String, Error> {
     let (sender, receiver) = oneshot::channel();
     std::thread::spawn(move || {
         let mut text = String::new();
@@ -32,12 +35,12 @@ async fn read_elsewhere(port: u16) -> Result<String, Error> {
 }
 
 #[handler("again")]
-fn again(cx: &Context) {
+fn again(_: &State, cx: &Context) {
     cx.after(Duration::ZERO, Again {});
 }
 
 #[handler("hasty")]
-async fn hasty(cx: &Context) {
+async fn hasty(_: &Shared<State>, cx: &Context) {
     let echo = || Echo {
         echo: String::new(),
     };
@@ -45,12 +48,12 @@ async fn hasty(cx: &Context) {
 }
 
 #[handler("drowsy")]
-async fn drowsy(cx: &Context) {
+async fn drowsy(_: &Shared<State>, cx: &Context) {
     loop {
         cx.sleep(Duration::ZERO).await;
     }
 }
 
-fn main() -> std::process::ExitCode {
-    glomer_runtime::run::<()>()
+pub fn main() -> std::process::ExitCode {
+    glomer_runtime::run::<State>()
 }

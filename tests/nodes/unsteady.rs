@@ -194,6 +194,6 @@ fn list_committed_offsets(state: &State, keys: Vec<String>) -> Result<Offsets, E
     Ok(keys.iter().map(|key| (key.clone(), offset(key))).collect())
 }
 
-fn main() -> ExitCode {
+pub fn main() -> ExitCode {
     glomer_runtime::run::<State>()
 }

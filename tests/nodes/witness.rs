@@ -274,7 +274,7 @@ fn log(line: &str) {
     io::stderr().write_all(line.as_bytes()).expect("a log");
 }
 
-fn main() {
+pub fn main() {
     let args: Vec<String> = env::args().skip(1).collect();
     let has = |word: &str| args.iter().any(|arg| arg == word);
     let is_fixed = env::var("PLANTED_FIXED").is_ok_and(|name| name == args[0]);

@@ -94,7 +94,7 @@ impl Flaw<'_> {
     }
 }
 
-fn main() -> io::Result<()> {
+pub fn main() -> io::Result<()> {
     let args: Vec<String> = env::args().skip(1).collect();
     eprintln!("wrapped");
     // Glomer waits only for the end of a killed wrapper, whose child may still have locked the disk.

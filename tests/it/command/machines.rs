@@ -12,8 +12,9 @@ use std::{env, fs};
 use glomer_test_machine::{deny_tracer, has_tracer, tool};
 use glomer_tests::sandbox::{Sandbox, stderr};
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
 fn script(sandbox: &Sandbox, text: &str) -> PathBuf {
     let path = sandbox.0.path().join("node");
@@ -37,7 +38,7 @@ fn with_open_files(limit: &str, command: &Command) -> Output {
 fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
     let sandbox = Sandbox::new();
     let options = "--node-count 12 --time-limit 1 --rate 5 --latency 10 --probes false --seed 1 --runs 16 --jobs 16";
-    let search = sandbox.command(Path::new(FLOOD), options);
+    let search = sandbox.command(Path::new(bin("flood")), options);
     // The command can raise the first limit, but not the second.
     for (limit, is_hard) in [("-Sn 256", false), ("-n 256", true)] {
         let output = with_open_files(limit, &search);
@@ -137,7 +138,7 @@ fn without_tracer_with(sandbox: &Sandbox, node: &str, options: &str) -> Output {
 
 #[test]
 fn without_a_tracer_a_power_loss_is_refused() {
-    let node = format!("#!/bin/sh\nexec '{FLOOD}'\n");
+    let node = format!("#!/bin/sh\nexec '{}'\n", bin("flood"));
     let output = without_tracer_with(&Sandbox::new(), &node, "--nemesis power-loss");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(255), "{printed}");
@@ -150,7 +151,7 @@ fn without_a_tracer_a_power_loss_is_refused() {
 #[test]
 fn a_node_that_starts_slowly_needs_no_tracer() {
     // `cat` empties the pipe at once, so the node seems to have read its turn, as always on macOS.
-    let node = format!("#!/bin/sh\ncat | {{ sleep 1; exec '{FLOOD}'; }}\n");
+    let node = format!("#!/bin/sh\ncat | {{ sleep 1; exec '{}'; }}\n", bin("flood"));
     let output = without_tracer(&Sandbox::new(), &node);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
 }

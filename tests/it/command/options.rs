@@ -7,7 +7,7 @@ use std::process::Command;
 use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+use crate::bin;
 
 fn test(sandbox: &Sandbox, options: &[&str]) -> (Option<i32>, String) {
     let test = "test -w broadcast --clock virtual --time-limit 2 --seed 1 --no-shrink";
@@ -37,7 +37,7 @@ fn python_keeps_its_virtual_environment() {
 fn another_link_to_a_known_program_needs_consent() {
     let sandbox = Sandbox::new();
     for link in ["mine", "theirs"] {
-        symlink(FLOOD, sandbox.0.path().join(link)).unwrap();
+        symlink(bin("flood"), sandbox.0.path().join(link)).unwrap();
     }
     test(&sandbox, &["--bin=mine", "--p-loss=1"]);
     let (code, text) = sandbox.glomer(&["shrink"]);
@@ -51,7 +51,7 @@ fn another_link_to_a_known_program_needs_consent() {
 #[test]
 fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
     let sandbox = Sandbox::new();
-    symlink(FLOOD, sandbox.0.path().join("node")).unwrap();
+    symlink(bin("flood"), sandbox.0.path().join("node")).unwrap();
     test(&sandbox, &["--bin=node", "--p-loss=1"]);
     let run = sandbox
         .0
@@ -69,7 +69,7 @@ fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
     let (code, text) = shrink(&[]);
     let meaning = format!("that means {};", run.join("node").display());
     assert!(code == Some(255) && text.contains(&meaning), "{text}");
-    let (code, text) = shrink(&["--bin", FLOOD]);
+    let (code, text) = shrink(&["--bin", bin("flood")]);
     assert!(code == Some(1) && !text.contains("that means"), "{text}");
     assert!(run.join("smallest/schedule.json").exists());
 }
@@ -78,7 +78,7 @@ fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
 fn a_number_as_the_only_node_name_gets_a_warning() {
     let sandbox = Sandbox::new();
     for (nodes, warns) in [("5", true), ("1", false), ("4,5", false), ("n5", false)] {
-        let (code, text) = test(&sandbox, &["--bin", FLOOD, "--nodes", nodes]);
+        let (code, text) = test(&sandbox, &["--bin", bin("flood"), "--nodes", nodes]);
         assert_eq!(code, Some(0), "{text}");
         assert_eq!(text.contains("set --node-count"), warns, "{text}");
         let caveat = "Valid, but only one node ran, called `5`: type --node-count 5.";
@@ -112,7 +112,9 @@ fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
         ("--nemesis duplicate fast", None),
         ("kill serializable", None),
     ] {
-        let words = ["--bin", FLOOD].into_iter().chain(options.split(' '));
+        let words = ["--bin", bin("flood")]
+            .into_iter()
+            .chain(options.split(' '));
         let (code, text) = test(&sandbox, &Vec::from_iter(words));
         assert_eq!(code, Some(0), "{text}");
         assert_eq!(
@@ -140,7 +142,10 @@ fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
 #[test]
 fn an_option_in_the_wrong_place_is_named() {
     let sandbox = Sandbox::new();
-    let (code, text) = test(&sandbox, &["--bin", FLOOD, "--", "--fast", "--runs=200"]);
+    let (code, text) = test(
+        &sandbox,
+        &["--bin", bin("flood"), "--", "--fast", "--runs=200"],
+    );
     assert_eq!(code, Some(0), "{text}");
     assert!(
         text.contains("--runs stands after `--`") && !text.contains("--fast stands"),
@@ -151,7 +156,7 @@ fn an_option_in_the_wrong_place_is_named() {
         &sandbox,
         &[
             "--bin",
-            FLOOD,
+            bin("flood"),
             "--schedule",
             "store/latest/schedule.json",
             "--",
@@ -163,9 +168,9 @@ fn an_option_in_the_wrong_place_is_named() {
         "{text}"
     );
 
-    let (code, text) = test(&sandbox, &["-p", FLOOD]);
+    let (code, text) = test(&sandbox, &["-p", bin("flood")]);
     assert!(
-        code == Some(255) && text.contains(&format!("type --bin {FLOOD}")),
+        code == Some(255) && text.contains(&format!("type --bin {}", bin("flood"))),
         "{text}"
     );
 }
@@ -187,7 +192,7 @@ fn a_variable_that_the_command_ignores_gets_a_warning() {
     ] {
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(command.split(' '))
-            .args(["--clock=virtual", "--seed=1", "--bin", FLOOD])
+            .args(["--clock=virtual", "--seed=1", "--bin", bin("flood")])
             .envs([("XDG_STATE_HOME", home), ("XDG_CACHE_HOME", home)])
             .env(name, value)
             .current_dir(home)
@@ -210,10 +215,11 @@ fn lists_may_have_spaces_and_numbers_may_be_ratios() {
         ("rate", "15/2", "7.5"),
     ];
     let options = forms.map(|(name, typed, _)| format!("--{name}={typed}"));
-    let options = options
-        .iter()
-        .map(String::as_str)
-        .chain(["--bin", FLOOD, "--nodes=n1, n2"]);
+    let options =
+        options
+            .iter()
+            .map(String::as_str)
+            .chain(["--bin", bin("flood"), "--nodes=n1, n2"]);
     let (code, text) = test(&sandbox, &Vec::from_iter(options));
     assert_eq!(code, Some(0), "{text}");
     let run: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
@@ -222,7 +228,7 @@ fn lists_may_have_spaces_and_numbers_may_be_ratios() {
         assert_eq!(run["case"]["settings"][name], meant, "{run}");
     }
     for wrong in ["--availability=10/9", "--rate=1/0", "--rate=1/2/3"] {
-        let (code, text) = test(&sandbox, &["--bin", FLOOD, wrong]);
+        let (code, text) = test(&sandbox, &["--bin", bin("flood"), wrong]);
         assert!(
             code == Some(255) && text.contains("invalid value"),
             "{text}"

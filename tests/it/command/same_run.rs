@@ -19,6 +19,8 @@ use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use glomer_tests::flood::Flood;
 use glomer_tests::sandbox::{Sandbox, stdout};
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
 #[test]
@@ -35,7 +37,7 @@ fn nodes_run_the_same_way_in_process_and_as_processes() {
     let here = in_process::run(plan.clone(), ms(2), |_| Program::of::<Flood>());
     let logs = tempfile::tempdir().unwrap();
     let launch = Launch {
-        program: env!("CARGO_BIN_EXE_flood").into(),
+        program: bin("flood").into(),
         args: Vec::new(),
     };
     let control = RunControl {
@@ -58,7 +60,7 @@ fn the_printed_line_replays_a_run_of_the_command() {
     let options = "--node-count 5 --nemesis partition --nemesis-interval 3 --rate 10 --time-limit 20 \
                    --recovery-time 1 --seed 0";
     let output = sandbox
-        .command(Path::new(env!("CARGO_BIN_EXE_flood")), options)
+        .command(Path::new(bin("flood")), options)
         .args(["--latency", "50"])
         .output()
         .unwrap();
@@ -92,7 +94,7 @@ fn the_printed_line_overwrites_no_earlier_regression_test() {
     fs::write(tests.join("failure.json"), "{}").unwrap();
 
     let options = "--nemesis partition --rate 10 --time-limit 2 --recovery-time 1 --seed 0";
-    sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), options);
+    sandbox.test(Path::new(bin("flood")), options);
     let (_, text) = sandbox.glomer(&["shrink", "store/latest"]);
     assert_eq!(text.matches("tests/failure-2.json").count(), 2, "{text}");
 }
@@ -100,7 +102,7 @@ fn the_printed_line_overwrites_no_earlier_regression_test() {
 #[test]
 fn variants_without_the_recorded_run_get_a_warning() {
     let sandbox = Sandbox::new();
-    let node = Path::new(env!("CARGO_BIN_EXE_flood"));
+    let node = Path::new(bin("flood"));
     sandbox.test(node, "--time-limit 1 --seed 7");
     let folder = sandbox.0.path();
     fs::copy(
@@ -135,7 +137,7 @@ while read -r state; do case $state in *'{}'*) echo ;; *) echo 'a value' ;; esac
 /// Returns the line of Rust that the command prints for a failing run with these options.
 fn printed_line(sandbox: &Sandbox, options: &str) -> Option<String> {
     let options = format!("--time-limit 5 --seed 1 --nemesis-interval 1 {options}");
-    sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), &options);
+    sandbox.test(Path::new(bin("flood")), &options);
     let (code, text) = sandbox.glomer(&["shrink"]);
     assert!(
         code == Some(1) && text.contains("To repeat this run"),

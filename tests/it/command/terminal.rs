@@ -6,6 +6,8 @@ use std::process::Command;
 
 use glomer_tests::sandbox::{Sandbox, TERMINAL, stderr, stdout};
 
+use crate::bin;
+
 /// Returns the output of a command in a terminal. Checks that only single words exceed its width.
 fn output(dir: &Path, width: usize, args: &str) -> String {
     let output = Command::new("python3")
@@ -29,7 +31,7 @@ fn a_failed_run_fits_into_the_terminal() {
     let dir = tempfile::tempdir().unwrap();
     // The paths of the programs may have spaces, and a command with quotes stays on one line.
     symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
-    symlink(env!("CARGO_BIN_EXE_flood"), dir.path().join("flood")).unwrap();
+    symlink(bin("flood"), dir.path().join("flood")).unwrap();
     let run = "test -q -w broadcast --bin flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
                --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
     for (width, args) in [
@@ -55,8 +57,9 @@ fn a_failed_run_fits_into_the_terminal() {
 fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
     let dir = tempfile::tempdir().unwrap();
     symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
-    symlink(env!("CARGO_BIN_EXE_scenario"), dir.path().join("node")).unwrap();
-    let args = "test -w broadcast --node-count 1 --rate 0 --clock virtual -q --bin node -- correct";
+    symlink(bin("scenario"), dir.path().join("scenario")).unwrap();
+    let args =
+        "test -w broadcast --node-count 1 --rate 0 --clock virtual -q --bin scenario -- correct";
     let text = output(dir.path(), 100, args);
     let maelstrom = "Errors occurred during analysis, but no anomalies found.";
     assert!(

@@ -10,11 +10,9 @@ use serde_json::Value;
 
 use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
 
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::bin;
 
-const PROBE: &str = env!("CARGO_BIN_EXE_probe");
-/// A node that reports its state, and loses values in a partition.
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
 #[test]
 fn a_python_node_gives_the_same_files_for_the_same_seed() {
@@ -197,7 +195,7 @@ fn recording_states_does_not_change_a_run() {
     let test = |more: &str| {
         let mut glomer = Command::new(COMMAND);
         glomer
-            .args(["test", "--bin", FLOOD])
+            .args(["test", "--bin", bin("flood")])
             .current_dir(&sandbox.0);
         glomer.args(options.split_whitespace().chain(more.split_whitespace()));
         let output = glomer.output().unwrap();
@@ -476,7 +474,7 @@ fn options_for_virtual_time_are_refused_in_real_time() {
     let sandbox = Sandbox::new();
     for option in ["--turn-latency 5", "--jobs 2", "--nemesis skew"] {
         let output = Command::new(COMMAND)
-            .args(["test", "-w", "echo", "--bin", PROBE])
+            .args(["test", "-w", "echo", "--bin", bin("probe")])
             .args(option.split(' '))
             .current_dir(sandbox.0.path())
             .output()
@@ -509,7 +507,7 @@ fn without_a_workload_the_command_says_which_one_the_node_speaks() {
     for (more, is_advised) in [("", true), ("--runs 2", true), ("-w lin-kv", false)] {
         let options =
             format!("test --clock virtual --time-limit 3 --seed 1 --no-shrink {more} --bin");
-        let args: Vec<&str> = options.split_whitespace().chain([FLOOD]).collect();
+        let args: Vec<&str> = options.split_whitespace().chain([bin("flood")]).collect();
         let (code, printed) = sandbox.glomer(&args);
         assert_eq!(code, Some(1), "{printed}");
         assert_eq!(printed.contains(advice), is_advised, "{printed}");
@@ -545,7 +543,7 @@ mod slow {
         let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
         let output = Command::new(COMMAND)
             .args(options.split(' '))
-            .args([env!("CARGO_BIN_EXE_turns"), "--", "blocking"])
+            .args([bin("turns"), "--", "blocking"])
             .current_dir(sandbox.0.path())
             .output()
             .unwrap();

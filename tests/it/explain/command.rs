@@ -2,8 +2,9 @@
 
 use std::process::Command;
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
 
 #[test]
 fn the_explanation_is_printed_before_the_verdict() {
@@ -12,7 +13,7 @@ fn the_explanation_is_printed_before_the_verdict() {
                    --nemesis-interval 3 --clock virtual --turn-latency 0 --seed 4 -q --no-shrink";
     let output = Command::new(COMMAND)
         .args(options.split(' '))
-        .args(["--bin", FLOOD])
+        .args(["--bin", bin("flood")])
         .current_dir(dir.path())
         .output()
         .unwrap();
@@ -26,11 +27,11 @@ Why: value 7 is lost.
   n0 sent it to n2 at 0.000 s, and n1 did at 0.000 s, but the partition from 0.000 s to 4.763 s dropped both messages. No later message to n2 shows it in plain form.
   The final read from n2 at 20.000 s (operation 203) lacks it. The same holds for 33 other values.
 The write of 7 (operation 2):
-   0.000 s  n0 put it into `messages`             broadcast from c6  tests/support/flood.rs:14
+   0.000 s  n0 put it into `messages`             broadcast from c6  tests/nodes/flood.rs:14
    0.000 s  n0 acknowledged it; held by n0        broadcast from c6
    0.000 s  n1 put it into `messages`             broadcast from n0
    0.000 s  n2 missed it in a dropped message     broadcast from n0
-  20.000 s  n1 answered operation 202 with it     read from c10      tests/support/flood.rs:24
+  20.000 s  n1 answered operation 202 with it     read from c10      tests/nodes/flood.rs:24
   20.000 s  n2 answered operation 203 without it  read from c11
 
 ");

@@ -6,13 +6,15 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::bin;
+
 /// Returns the standard output and the standard error of the command.
 fn glomer(dir: &Path, args: &str) -> (String, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args(args.split_whitespace())
         .args(
             args.starts_with("test")
-                .then_some(["--bin", env!("CARGO_BIN_EXE_flood")])
+                .then_some(["--bin", bin("flood")])
                 .into_iter()
                 .flatten(),
         )
@@ -106,7 +108,7 @@ fn a_search_names_a_kind_of_failure_without_placeholders() {
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args("test -w g-counter --node-count 3 --latency 5 --rate 50 --time-limit 2".split(' '))
         .args("--clock virtual --seed 0 --runs 2 --no-shrink --bin".split(' '))
-        .args([env!("CARGO_BIN_EXE_planted"), "--", "counter-loses-adds"])
+        .args([bin("planted"), "--", "counter-loses-adds"])
         .current_dir(dir.path())
         .output()
         .unwrap();

@@ -8,8 +8,9 @@ use glomer_test::faults::Partition;
 use glomer_test::workloads::{Broadcast, UniqueIds};
 use glomer_tests::sandbox::{Sandbox, TERMINAL, stdout};
 
-use super::bugs;
+use crate::bin;
 use crate::output::{failure, glomer, in_one_line, in_terminal, without_numbers};
+use glomer_tests::learner;
 
 /// The rows that the prompt takes below a command, and that Cargo adds below a test.
 const PROMPT: usize = 1;
@@ -116,7 +117,7 @@ fn a_search_ends_with_its_failure_and_quotes_a_wrong_field_once() {
 fn a_skeleton_leads_with_its_todos() {
     let search = Test::new(Broadcast::default()).nemesis(Partition);
     let search = search.require_progress().time_limit(secs(5)).seeds([0]);
-    let text = failure(search.run_programs(|node| bugs::program("skeleton", node)));
+    let text = failure(search.run_programs(|node| learner::program("skeleton", node)));
     // The errors may have other causes than the lines under *Also*, so these stay, even if they do not fit.
     let lines: Vec<&str> = text
         .lines()
@@ -130,7 +131,7 @@ fn a_skeleton_leads_with_its_todos() {
 fn the_advice_for_another_role_is_whole() {
     let search = Test::new(UniqueIds).nodes(2).require_progress();
     let search = search.time_limit(secs(2));
-    let text = failure(search.run_programs(|node| bugs::program("two-roles", node)));
+    let text = failure(search.run_programs(|node| learner::program("two-roles", node)));
     assert!(text.contains("`.client_nodes`"), "{text}");
 
     let args = "test -q -w unique-ids --bin ./learner --node-count 3 --time-limit 2 --clock virtual -- two-roles";
@@ -145,7 +146,7 @@ fn a_long_reason_loses_no_line() {
     let message = format!("a long story\n{}", lines.join("\n"));
     let search = Test::new(UniqueIds).nodes(1).time_limit(secs(1));
     let search = search.judge(move |_| panic!("{message}"));
-    let text = failure(search.run_programs(|node| bugs::program("two-roles", node)));
+    let text = failure(search.run_programs(|node| learner::program("two-roles", node)));
     for line in lines {
         assert_eq!(text.matches(&line).count(), 1, "{text}");
     }
@@ -156,12 +157,7 @@ fn a_long_reason_loses_no_line() {
 fn values_of_operations_are_json_as_in_their_messages() {
     let sandbox = Sandbox::new();
     let test = "test -q -w txn-rw-register --node-count 1 --time-limit 2 --clock virtual --turn-latency 0 --seed 1 --require-progress";
-    let node = [
-        "--bin",
-        env!("CARGO_BIN_EXE_learner"),
-        "--",
-        "stores-nothing",
-    ];
+    let node = ["--bin", bin("learner"), "--", "stores-nothing"];
     let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ').chain(node)));
     assert_eq!(code, Some(1), "{text}");
 
@@ -203,7 +199,7 @@ mod child {
     #[ignore = "child"]
     fn loses_values() {
         let search = Test::new(Broadcast::default()).nodes(2).seeds([0]);
-        let tests = search.run_programs(|node| bugs::program("never-forwards", node));
+        let tests = search.run_programs(|node| learner::program("never-forwards", node));
         tests.assert_valid();
     }
 }

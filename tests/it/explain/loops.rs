@@ -12,15 +12,15 @@ use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 use serde_json::json;
 
-use super::bugs;
 use crate::output::{failure, glomer};
+use glomer_tests::learner;
 
 #[test]
 fn an_endless_cas_is_quoted_with_its_error_and_the_run_stays_small() {
     let test = Test::new(GCounter).nodes(1).concurrency(3).rate(20.0);
     let test = test.latency(Latency::constant(ms(0))).turn_latency(ms(2));
     let test = test.time_limit(secs(3)).require_progress().seeds([1]);
-    let tests = test.run_programs(|node| bugs::program("never-creates", node));
+    let tests = test.run_programs(|node| learner::program("never-creates", node));
 
     let run = &tests.refused().unwrap().run;
     // At full speed, the loops would send more than a million messages.
@@ -228,7 +228,7 @@ fn partitioned_for(seconds: u64) -> Test {
 
 #[test]
 fn a_loop_is_named_under_faults() {
-    let tests = partitioned_for(9).run_programs(|node| bugs::program("never-creates", node));
+    let tests = partitioned_for(9).run_programs(|node| learner::program("never-creates", node));
     let warnings = tests.warnings().concat();
     assert!(warnings.contains("n1 is in a loop"), "{warnings}");
 }
@@ -425,7 +425,7 @@ mod slow {
     #[ignore = "slow"]
     fn a_loop_is_bounded_under_faults() {
         let test = partitioned_for(100).probes(true).require_progress();
-        let tests = test.run_programs(|node| bugs::program("never-creates", node));
+        let tests = test.run_programs(|node| learner::program("never-creates", node));
         let total = tests.refused().unwrap().run.journal.total();
         // At full speed, the loop would cause 400,000 events under the partition alone.
         assert!(total < 250_000, "{total}");

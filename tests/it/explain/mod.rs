@@ -1,7 +1,5 @@
 //! What a failure prints and stores. `INSTA_UPDATE=always` rewrites the snapshots.
 
-#[path = "../../nodes/learner/bugs.rs"]
-mod bugs;
 mod causes;
 mod command;
 mod crashes;

@@ -20,7 +20,7 @@ use serde_json::Value;
 use glomer_tests::flood::Flood;
 use glomer_tests::sandbox::Sandbox;
 
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+use crate::bin;
 
 /// Lets a test fail, and returns the folder of its whole run.
 pub(crate) fn stored(tests: Tests) -> PathBuf {
@@ -114,7 +114,7 @@ fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
     let (code, text) = sandbox.glomer(&["explain", path]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("the ids are too small"), "{text}");
-    let (code, text) = sandbox.glomer(&["shrink", path, "--bin", FLOOD]);
+    let (code, text) = sandbox.glomer(&["shrink", path, "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("use `cargo glomer shrink`"), "{text}");
 }
@@ -123,7 +123,8 @@ fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
 fn shrinking_says_that_only_the_test_checks_eventually() {
     let test = flooding().eventually(|_: &BTreeMap<&str, &Flood>| panic!("never enough"));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
-    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) =
+        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("Only the test objected"), "{text}");
 }
@@ -136,7 +137,8 @@ fn faults_that_only_tests_have_do_not_hinder_the_explanation() {
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
     assert!(read(&folder, "schedule.json").contains(r#""fault":"slow-disk""#));
     assert!(explained(&folder).contains("is lost."));
-    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) =
+        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains(r#"cannot inject the fault "slow-disk""#),
@@ -153,7 +155,8 @@ fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
         .nemesis_interval(ms(500))
         .latency(Latency::constant(Duration::from_micros(300)));
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
-    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) =
+        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
     assert!(read(&folder, "smallest/schedule.json").contains(r#""--latency","0.3""#));
@@ -186,7 +189,8 @@ fn the_run_of_a_cluster_is_explained_and_cannot_be_shrunk() {
         assert!(page.contains(part), "{part}");
     }
     assert!(read(&folder, "explained/node-logs/n0.states.js").contains("4711"));
-    let (code, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", FLOOD]);
+    let (code, text) =
+        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("a `Cluster`"), "{text}");
 }
@@ -196,7 +200,7 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
     let sandbox = Sandbox::new();
     let options = "test -w broadcast --nodes a$(id),b;x,c --time-limit 4 --rate 7 --clock virtual \
                    --nemesis partition --nemesis-interval 1 --seed 2 --bin";
-    let words: Vec<&str> = options.split(' ').chain([FLOOD]).collect();
+    let words: Vec<&str> = options.split(' ').chain([bin("flood")]).collect();
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
     let history = sandbox.kept("smallest/history.edn");
@@ -232,7 +236,10 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
 #[test]
 fn shrinking_stores_no_other_failure() {
     let sandbox = Sandbox::new();
-    sandbox.test(Path::new(FLOOD), "--time-limit 3 --p-loss 0.9 --seed 1");
+    sandbox.test(
+        Path::new(bin("flood")),
+        "--time-limit 3 --p-loss 0.9 --seed 1",
+    );
     let crashing = sandbox.node(&[(
         "        peers = [",
         "        raise SystemExit(3)\n        peers = [",
@@ -250,7 +257,7 @@ fn shrinking_stores_no_other_failure() {
 fn a_run_has_what_scripts_for_maelstrom_read() {
     let sandbox = Sandbox::new();
     let output = sandbox.test(
-        Path::new(FLOOD),
+        Path::new(bin("flood")),
         "--time-limit 2 first --latency 100 3 --seed 1 -- last",
     );
     let text = glomer_tests::sandbox::stdout(&output);
@@ -337,7 +344,7 @@ fn the_stored_arguments_replay_a_test_with_processes() {
     words.extend([
         "--no-shrink",
         "--bin",
-        FLOOD,
+        bin("flood"),
         "--schedule",
         file.to_str().unwrap(),
     ]);
@@ -364,7 +371,7 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
     fs::write(sandbox.0.path().join("schedule.json"), schedule).unwrap();
     let words = tested.run.schedule.arguments.join(" ");
     sandbox.test(
-        Path::new(FLOOD),
+        Path::new(bin("flood")),
         &format!("{words} --schedule schedule.json"),
     );
 
@@ -375,9 +382,12 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
 fn a_replay_takes_the_last_value_of_a_repeated_option() {
     let sandbox = Sandbox::new();
     let options = "--time-limit 2 --seed 1 --turn-latency 1 --turn-latency=9";
-    sandbox.test(Path::new(FLOOD), options);
+    sandbox.test(Path::new(bin("flood")), options);
     let history = sandbox.kept("history.edn");
-    sandbox.test(Path::new(FLOOD), "--schedule store/latest/schedule.json");
+    sandbox.test(
+        Path::new(bin("flood")),
+        "--schedule store/latest/schedule.json",
+    );
     assert_eq!(sandbox.stored_runs(), 2);
     assert_eq!(sandbox.kept("history.edn"), history);
 }
@@ -386,7 +396,7 @@ fn a_replay_takes_the_last_value_of_a_repeated_option() {
 fn a_run_from_elsewhere_is_shrunk_with_a_program_from_here() {
     let sandbox = Sandbox::new();
     let gone = sandbox.0.path().join("gone");
-    std::os::unix::fs::symlink(FLOOD, &gone).unwrap();
+    std::os::unix::fs::symlink(bin("flood"), &gone).unwrap();
     sandbox.test(&gone, "--time-limit 3 --p-loss 0.9 --seed 1");
     fs::remove_file(gone).unwrap();
     let of_test = stored(flooding().nemesis(Partition).shrink(secs(0)).run::<Flood>());
@@ -395,12 +405,12 @@ fn a_run_from_elsewhere_is_shrunk_with_a_program_from_here() {
         let (code, text) = sandbox.glomer(&["shrink", path]);
         assert_eq!(code, Some(255), "{text}");
         assert!(text.contains("add --bin, --package or --example"), "{text}");
-        let (code, text) = sandbox.glomer(&["shrink", path, "--bin", FLOOD]);
+        let (code, text) = sandbox.glomer(&["shrink", path, "--bin", bin("flood")]);
         assert_eq!(code, Some(1), "{text}");
         assert!(text.contains("→ 1 operation"), "{text}");
         let smallest = read(&folder, "smallest/schedule.json");
         assert!(
-            smallest.contains(FLOOD) && !smallest.contains("/gone"),
+            smallest.contains(bin("flood")) && !smallest.contains("/gone"),
             "{smallest}"
         );
     }

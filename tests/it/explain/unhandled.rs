@@ -10,6 +10,8 @@ use glomer_test::{Test, Tests};
 use glomer_tests::quiet::Quiet;
 use glomer_tests::sandbox::Sandbox;
 
+use crate::bin;
+
 /// Each mistake that loses values, with the start and the end of its error.
 const MISTAKES: [(&str, &str, &str); 3] = [
     (
@@ -31,9 +33,7 @@ fn test(mistake: &'static str) -> Tests {
 fn command(mistake: &str, code: i32) -> [String; 2] {
     let words =
         "test -w broadcast --node-count 2 --rate 10 --time-limit 1 --seed 1 --clock virtual --bin";
-    let words = words
-        .split(' ')
-        .chain([env!("CARGO_BIN_EXE_quiet"), "--", mistake]);
+    let words = words.split(' ').chain([bin("quiet"), "--", mistake]);
     let sandbox = Sandbox::new();
     [words.collect(), vec!["explain", "store/latest"]].map(|words| {
         let (ended, text) = sandbox.glomer(&words);
@@ -52,7 +52,7 @@ fn assert_quotes(text: &str, start: &str, end: &str) {
     let (_, why) = line.rsplit_once("Why: ").expect(text);
     let is_drawn = |row: &str| row.contains(" ! ") && row.contains(start);
     assert!(text.lines().any(is_drawn), "{text}");
-    let quote: String = format!(" had {start} tests/support/quiet.rs:");
+    let quote: String = format!(" had {start} tests/nodes/quiet.rs:");
     assert!(why.contains(&quote) && why.contains(end), "{text}");
 }
 

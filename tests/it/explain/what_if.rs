@@ -7,17 +7,13 @@ use std::process::{Child, Command, Output, Stdio};
 
 use tempfile::TempDir;
 
+use crate::bin;
+
 /// Runs the flooding node, which sends each value once, in virtual time.
 fn run(dir: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
     let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args("test -w broadcast --rate 5 --time-limit 4 --latency 10".split(' '))
-        .args([
-            "--clock",
-            "virtual",
-            "-q",
-            "--bin",
-            env!("CARGO_BIN_EXE_flood"),
-        ])
+        .args(["--clock", "virtual", "-q", "--bin", bin("flood")])
         .args(["--node-count", nodes])
         .args(options)
         .current_dir(dir.path())

@@ -2,6 +2,7 @@
 
 use glomer_runtime::Rng;
 
+use crate::bin;
 use crate::laws::case::pick;
 
 /// The faults that spare the memory of nodes.
@@ -22,7 +23,7 @@ pub(crate) enum Source {
     Solution,
     /// The crate `broadcast`. Only a process.
     Broadcast,
-    /// `tests/nodes/planted/protocols`.
+    /// `tests/nodes/planted`.
     Planted,
     /// `nodes/witness.rs` as a process, and `small.rs` in a `Test`.
     Witness,
@@ -198,10 +199,10 @@ impl Node {
     /// Returns the path of the program.
     pub(crate) fn program(&self) -> &'static str {
         match self.source {
-            Source::Solution => env!("CARGO_BIN_EXE_solution"),
+            Source::Solution => bin("solution"),
             Source::Broadcast => env!("CARGO_BIN_EXE_broadcast-node"),
-            Source::Planted => env!("CARGO_BIN_EXE_planted"),
-            Source::Witness => env!("CARGO_BIN_EXE_witness"),
+            Source::Planted => bin("planted"),
+            Source::Witness => bin("witness"),
         }
     }
 

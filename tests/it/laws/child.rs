@@ -13,7 +13,7 @@ use crate::laws::catalogue::{Behaviour, Node, Source};
 use crate::laws::small::idle::Idle;
 use crate::laws::small::{self, Witness};
 use crate::laws::test_line;
-use crate::nodes;
+use glomer_tests::planted as nodes;
 
 /// The variable with the seed of the case.
 pub(crate) const SEED: &str = "LAWS_CHILD";
@@ -70,8 +70,7 @@ fn program(node: &Node) -> Program {
             Program::with(move |_| Idle(code))
         }
         (Source::Witness, _) => Program::with(move |_| Witness::new(is_correct)),
-        _ => nodes::by_name!(node.name, make => Program::with(move |_| make(is_correct)))
-            .expect("a planted node"),
+        _ => nodes::program(node.name, is_correct),
     }
 }
 

@@ -9,6 +9,8 @@ use glomer_engine::internal::Workloads;
 use glomer_workbench::internal::command::cli::grammar;
 use serde_json::Value;
 
+use crate::bin;
+
 /// Compiled, but not run: the schedule and the seeds are those of a reader.
 #[allow(dead_code)]
 mod how_to {
@@ -378,7 +380,7 @@ fn the_runs_of_the_readme_end_as_it_says() {
         }
         args.extend(["--clock", "virtual", "--seed", "1"]);
         args.extend(if is_lossy {
-            ["--runs", "20", "--bin", env!("CARGO_BIN_EXE_flood")]
+            ["--runs", "20", "--bin", bin("flood")]
         } else {
             ["--runs", "2", "--bin", env!("CARGO_BIN_EXE_broadcast-node")]
         });
@@ -410,7 +412,7 @@ fn glomer_bench_measures_three_loads() {
             "50",
         ])
         .args(["--broadcast", env!("CARGO_BIN_EXE_broadcast-node")])
-        .args(["--echo", env!("CARGO_BIN_EXE_turns")])
+        .args(["--echo", bin("turns")])
         .current_dir(dir.path())
         .output()
         .unwrap();

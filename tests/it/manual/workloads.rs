@@ -7,6 +7,7 @@ use glomer_engine::internal::Workloads;
 use serde_json::Value;
 
 use super::readme::read;
+use crate::bin;
 
 /// Returns the type of a body, followed by the names of its own fields.
 fn shape(body: &Value) -> String {
@@ -38,7 +39,7 @@ fn exchanged(workload: &str) -> BTreeSet<String> {
         command.arg(env!("CARGO_BIN_EXE_broadcast-node"));
     } else {
         let solution = workload.replace('-', "_");
-        command.args([env!("CARGO_BIN_EXE_solution"), "--", &solution]);
+        command.args([bin("solution"), "--", &solution]);
     }
     let output = command.output().unwrap();
     let log = String::from_utf8(output.stderr).unwrap();

@@ -25,13 +25,10 @@ use glomer_test::workloads::{Broadcast, GCounter, GSet, Kafka};
 
 use locks::Locks;
 
-use crate::nodes;
+use glomer_tests::planted as nodes;
 
 fn node(name: &'static str, fixed: bool) -> impl Fn(usize) -> Program + Sync {
-    move |_| {
-        let program = nodes::by_name!(name, make => Program::with(move |_| make(fixed)));
-        program.expect("no node has this name")
-    }
+    move |_| nodes::program(name, fixed)
 }
 
 /// Searches `seeds` seeds for a mistake, and checks the size of the smallest run. The fixed node

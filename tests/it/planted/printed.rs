@@ -13,6 +13,7 @@ use glomer_test::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListApp
 use glomer_test::{Test, Tests};
 
 use super::{node, nodes};
+use crate::bin;
 
 /// Checks that the correct node passes the command with which a failed test ends. This program takes the
 /// place of `cargo test`.
@@ -56,7 +57,7 @@ pub(crate) fn assert_replays_of_command_pass(
         .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
         .args(options.split(' '))
         .args(["--schedule", "run.json", "--bin"])
-        .args([env!("CARGO_BIN_EXE_planted"), "--", name]);
+        .args([bin("planted"), "--", name]);
     let (code, text) = run(command.current_dir(dir.path()));
     assert_eq!(code, Some(1), "{name}: {text}");
 

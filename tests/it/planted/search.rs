@@ -15,6 +15,7 @@ use locks::Locks;
 
 use super::catalog::{Drift, PLANTED, Planted, chosen, limit};
 use super::{node, nodes, printed};
+use crate::bin;
 
 /// Checks that the smallest run has the failure of the whole one, and that the correct node passes its
 /// replay, in a test and with the command.
@@ -58,12 +59,7 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
     {
         let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
             .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
-            .args([
-                "--schedule",
-                "schedule.json",
-                "--bin",
-                env!("CARGO_BIN_EXE_planted"),
-            ])
+            .args(["--schedule", "schedule.json", "--bin", bin("planted")])
             .args(["--seed", &seed.to_string(), "--", name, "mended"])
             .current_dir(dir.path())
             .output()

@@ -3,12 +3,12 @@
 use glomer_test::faults::schedule::Schedule;
 use glomer_tests::sandbox::Sandbox;
 
+use crate::bin;
+
 /// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
 fn test(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let common = "test -w echo --clock virtual --node-count 2 --time-limit 2 --rate 5";
-    let words = common
-        .split(' ')
-        .chain(["--bin", env!("CARGO_BIN_EXE_searched")]);
+    let words = common.split(' ').chain(["--bin", bin("searched")]);
     let (code, text) = sandbox.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
@@ -32,7 +32,7 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
     let more = [
         "a client asked",
         "--bin",
-        env!("CARGO_BIN_EXE_searched"),
+        bin("searched"),
         "--",
         "unreached",
     ];
@@ -191,7 +191,7 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
     let common = "test -w broadcast --clock virtual --node-count 4 --time-limit 2 --rate 20 --seed 0 --runs 12 \
         --no-shrink --probes false --nemesis partition,loss,duplicate --p-loss 1 --p-duplicate 1";
     for swarm in [None, Some("--swarm")] {
-        let node = env!("CARGO_BIN_EXE_witness");
+        let node = bin("witness");
         let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();
         words.extend(["--bin", node, "--"]);
         let sandbox = Sandbox::new();

@@ -16,10 +16,12 @@ use glomer_tests::flood::Flood;
 use glomer_tests::sandbox::Sandbox;
 use glomer_tests::scenarios::Scenario;
 
+use crate::bin;
+
 /// Runs `glomer test` with a node that floods. Returns the exit code, and the output in one line.
 fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let words = "test -w broadcast --no-shrink --bin".split(' ');
-    let words = words.chain([env!("CARGO_BIN_EXE_flood")]);
+    let words = words.chain([bin("flood")]);
     let (code, text) = sandbox.glomer(&words.chain(options.split_whitespace()).collect::<Vec<_>>());
     (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
 }

@@ -10,6 +10,8 @@ use serde_json::Value;
 
 use glomer_tests::sandbox::{Sandbox, stderr, stdout};
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
 /// Makes the Python node write its values to its standard error.
@@ -114,7 +116,7 @@ for line in sys.stdin:
         "-w",
         "broadcast",
         "--bin",
-        env!("CARGO_BIN_EXE_flood"),
+        bin("flood"),
         "--clock",
         "virtual",
         "--node-count",
@@ -229,7 +231,7 @@ fn agree(sandbox: &Sandbox, node: &str, options: &str) -> (Option<i32>, String) 
 #[test]
 fn states_must_agree_only_after_the_recovery() {
     let options = "-w broadcast --latency 300 --seed 1";
-    let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_flood"), options);
+    let (code, text) = agree(&Sandbox::new(), bin("flood"), options);
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains(" 2 checked by an invariant"), "{text}");
 }
@@ -238,7 +240,7 @@ fn states_must_agree_only_after_the_recovery() {
 fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     // The checker of this workload accepts the run, and the workload has no final phase.
     let sandbox = Sandbox::new();
-    let node = env!("CARGO_BIN_EXE_searched");
+    let node = bin("searched");
     let (code, text) = agree(&sandbox, node, "-w echo --seed 1 -- remembers");
     let why = "n0 and n1 disagree (`eventually` at ./check.py";
     let has_why = |text: &str| {
@@ -276,7 +278,7 @@ fn the_check_after_the_faults_works_with_traced_nodes() {
         return;
     }
     let options = "-w echo --seed 1 --no-shrink --traced -- remembers random";
-    let (code, text) = agree(&Sandbox::new(), env!("CARGO_BIN_EXE_searched"), options);
+    let (code, text) = agree(&Sandbox::new(), bin("searched"), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("n0 and n1 disagree"), "{text}");
     assert!(!text.contains("may not reproduce"), "{text}");

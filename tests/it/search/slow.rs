@@ -8,17 +8,17 @@ use serde_json::Value;
 
 use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 
 const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
-/// A node that sends each new value to its peers once, without retries.
-const PLANTED: &str = env!("CARGO_BIN_EXE_planted");
 
 fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let given = "test -w broadcast --node-count 5 --nemesis partition --rate 10 --seed 0 \
                      --time-limit 20 --recovery-time 1 --bin";
     let mut args: Vec<&str> = given.split_whitespace().collect();
-    args.push(PLANTED);
+    args.push(bin("planted"));
     args.extend(options.split_whitespace());
     args.extend(["--", "broadcast-does-not-retry"]);
     sandbox.glomer(&args)
@@ -306,9 +306,9 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
         "--clock virtual --recovery-time 10 --schedule store/latest/smallest/schedule.json";
     let planted = "-- broadcast-does-not-retry";
     for (node, node_args, expected) in [
-        (PLANTED, planted, Some(1)),
+        (bin("planted"), planted, Some(1)),
         (BROADCAST, "", Some(0)),
-        (PLANTED, planted, Some(1)),
+        (bin("planted"), planted, Some(1)),
         (BROADCAST, "", Some(0)),
     ] {
         let mut args = vec!["test", "-w", "broadcast", "--bin", node];

@@ -243,15 +243,7 @@ fn run_cargo(release: &Release, args: &[&str]) {
     let mut fetch = Command::new(env!("CARGO"));
     fetch.args(["fetch", "--quiet", "--target", "host-tuple"]);
     succeeds(fetch.current_dir(&workspace));
-    let mut cargo = Command::new(env!("CARGO"));
-    // Cargo would build `ring` again, which watches the variables that Cargo has set for this test.
-    for (name, _) in std::env::vars_os() {
-        let text = name.to_string_lossy();
-        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
-            cargo.env_remove(name);
-        }
-    }
-    let output = cargo
+    let output = glomer_test_machine::cargo()
         .args(args)
         .current_dir(&workspace)
         // Today's programs of the same names stay as they are.

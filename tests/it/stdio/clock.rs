@@ -7,8 +7,8 @@ use std::thread;
 use glomer_tests::Process;
 use serde_json::{Value, json};
 
-const PROBE: &str = env!("CARGO_BIN_EXE_probe");
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+use crate::bin;
+
 const PYTHON: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/nodes/turns.py");
 
 const SECOND: u64 = 1_000_000_000;
@@ -107,7 +107,7 @@ fn bodies(messages: &[Value]) -> Vec<Value> {
 
 #[test]
 fn timers_and_timeouts_follow_virtual_time() {
-    let mut node = Node::start(PROBE, 1);
+    let mut node = Node::start(bin("probe"), 1);
     let started = node.turn(5 * SECOND, &[init()]);
     let beat = 5 * SECOND + 1_000_000;
     assert_eq!(
@@ -153,7 +153,7 @@ fn timers_and_timeouts_follow_virtual_time() {
 fn a_node_reports_its_state_on_request_and_only_after_a_change() {
     let states = |greeting: Value| -> Vec<Value> {
         let mut node = Node {
-            process: Process::start(FLOOD, &[]),
+            process: Process::start(bin("flood"), &[]),
             turns: 0,
         };
         let state = |turn: &[Value]| turn.last().unwrap()["body"]["state"].clone();
@@ -193,10 +193,10 @@ fn the_same_turns_and_seed_give_the_same_bytes() {
         ),
         (5 * SECOND, vec![ask(3)]),
     ];
-    let one = transcript(PROBE, 42, &turns);
-    assert_eq!(one, transcript(PROBE, 42, &turns));
+    let one = transcript(bin("probe"), 42, &turns);
+    assert_eq!(one, transcript(bin("probe"), 42, &turns));
     // The ids of its requests are random.
-    assert_ne!(one, transcript(PROBE, 43, &turns));
+    assert_ne!(one, transcript(bin("probe"), 43, &turns));
 }
 
 #[test]
@@ -222,7 +222,7 @@ fn a_python_node_speaks_the_clock_protocol() {
 
 #[test]
 fn without_virtual_time_a_turn_is_a_message_of_unknown_type() {
-    let mut node = Process::start(PROBE, &[]);
+    let mut node = Process::start(bin("probe"), &[]);
     node.init();
     let turn = json!({"type": "clock", "msg_id": 9, "now": 0, "messages": 0, "seed": 1});
     let line = json!({"src": "clock", "dest": "n1", "body": turn});
@@ -234,7 +234,7 @@ fn without_virtual_time_a_turn_is_a_message_of_unknown_type() {
 
 #[test]
 fn a_message_outside_of_a_turn_ends_the_node() {
-    let mut node = Node::start(PROBE, 1);
+    let mut node = Node::start(bin("probe"), 1);
     node.write("c1", &init());
     let (status, written, stderr) = node.process.finish();
     assert_eq!(status.code(), Some(1));
@@ -244,7 +244,7 @@ fn a_message_outside_of_a_turn_ends_the_node() {
 
 #[test]
 fn the_time_of_a_restarted_node_counts_from_its_first_turn() {
-    let process = Process::start(PROBE, &[]);
+    let process = Process::start(bin("probe"), &[]);
     let mut node = Node { process, turns: 0 };
     node.turn_with(json!({"now": 5 * SECOND, "messages": 0, "seed": 1}), &[]);
     let init = json!({"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]});

@@ -9,6 +9,8 @@ use glomer_runtime::Rng;
 use glomer_tests::Process;
 use serde_json::{Value, json};
 
+use crate::bin;
+
 /// Starts and initializes a node with its disk in this folder.
 fn journal(folder: &Path) -> Process {
     let mut node = uninitialized(folder);
@@ -19,7 +21,7 @@ fn journal(folder: &Path) -> Process {
 /// Starts a node with its disk in this folder, without `init`.
 fn uninitialized(folder: &Path) -> Process {
     let disk = [("GLOMER_DISK", folder.to_str().unwrap())];
-    Process::start(env!("CARGO_BIN_EXE_journal"), &disk)
+    Process::start(bin("journal"), &disk)
 }
 
 fn values(node: &mut Process) -> Vec<Value> {
@@ -71,7 +73,7 @@ fn acknowledged_values_survive_a_kill() {
 
 #[test]
 fn a_node_that_uses_a_disk_stops_without_a_folder() {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_journal"), &[]);
+    let mut node = Process::start(bin("journal"), &[]);
     node.init();
     let (status, messages, stderr) = node.finish();
     assert_eq!(status.code(), Some(1));
@@ -82,7 +84,7 @@ fn a_node_that_uses_a_disk_stops_without_a_folder() {
     );
 
     let memory = [("JOURNAL_IN_MEMORY", "")];
-    let mut node = Process::start(env!("CARGO_BIN_EXE_journal"), &memory);
+    let mut node = Process::start(bin("journal"), &memory);
     node.init();
     node.send(json!({"type": "add", "value": 7, "msg_id": 1}));
     assert_eq!(node.receive_type("add_ok")["number"], 0);
@@ -96,7 +98,7 @@ fn a_node_that_uses_a_disk_stops_without_a_folder() {
 fn fill(folder: &Path, blocks: u32) -> (u64, String) {
     let limited = r#"trap "" XFSZ; ulimit -f "$1"; exec "$0""#;
     let mut shell = Command::new("sh");
-    shell.args(["-c", limited, env!("CARGO_BIN_EXE_journal")]);
+    shell.args(["-c", limited, bin("journal")]);
     shell.arg(blocks.to_string()).env("GLOMER_DISK", folder);
     let mut node = Process::spawn(shell.stderr(Stdio::piped()));
     node.init();

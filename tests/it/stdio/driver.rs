@@ -9,8 +9,10 @@ use std::thread;
 use glomer_tests::Process;
 use serde_json::json;
 
+use crate::bin;
+
 fn probe(environment: &[(&str, &str)]) -> Process {
-    Process::start(env!("CARGO_BIN_EXE_probe"), environment)
+    Process::start(bin("probe"), environment)
 }
 
 #[test]
@@ -190,7 +192,7 @@ fn the_log_level_comes_from_the_environment() {
 
 #[test]
 fn a_node_with_two_handlers_for_one_type_does_not_start() {
-    let node = Process::start(env!("CARGO_BIN_EXE_ambiguous"), &[]);
+    let node = Process::start(bin("ambiguous"), &[]);
     let (status, _, stderr) = node.finish();
     assert_eq!(status.code(), Some(1));
     assert!(stderr.contains("handle `echo`"), "{stderr}");
@@ -205,7 +207,7 @@ fn lines_about<'a>(text: &'a str, function: &str) -> Vec<&'a str> {
 
 #[test]
 fn functions_for_another_state_are_named_at_start_and_in_errors() {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_forgetful"), &[]);
+    let mut node = Process::start(env!("CARGO_BIN_EXE_stateless"), &[]);
     node.init();
     node.send(json!({"type": "read", "msg_id": 2}));
     let answer = node.receive_type("error");
@@ -223,7 +225,7 @@ fn functions_for_another_state_are_named_at_start_and_in_errors() {
             panic!("not one warning for {function}: {stderr}");
         };
         assert!(line.starts_with("glomer warn: "), "{line}");
-        assert!(line.contains("forgetful.rs:"), "{line}");
+        assert!(line.contains("stateless.rs:"), "{line}");
         let remedy = "it has no state parameter; add the parameter `_: &State` before all \
                       others, or `_: &Shared<State>` in an `async fn`; if it is for another node, \
                       whose state is `()`, add `_: &()` or `_: &Shared<()>`";
@@ -234,7 +236,7 @@ fn functions_for_another_state_are_named_at_start_and_in_errors() {
 
 #[test]
 fn a_node_without_handlers_does_not_start() {
-    let node = Process::start(env!("CARGO_BIN_EXE_forgetful"), &[("NOBODY", "1")]);
+    let node = Process::start(env!("CARGO_BIN_EXE_stateless"), &[("NOBODY", "1")]);
     let (status, output, stderr) = node.finish();
     assert_eq!(status.code(), Some(1));
     assert!(output.is_empty(), "{output:?}");
@@ -247,14 +249,14 @@ fn a_node_without_handlers_does_not_start() {
         "{stderr}"
     );
     for (function, state) in [
-        ("write", "forgetful::State"),
+        ("write", "stateless::State"),
         ("read", "()"),
         ("tidy", "()"),
     ] {
         let [line] = lines_about(&stderr, function)[..] else {
             panic!("{function} is not named once: {stderr}");
         };
-        assert!(line.contains("forgetful.rs:"), "{line}");
+        assert!(line.contains("stateless.rs:"), "{line}");
         assert!(line.ends_with(&format!("`{state}`")), "{line}");
     }
 }
@@ -291,7 +293,7 @@ fn timers_without_delay_do_not_block_messages() {
 
 /// Starts a node without timers and initializes it.
 fn turns() -> Process {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_turns"), &[]);
+    let mut node = Process::start(bin("turns"), &[]);
     node.init();
     node.receive_type("init_ok");
     node
@@ -321,7 +323,7 @@ fn a_node_continues_with_a_broken_stderr() {
         glomer_test_machine::skip("its second case needs /dev/full");
     }
     for stderr in broken {
-        let node = Process::start_with(env!("CARGO_BIN_EXE_probe"), &[], stderr);
+        let node = Process::start_with(bin("probe"), &[], stderr);
         let mut node = logs_lines(10, node);
         // `println!` panics in this handler: the runtime protects only its own log.
         node.send(json!({"type": "print", "text": "nowhere", "msg_id": 3}));
@@ -371,7 +373,7 @@ fn non_blocking_pipes_lose_no_messages() {
     let (output, stdout) = io::pipe().unwrap();
     rustix::io::ioctl_fionbio(&stdin, true).unwrap();
     rustix::io::ioctl_fionbio(&stdout, true).unwrap();
-    let mut child = Command::new(env!("CARGO_BIN_EXE_turns"))
+    let mut child = Command::new(bin("turns"))
         .stdin(stdin)
         .stdout(stdout)
         .spawn()

@@ -1,8 +1,5 @@
 //! Each row of the tokio table in `docs/how-to/from-rust.md`, in a `Test` and as a process.
 
-#[path = "../../nodes/habits/node.rs"]
-mod node;
-
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -15,14 +12,15 @@ use glomer_tests::sandbox::Sandbox;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
-const HABITS: &str = env!("CARGO_BIN_EXE_habits");
+use crate::bin;
+
 const VIRTUAL: &str = "--clock virtual --runs 2";
 const SELF_WAKING: &str = "a task keeps waking itself: handler `echo` at ";
 
 fn test(habit: &'static str) -> Tests {
     let test = Test::new(Echo).nodes(1).rate(2.0).time_limit(secs(1));
     let test = test.seeds([1, 2]).shrink(Duration::ZERO).require_progress();
-    test.run_programs(|_| Program::with(move |_| node::Habit::new(habit)))
+    test.run_programs(|_| Program::with(move |_| glomer_tests::habits::Habit::new(habit)))
 }
 
 /// Returns the exit code of `glomer test`, and its output on one line.
@@ -30,7 +28,7 @@ fn command(options: &str, args: &[&str]) -> (i32, String) {
     let common =
         "test -w echo --node-count 1 --rate 2 --time-limit 1 --seed 1 --no-shrink --probes false";
     let mut words: Vec<_> = common.split(' ').chain(options.split(' ')).collect();
-    words.extend(["--bin", HABITS, "--"]);
+    words.extend(["--bin", bin("habits"), "--"]);
     words.extend(args);
     let (code, text) = Sandbox::new().glomer(&words);
     (
@@ -108,7 +106,7 @@ fn a_stalled_handler_is_named_during_a_run_in_real_time() {
     let options = "test -w echo --node-count 1 --clock real --time-limit 300 --seed 1";
     let mut run = Command::new(env!("CARGO_BIN_EXE_workbench"))
         .args(options.split(' '))
-        .args(["--bin", HABITS, "--", "Mutex", "main"])
+        .args(["--bin", bin("habits"), "--", "Mutex", "main"])
         .current_dir(sandbox.0.path())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
@@ -152,7 +150,7 @@ fn a_long_computation_that_yields_completes_with_only_a_warning() {
 
 #[test]
 fn a_node_in_real_time_can_use_an_entered_runtime_beyond_its_budget() {
-    let mut node = Process::spawn(Command::new(HABITS).args(["tokio::spawn", "entered"]));
+    let mut node = Process::spawn(Command::new(bin("habits")).args(["tokio::spawn", "entered"]));
     node.init();
     node.receive_type("init_ok");
     for msg_id in 1..200 {

@@ -12,8 +12,10 @@ use glomer_tests::Process;
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::{Value, json};
 
+use crate::bin;
+
 fn eager(environment: &[(&str, &str)]) -> Process {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_eager"), environment);
+    let mut node = Process::start(bin("eager"), environment);
     node.init();
     node
 }
@@ -60,7 +62,7 @@ fn glomer_peers_ready_lets_nodes_send_at_once() {
     let to_peers = messages.iter().filter(|(dest, _)| dest == "n2");
     assert_eq!(to_peers.count(), 4, "{messages:?}");
 
-    let node = Process::start(env!("CARGO_BIN_EXE_eager"), &[("GLOMER_PEERS", "maybe")]);
+    let node = Process::start(bin("eager"), &[("GLOMER_PEERS", "maybe")]);
     let (status, _, stderr) = node.finish();
     assert_eq!(status.code(), Some(1));
     assert!(stderr.contains("GLOMER_PEERS: `maybe`"), "{stderr}");

@@ -6,11 +6,11 @@ use glomer_tests::Process;
 use glomer_tests::sandbox::{Sandbox, stderr};
 use serde_json::{Value, json};
 
-const ROLES: &str = env!("CARGO_BIN_EXE_roles");
+use crate::bin;
 
 /// Starts the node n1 as Maelstrom does, without any variable. Returns it with its reply to `init`.
 fn start(node_ids: &[&str]) -> (Process, Value) {
-    let mut node = Process::start(ROLES, &[]);
+    let mut node = Process::start(bin("roles"), &[]);
     node.send(json!({"type": "read", "msg_id": 1, "key": 1}));
     assert_eq!(node.receive_type("error")["code"], 11);
     node.send(json!({"type": "init", "msg_id": 2, "node_id": "n1", "node_ids": node_ids}));
@@ -51,7 +51,7 @@ fn a_node_without_a_program_says_why() {
         assert!(reply["text"].as_str().unwrap().contains(problem), "{reply}");
         assert!(node.finish().2.contains(problem));
     }
-    let output = Command::new(ROLES).arg("as-state").output().unwrap();
+    let output = Command::new(bin("roles")).arg("as-state").output().unwrap();
     let stderr = stderr(&output);
     assert_eq!(output.status.code(), Some(1));
     assert!(
@@ -66,7 +66,7 @@ fn a_node_without_clients_is_not_stuck() {
     let test = |further: &str| {
         let options = "test -w lin-kv --node-count 3 --time-limit 5 --rate 40 --clock virtual --seed 1 --require-progress --no-shrink";
         let words = options.split(' ').chain(further.split_whitespace());
-        sandbox.glomer(&words.chain(["--bin", ROLES]).collect::<Vec<_>>())
+        sandbox.glomer(&words.chain(["--bin", bin("roles")]).collect::<Vec<_>>())
     };
     let (code, text) = test("");
     assert!(
@@ -95,7 +95,7 @@ fn a_node_without_clients_is_not_stuck() {
             "--schedule",
             "store/latest/schedule.json",
             "--bin",
-            ROLES,
+            bin("roles"),
         ],
     ] {
         let (code, text) = sandbox.glomer(again);

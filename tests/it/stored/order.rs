@@ -5,6 +5,8 @@ use std::path::Path;
 
 use glomer_tests::sandbox::{Sandbox, stderr};
 
+use crate::bin;
+
 /// The options with which the schedules were recorded. The first two runs differ only in their order. The
 /// third also has tail latency, and shuffles its links after each pause.
 const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json";
@@ -17,7 +19,7 @@ fn a_schedule_of_each_version_gives_its_stored_history() {
         let stored = stored.join(name);
         let file = "schedule.json";
         fs::copy(stored.join(file), sandbox.0.path().join(file)).unwrap();
-        let output = sandbox.test(Path::new(env!("CARGO_BIN_EXE_flood")), OPTIONS);
+        let output = sandbox.test(Path::new(bin("flood")), OPTIONS);
         assert!(output.status.success(), "{}", stderr(&output));
         let history = fs::read_to_string(stored.join("history.edn")).unwrap();
         assert_eq!(sandbox.kept("history.edn"), history, "{name}");

@@ -9,6 +9,8 @@ use std::process::{Child, Command, Stdio};
 
 use tempfile::TempDir;
 
+use crate::bin;
+
 /// A folder with the store and the program that its runs refer to. Its user has tested no program yet.
 pub(super) struct Sandbox(TempDir);
 
@@ -25,7 +27,7 @@ impl Sandbox {
         unpack.arg(store).current_dir(sandbox.0.path());
         assert!(unpack.status().unwrap().success());
         fs::rename(sandbox.path(store), sandbox.path("store")).unwrap();
-        symlink(env!("CARGO_BIN_EXE_planted"), sandbox.path("planted")).unwrap();
+        symlink(bin("planted"), sandbox.path("planted")).unwrap();
         sandbox
     }
 

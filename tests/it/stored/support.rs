@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use glomer_tests::{Process, Wire};
 use serde_json::Value;
 
+use crate::bin;
+
 /// Returns a folder of the data in version 1 of all formats.
 pub(super) fn stored(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -70,8 +72,8 @@ pub(super) fn with(
     }
     let (program, args): (PathBuf, &[&str]) = match (package, name) {
         ("", "broadcast-node") => (env!("CARGO_BIN_EXE_broadcast-node").into(), args),
-        ("", "planted") => (env!("CARGO_BIN_EXE_planted").into(), args),
-        ("challenges", _) => (env!("CARGO_BIN_EXE_solution").into(), &[name]),
+        ("", "planted") => (bin("planted").into(), args),
+        ("challenges", _) => (bin("solution").into(), &[name]),
         _ => (glomer_tests::example(package, name), args),
     };
     let folder = tempfile::tempdir().unwrap();

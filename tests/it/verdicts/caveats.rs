@@ -6,6 +6,8 @@ use std::os::unix::fs::PermissionsExt;
 use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::Sandbox;
 
+use crate::bin;
+
 /// A node that keeps everything to itself. `MISTAKE` stands for a line of Python.
 const NODE: &str = r#"
 import json
@@ -118,7 +120,7 @@ fn a_search_of_runs_that_end_before_the_first_leader_blames_no_node() {
     let words = "test -w lin-kv --clock virtual --no-shrink --time-limit 1 --rate 3 --seed 50 --runs 10 --node-count 3 \
                  --bin";
     let words = words.split_whitespace();
-    let words = words.chain([env!("CARGO_BIN_EXE_solution"), "--", "lin_kv"]);
+    let words = words.chain([bin("solution"), "--", "lin_kv"]);
     let (code, text) = Sandbox::new().glomer(&Vec::from_iter(words));
     assert_eq!(code, Some(2), "{text}");
 }

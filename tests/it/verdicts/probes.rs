@@ -4,10 +4,7 @@ use std::fs;
 
 use glomer_tests::sandbox::Sandbox;
 
-const UNSTEADY: &str = env!("CARGO_BIN_EXE_unsteady");
-const WRAPPER: &str = env!("CARGO_BIN_EXE_wrapper");
-const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
-const PLANTED: &str = env!("CARGO_BIN_EXE_planted");
+use crate::bin;
 
 const SETS: &str = "test -w broadcast --node-count 2 --time-limit 3 --rate 10 --no-shrink";
 const REGISTERS: &str =
@@ -55,7 +52,13 @@ fn assert_stuck(cases: &[(&str, &str, &str)]) {
             "test -w {workload} --node-count 3 --time-limit 8 --rate 20 --nemesis partition,skew \
              --nemesis-interval 1 --no-shrink"
         );
-        let program = [WRAPPER, "n2", flaw, SOLUTION, &workload.replace('-', "_")];
+        let program = [
+            bin("wrapper"),
+            "n2",
+            flaw,
+            bin("solution"),
+            &workload.replace('-', "_"),
+        ];
         check(&command, &program, 0, &format!("Valid, but {caveat}"));
         let why = match flaw.rsplit(':').next() {
             Some("never" | "11") => format!("Why: {caveat}"),
@@ -71,7 +74,13 @@ fn the_smallest_run_shows_the_first_request_that_a_stuck_node_did_not_serve() {
         "test -w echo --node-count 1 --concurrency 1 --time-limit 15 --require-progress";
     let (_, text) = check(
         command,
-        &[WRAPPER, "all", "stuck:4:node:never", SOLUTION, "echo"],
+        &[
+            bin("wrapper"),
+            "all",
+            "stuck:4:node:never",
+            bin("solution"),
+            "echo",
+        ],
         1,
         "n0 is stuck",
     );
@@ -82,10 +91,10 @@ fn the_smallest_run_shows_the_first_request_that_a_stuck_node_did_not_serve() {
 
 #[test]
 fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
-    let (probed, _) = check(SETS, &[UNSTEADY], 0, GOOD);
+    let (probed, _) = check(SETS, &[bin("unsteady")], 0, GOOD);
     let (plain, _) = check(
         &format!("{SETS} --probes false"),
-        &[UNSTEADY],
+        &[bin("unsteady")],
         0,
         "progress was not examined",
     );
@@ -95,7 +104,7 @@ fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
     }
     check(
         &format!("{SETS} --probes false --require-progress"),
-        &[UNSTEADY],
+        &[bin("unsteady")],
         255,
         "progress needs the probes",
     );
@@ -115,18 +124,18 @@ fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
 
 #[test]
 fn a_late_value_is_not_called_lost() {
-    let late = [UNSTEADY, "gossips-late"];
+    let late = [bin("unsteady"), "gossips-late"];
     check(SETS, &late, 0, " was late at n");
     check(&format!("{SETS} --recovery-time 10"), &late, 1, " is late.");
     check(
         &format!("{SETS} --latency 60000 --delivery on-time"),
-        &[UNSTEADY],
+        &[bin("unsteady")],
         0,
         " was late at n",
     );
     check(
         SETS,
-        &[UNSTEADY, "gossips-late", "keeps-9"],
+        &[bin("unsteady"), "gossips-late", "keeps-9"],
         1,
         "Why: value 9 is lost.",
     );
@@ -134,7 +143,12 @@ fn a_late_value_is_not_called_lost() {
 
 #[test]
 fn no_probe_repairs_a_lost_value() {
-    check(SETS, &[UNSTEADY, "gossips-after-the-run"], 1, " is lost.");
+    check(
+        SETS,
+        &[bin("unsteady"), "gossips-after-the-run"],
+        1,
+        " is lost.",
+    );
 }
 
 #[test]
@@ -142,29 +156,34 @@ fn safety_also_holds_for_the_probes() {
     let command: &str = "test -w unique-ids --node-count 1 --time-limit 2 --turn-latency 0";
     check(
         &format!("{command} --probes false"),
-        &[UNSTEADY, "starts-over"],
+        &[bin("unsteady"), "starts-over"],
         0,
         GOOD,
     );
-    check(command, &[UNSTEADY, "starts-over"], 1, "Why: ");
+    check(command, &[bin("unsteady"), "starts-over"], 1, "Why: ");
 }
 
 #[test]
 fn a_write_and_a_committed_offset_must_become_visible() {
     check(
         SETS,
-        &[UNSTEADY, "stops-gossiping"],
+        &[bin("unsteady"), "stops-gossiping"],
         0,
         "Valid, but n0 and n1 are still missing a write",
     );
     let weak: String =
         format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
-    check(&weak, &[UNSTEADY, "forgets"], 1, "lacks the write to key ");
+    check(
+        &weak,
+        &[bin("unsteady"), "forgets"],
+        1,
+        "lacks the write to key ",
+    );
     let logs: &str =
         "test -w kafka --node-count 1 --time-limit 2 --rate 50 --require-progress --no-shrink";
     check(
         logs,
-        &[UNSTEADY, "forgets"],
+        &[bin("unsteady"), "forgets"],
         1,
         "lacks the committed offset 1 ",
     );
@@ -174,7 +193,7 @@ fn a_write_and_a_committed_offset_must_become_visible() {
 fn the_failures_of_different_probes_do_not_add_up() {
     let (sandbox, _) = check(
         &format!("{REGISTERS} --require-progress"),
-        &[UNSTEADY, "conflicts-often"],
+        &[bin("unsteady"), "conflicts-often"],
         0,
         GOOD,
     );
@@ -187,7 +206,7 @@ fn a_raft_that_cannot_elect_at_a_latency_is_not_invalid() {
         "test -w lin-kv --node-count 3 --time-limit 10 --latency 400 --require-progress";
     check(
         command,
-        &[SOLUTION, "lin_kv"],
+        &[bin("solution"), "lin_kv"],
         2,
         "succeeded at a latency of 400 ms",
     );
@@ -198,7 +217,7 @@ fn a_function_gets_its_probes_although_some_nodes_are_stuck_in_their_final_reads
     // The followers of this correct Raft refuse all requests, and the latency prevents an election.
     check(
         "test -w g-set --node-count 3 --time-limit 2 --latency 400 --no-shrink",
-        &[PLANTED, "raft-acknowledges-early", "mended"],
+        &[bin("planted"), "raft-acknowledges-early", "mended"],
         2,
         "It works on a healed network",
     );
@@ -207,10 +226,10 @@ fn a_function_gets_its_probes_although_some_nodes_are_stuck_in_their_final_reads
 #[test]
 fn a_function_that_also_fails_its_probes_is_invalid_beside_a_stuck_node() {
     let program = [
-        WRAPPER,
+        bin("wrapper"),
         "n1",
         "stuck:1:node:11",
-        UNSTEADY,
+        bin("unsteady"),
         "refuses-broadcasts",
     ];
     check(SETS, &program, 1, "n0 is stuck on `broadcast`");
@@ -222,13 +241,13 @@ fn a_stall_that_ends_is_a_caveat_and_the_node_is_still_read() {
     let command: &str = "test --node-count 1 --concurrency 1 --time-limit 10 -w";
     check(
         &format!("{command} unique-ids --nemesis skew"),
-        &[UNSTEADY, "stalls-once"],
+        &[bin("unsteady"), "stalls-once"],
         0,
         caveat,
     );
     let (_, text) = check(
         &format!("{command} broadcast"),
-        &[UNSTEADY, "stalls-once"],
+        &[bin("unsteady"), "stalls-once"],
         0,
         caveat,
     );
@@ -239,13 +258,13 @@ fn a_stall_that_ends_is_a_caveat_and_the_node_is_still_read() {
 fn an_option_sets_the_timeout_of_init() {
     check(
         SETS,
-        &[UNSTEADY, "starts-slowly"],
+        &[bin("unsteady"), "starts-slowly"],
         255,
         "raise --init-timeout",
     );
     check(
         &format!("{SETS} --init-timeout 12"),
-        &[UNSTEADY, "starts-slowly"],
+        &[bin("unsteady"), "starts-slowly"],
         0,
         GOOD,
     );
@@ -256,7 +275,7 @@ fn a_node_that_works_off_a_backlog_is_not_stuck() {
     let command: &str = "test -w broadcast --node-count 1 --concurrency 30 --time-limit 10 --rate 50 --require-progress";
     check(
         command,
-        &[UNSTEADY, "queues"],
+        &[bin("unsteady"), "queues"],
         0,
         " timed out without a fault.",
     );
@@ -264,7 +283,7 @@ fn a_node_that_works_off_a_backlog_is_not_stuck() {
 
 #[test]
 fn repeated_reads_do_not_show_that_nodes_agreed_within_a_recovery_time() {
-    let program = [UNSTEADY, "gossips-late", "refuses-final-reads"];
+    let program = [bin("unsteady"), "gossips-late", "refuses-final-reads"];
     check(
         &format!("{SETS} --recovery-time 10"),
         &program,
@@ -278,7 +297,7 @@ fn a_node_must_list_the_offset_of_each_key() {
     let command: &str = "test -w kafka --node-count 1 --time-limit 5 --rate 20";
     check(
         command,
-        &[UNSTEADY, "cannot-list-9"],
+        &[bin("unsteady"), "cannot-list-9"],
         0,
         "n0 is stuck on key \"9\"",
     );
@@ -290,7 +309,7 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
         "test -w kafka --node-count 2 --time-limit 1 --rate 0 --require-progress --no-shrink";
     check(
         command,
-        &[UNSTEADY, "forgets-at-n1"],
+        &[bin("unsteady"), "forgets-at-n1"],
         1,
         "Why: n1 is still missing a write",
     );
@@ -298,7 +317,12 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
 
 #[test]
 fn a_stored_warning_in_former_words_appears_once() {
-    let (sandbox, _) = check(SETS, &[UNSTEADY, "gossips-late"], 0, " was late at n");
+    let (sandbox, _) = check(
+        SETS,
+        &[bin("unsteady"), "gossips-late"],
+        0,
+        " was late at n",
+    );
     let explain = || sandbox.glomer(&["explain", "store/latest"]).1;
     let mentions = explain().matches("the final read lacked it").count();
     let results = sandbox.kept("results.json");
@@ -318,20 +342,20 @@ fn a_stored_warning_in_former_words_appears_once() {
 #[test]
 fn replicas_that_exchange_no_write_get_a_caveat_if_progress_is_required() {
     let command = "test -w txn-rw-register --node-count 2 --time-limit 2 --rate 20 --consistency-models read-uncommitted";
-    check(command, &[UNSTEADY], 0, GOOD);
+    check(command, &[bin("unsteady")], 0, GOOD);
     let required = format!("{command} --require-progress");
-    let (_, text) = check(&required, &[UNSTEADY], 0, "'s write to key ");
+    let (_, text) = check(&required, &[bin("unsteady")], 0, "'s write to key ");
     assert!(
         text.contains("Valid, but n") && text.contains(" never returned n"),
         "{text}"
     );
-    check(&required, &[SOLUTION, "txn_rw_register"], 0, GOOD);
+    check(&required, &[bin("solution"), "txn_rw_register"], 0, GOOD);
 }
 
 #[test]
 fn a_default_value_does_not_pass_for_a_write() {
     let weak = format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
-    let node = [UNSTEADY, "defaults-to-0"];
+    let node = [bin("unsteady"), "defaults-to-0"];
     check(&weak, &node, 0, GOOD);
     check(
         &format!("{weak} --node-count 2"),
@@ -339,14 +363,19 @@ fn a_default_value_does_not_pass_for_a_write() {
         0,
         " never returned n",
     );
-    let forgetful = [UNSTEADY, "defaults-to-0", "forgets"];
+    let forgetful = [bin("unsteady"), "defaults-to-0", "forgets"];
     check(&weak, &forgetful, 1, "lacks the write to key ");
 }
 
 #[test]
 fn a_challenge_names_a_request_that_never_got_a_reply() {
     let caveat = "Challenge 3a is done, but 1 request never got a reply, starting with the `";
-    check("challenge 3a", &[UNSTEADY, "loses-a-request"], 0, caveat);
+    check(
+        "challenge 3a",
+        &[bin("unsteady"), "loses-a-request"],
+        0,
+        caveat,
+    );
 }
 
 #[test]
@@ -355,7 +384,7 @@ fn the_reason_for_low_availability_counts_the_right_answers() {
         "test -w lin-kv --node-count 1 --time-limit 2 --rate 20 --availability total --no-shrink";
     check(
         command,
-        &[SOLUTION, "lin_kv"],
+        &[bin("solution"), "lin_kv"],
         1,
         "errors 20 (no such key) and 22 (precondition failed) count as failures",
     );
@@ -366,14 +395,14 @@ fn kills_that_spare_a_majority_end_without_a_kill_of_all_nodes() {
     let command = "test -w g-set --node-count 3 --time-limit 1 --rate 0 --nemesis kill --no-shrink";
     let (sandbox, _) = check(
         command,
-        &[SOLUTION, "g_set"],
+        &[bin("solution"), "g_set"],
         1,
         "all nodes were killed right after",
     );
     assert!(sandbox.kept("index.html").contains("kill-of-all-nodes"));
     let (sandbox, _) = check(
         &format!("{command} --nemesis-targets minority"),
-        &[SOLUTION, "g_set"],
+        &[bin("solution"), "g_set"],
         2,
         "",
     );
@@ -383,7 +412,7 @@ fn kills_that_spare_a_majority_end_without_a_kill_of_all_nodes() {
 #[test]
 fn a_passing_run_says_what_it_survived() {
     let command = "test -w lin-kv --node-count 3 --time-limit 12 --rate 10 --require-failover --nemesis kill --nemesis-timing shared";
-    let (_, text) = check(command, &[SOLUTION, "lin_kv"], 0, GOOD);
+    let (_, text) = check(command, &[bin("solution"), "lin_kv"], 0, GOOD);
     assert!(
         text.contains("6 × served") && text.contains("1 × of all nodes"),
         "{text}"
@@ -411,26 +440,31 @@ mod slow {
         let missed: &str = "each write must reach all nodes";
         check(
             "challenge 5a",
-            &[UNSTEADY, "forgets"],
+            &[bin("unsteady"), "forgets"],
             1,
             "lacks the committed offset",
         );
         check(
             "challenge 6a",
-            &[UNSTEADY, "forgets"],
+            &[bin("unsteady"), "forgets"],
             1,
             "lacks the write to key ",
         );
-        check("challenge 6a", &[UNSTEADY], 0, "is done");
-        check("challenge 6b", &[UNSTEADY], 1, missed);
-        check("challenge 6b", &[UNSTEADY, "defaults-to-0"], 1, missed);
-        check("challenge 6c", &[UNSTEADY, "chats"], 1, missed);
+        check("challenge 6a", &[bin("unsteady")], 0, "is done");
+        check("challenge 6b", &[bin("unsteady")], 1, missed);
+        check(
+            "challenge 6b",
+            &[bin("unsteady"), "defaults-to-0"],
+            1,
+            missed,
+        );
+        check("challenge 6c", &[bin("unsteady"), "chats"], 1, missed);
     }
 
     #[test]
     #[ignore = "slow"]
     fn final_polls_suit_a_node_that_fetches_each_message() {
         let command: &str = "test -w kafka --node-count 1 --concurrency 2 --time-limit 40 --rate 80 --turn-latency 10";
-        check(command, &[UNSTEADY], 0, GOOD);
+        check(command, &[bin("unsteady")], 0, GOOD);
     }
 }

@@ -15,9 +15,10 @@ use glomer_test_machine::with_clock_protocol;
 use glomer_tests::sandbox::{Sandbox, stdout};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 
+use crate::bin;
+
 const REFERENCE: &str = include_str!("table.md");
-const NODE: &str = env!("CARGO_BIN_EXE_scenario");
-const FORGETFUL: &str = env!("CARGO_BIN_EXE_forgetful");
+const FORGETFUL: &str = env!("CARGO_BIN_EXE_stateless");
 
 /// The options of challenge 3a.
 const OPTIONS: &str = "--node-count 1 --time-limit 20 --rate 10 --clock virtual --no-shrink";
@@ -34,7 +35,7 @@ while read -r line; do case $line in *' 3'*) echo 'it has 3' ;; *) echo ;; esac;
 
 /// Runs `glomer` with a node of the table, and returns its exit code and its output.
 fn glomer(sandbox: &Sandbox, options: &str, name: &str) -> (Option<i32>, String) {
-    let node = ["--bin", NODE, "--", name];
+    let node = ["--bin", bin("scenario"), "--", name];
     sandbox.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
 }
 
@@ -432,7 +433,7 @@ fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
 
 #[test]
 fn a_search_names_the_faults_that_copy_or_delay_messages() {
-    let node: &str = env!("CARGO_BIN_EXE_flood");
+    let node: &str = bin("flood");
     for (fault, struck) in [
         ("duplicate", "messages duplicated"),
         ("late-copy", "messages duplicated"),
@@ -563,8 +564,12 @@ exec \"$2\" 'loses a value'";
     script(&sandbox, "node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 --bin node.sh --";
     let folder: &str = sandbox.0.path().to_str().unwrap();
-    let (code, text) =
-        sandbox.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(
+        &options
+            .split(' ')
+            .chain([folder, bin("scenario")])
+            .collect::<Vec<_>>(),
+    );
     assert_eq!(code, Some(1), "{text}");
     assert!(sandbox.0.path().join("was-stored").exists(), "{text}");
     assert_has(&text, &["The run with seed 1 is invalid. Shrinking it."]);
@@ -580,8 +585,12 @@ exec \"$2\" 'loses a value'";
     script(&sandbox, "node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 -q --bin node.sh --";
     let folder: &str = sandbox.0.path().to_str().unwrap();
-    let (code, text) =
-        sandbox.glomer(&options.split(' ').chain([folder, NODE]).collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(
+        &options
+            .split(' ')
+            .chain([folder, bin("scenario")])
+            .collect::<Vec<_>>(),
+    );
     assert_eq!(code, Some(255), "{text}");
     assert_has(
         &text,

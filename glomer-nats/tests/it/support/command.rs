@@ -40,20 +40,17 @@ fn clean_environment(command: &mut Command) -> &mut Command {
 
 /// Returns the command with these arguments.
 pub fn glomer_nats(args: &[&str]) -> Command {
-    let mut command = Command::new(glomer_test_machine::built().join("glomer-nats"));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_glomer-nats"));
     command.args(args);
     command
 }
 
-/// Returns the path of an example of `glomer-nats`, which cargo builds with the tests.
+/// Returns the path of an example of `glomer-nats`.
 pub fn example(name: &str) -> PathBuf {
-    let folder = glomer_test_machine::built().join("examples");
-    let program = folder.join(name);
-    assert!(program.exists(), "cargo build -p glomer-nats --examples");
-    program
+    glomer_test_machine::example("glomer-nats", name)
 }
 
-/// Returns the path of a program of the package `challenges`, and builds it if it is missing.
+/// Returns the path of a program of the package `challenges`.
 pub fn solution(name: &str) -> PathBuf {
     glomer_test_machine::example("challenges", name)
 }

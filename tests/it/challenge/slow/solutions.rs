@@ -3,9 +3,10 @@
 
 use std::process::{Command, Stdio};
 
+use crate::bin;
+
 const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
-const SOLUTION: &str = env!("CARGO_BIN_EXE_solution");
 
 /// `program` is the path of a node, and what follows it on the command line.
 fn assert_passes(challenge: &str, program: &[&str]) {
@@ -30,7 +31,7 @@ fn assert_passes(challenge: &str, program: &[&str]) {
 #[ignore = "slow"]
 fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
     let mut node = glomer_tests::Process::spawn(
-        Command::new(SOLUTION)
+        Command::new(bin("solution"))
             .arg("unique_ids")
             .stderr(Stdio::piped()),
     );
@@ -43,13 +44,13 @@ fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
 #[test]
 #[ignore = "slow"]
 fn echo() {
-    assert_passes("1", &[SOLUTION, "--", "echo"]);
+    assert_passes("1", &[bin("solution"), "--", "echo"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn unique_ids() {
-    assert_passes("2", &[SOLUTION, "--", "unique_ids"]);
+    assert_passes("2", &[bin("solution"), "--", "unique_ids"]);
 }
 
 #[test]
@@ -63,43 +64,43 @@ fn broadcast_with_its_targets_for_messages_and_latency() {
 #[test]
 #[ignore = "slow"]
 fn counter() {
-    assert_passes("4", &[SOLUTION, "--", "g_counter"]);
+    assert_passes("4", &[bin("solution"), "--", "g_counter"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn logs_on_one_node() {
-    assert_passes("5a", &[SOLUTION, "--", "kafka_single"]);
+    assert_passes("5a", &[bin("solution"), "--", "kafka_single"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn logs_on_several_nodes() {
-    assert_passes("5b", &[SOLUTION, "--", "kafka"]);
+    assert_passes("5b", &[bin("solution"), "--", "kafka"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn efficient_logs() {
-    assert_passes("5c", &[SOLUTION, "--", "kafka_efficient"]);
+    assert_passes("5c", &[bin("solution"), "--", "kafka_efficient"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn transactions_on_one_node() {
-    assert_passes("6a", &[SOLUTION, "--", "txn_rw_register"]);
+    assert_passes("6a", &[bin("solution"), "--", "txn_rw_register"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn read_uncommitted_transactions() {
-    assert_passes("6b", &[SOLUTION, "--", "txn_rw_register"]);
+    assert_passes("6b", &[bin("solution"), "--", "txn_rw_register"]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn read_committed_transactions() {
-    assert_passes("6c", &[SOLUTION, "--", "txn_rw_register"]);
+    assert_passes("6c", &[bin("solution"), "--", "txn_rw_register"]);
 }
 
 /// Seed 102 draws a latency at which many replies of the `kafka` solutions are late.
@@ -125,7 +126,7 @@ fn default_searches_end_without_a_caveat() {
         let search = format!("test -w {workload} --clock virtual --seed 100 --runs 5");
         let output = Command::new(COMMAND)
             .args(search.split(' '))
-            .args(["--bin", SOLUTION, "--", solution])
+            .args(["--bin", bin("solution"), "--", solution])
             .current_dir(dir.path())
             .output()
             .unwrap();

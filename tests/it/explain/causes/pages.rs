@@ -3,6 +3,7 @@
 use glomer_tests::sandbox::Sandbox;
 
 use super::assert_in_order;
+use crate::bin;
 
 /// Tests the Python node with these changes, and returns the output.
 fn test(sandbox: &Sandbox, changes: &[(&str, &str)], options: &str) -> String {
@@ -23,7 +24,7 @@ fn the_saving_message_stands_below_the_reason_that_it_removes() {
     let words = "test -w broadcast --node-count 2 --time-limit 2 --nemesis partition --clock virtual --seed 1 --bin /bin/sh -- -c";
     let node = [
         "echo 'glomer error: no settings file' >&2; exec \"$0\"",
-        env!("CARGO_BIN_EXE_flood"),
+        bin("flood"),
     ];
     let (_, text) = sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
     let parts = ["is lost", "arrives, the run passes", "no settings file"];

@@ -7,6 +7,7 @@ use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
 use super::{Failure, assert_in_order, replay};
+use crate::bin;
 
 /// A counter that adds the negative numbers of its peers twice.
 #[derive(Debug, Default)]
@@ -93,7 +94,7 @@ fn test_flood(sandbox: &Sandbox, options: &str) -> String {
     let words = format!(
         "test --node-count 2 --time-limit 2 --clock virtual --seed 1 --no-shrink {options} --bin"
     );
-    let words = words.split(' ').chain([env!("CARGO_BIN_EXE_flood")]);
+    let words = words.split(' ').chain([bin("flood")]);
     sandbox.glomer(&Vec::from_iter(words)).1
 }
 
@@ -134,11 +135,7 @@ fn the_table_of_a_search_names_the_reason_of_why() {
 fn a_process_reports_its_timeouts_as_data() {
     let sandbox = Sandbox::new();
     let words = "test -w txn-list-append --node-count 2 --time-limit 2 --latency 800 --clock virtual --seed 1 --no-shrink --bin";
-    let node = [
-        env!("CARGO_BIN_EXE_planted"),
-        "--",
-        "two-phase-takes-silence-for-consent",
-    ];
+    let node = [bin("planted"), "--", "two-phase-takes-silence-for-consent"];
     sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
     assert_in_order(
         &sandbox.glomer(&["explain", "--all"]).1,

@@ -11,6 +11,7 @@ use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
 use super::{Failure, assert_in_order, panic_of, replay};
+use crate::bin;
 
 const TRIMMED: [&str; 5] = [
     "n0 changed write",
@@ -102,12 +103,12 @@ fn a_trail_names_the_handler_that_removed_the_value() {
         json!(["n0", "n1", "n2"])
     );
 
-    let source = include_str!("../../../support/mirror.rs");
+    let source = include_str!("../../../nodes/mirror.rs");
     let line = 1 + source
         .lines()
         .position(|line| line == "#[handler(\"trim\")]")
         .unwrap();
-    let location = format!("tests/support/mirror.rs:{line}");
+    let location = format!("tests/nodes/mirror.rs:{line}");
     let row = format!("n1 removed it from `log`, but not from disk trim from n0 {location}");
     failure.assert_shows(&[" trim ", "± n1 removed 1 from `log`"], &[&row]);
     let carriers = format!("\"carriers\":{}", trail["messages"]);
@@ -168,7 +169,7 @@ fn a_process_has_the_trail_of_a_test_even_with_a_large_state() {
         let rest = [
             schedule.to_str().unwrap(),
             "--bin",
-            env!("CARGO_BIN_EXE_mirror"),
+            bin("mirror"),
             "--",
             habits,
         ];

@@ -7,7 +7,7 @@ use crate::laws::catalogue::{Behaviour, Source};
 use crate::laws::sandbox::{Outcome, quoted};
 use crate::laws::tally::{Check, Tally};
 use crate::laws::{SEARCH, child, terminal};
-use crate::nodes;
+use glomer_tests::planted as nodes;
 
 /// Shrinking takes most of the time of a failure, and does not change it.
 pub(super) const NO_SHRINKING: &str = "GLOMER_SHRINK=0";

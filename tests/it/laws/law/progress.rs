@@ -4,6 +4,7 @@
 use glomer_runtime::Rng;
 
 use super::Trial;
+use crate::bin;
 use crate::laws::case::{Case, Way, pick};
 use crate::laws::catalogue::{Behaviour, Source};
 use crate::laws::sandbox::Outcome;
@@ -56,7 +57,7 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         format!("slow:{what}:{}", pick(&rng, delays))
     };
     case.wrapper = vec![node.to_owned(), flaw, case.node.program().to_owned()];
-    case.set("bin", env!("CARGO_BIN_EXE_wrapper"));
+    case.set("bin", bin("wrapper"));
     let outcome = trial.sandbox.run_case(&case);
     assert!(outcome.code != 255, "{}", outcome.shown());
     if is_stuck {

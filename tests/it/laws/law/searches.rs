@@ -7,6 +7,7 @@ use glomer_test::faults::{self, Faults};
 use super::Trial;
 use super::agreement::content;
 use super::printed::NO_SHRINKING;
+use crate::bin;
 use crate::laws::case::{Case, Way, pick};
 use crate::laws::catalogue::{Behaviour, Source};
 use crate::laws::sandbox::Outcome;
@@ -98,7 +99,7 @@ fn check_kinds(trial: &Trial<'_>, tally: &mut Tally) {
         "panic".to_owned(),
         case.node.program().to_owned(),
     ];
-    case.set("bin", env!("CARGO_BIN_EXE_wrapper"));
+    case.set("bin", bin("wrapper"));
     let outcome = trial.sandbox.run_case(&case);
     let mistake = |run: &Stored| {
         let log: String = run.read(&format!("node-logs/{}.log", case.nodes[0]));

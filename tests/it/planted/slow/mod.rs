@@ -3,6 +3,7 @@
 mod small;
 
 use super::*;
+use crate::bin;
 
 /// Searches 1000 seeds for a mistake with `glomer test`.
 fn command_finds(name: &str, options: &str) {
@@ -12,7 +13,7 @@ fn command_finds(name: &str, options: &str) {
         .arg("test")
         .args(options.split_whitespace())
         .args(common.split(' '))
-        .args([env!("CARGO_BIN_EXE_planted"), "--", name])
+        .args([bin("planted"), "--", name])
         .current_dir(dir.path())
         .output()
         .unwrap();

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use reader::{CLONE, Reader};
 
-const FLOOD: &str = env!("CARGO_BIN_EXE_flood");
+use crate::bin;
 
 #[derive(Clone, Copy, Debug)]
 enum Expected {
@@ -92,7 +92,14 @@ fn prepare(page: &str, text: &str, reader: &mut Reader) {
             }
         }
         "stored-runs" => {
-            reader.expect(&format!("mkdir -p path/to && cp {FLOOD} path/to/node"), 0);
+            let script = format!(
+                r"printf '#!/bin/sh\nexec {}\n' > path/to/node",
+                bin("flood")
+            );
+            reader.expect(
+                &format!("mkdir -p path/to && {script} && chmod +x path/to/node"),
+                0,
+            );
             let search = "glomer test -w broadcast --bin path/to/node --node-count 3 --time-limit 5 \
                           --nemesis partition --clock virtual --until-failure --no-shrink";
             reader.expect(search, 1);

@@ -22,13 +22,15 @@ use glomer_workbench::internal::drivers::process::Launch;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use serde_json::{Value, json};
 
+use crate::bin;
+
 const MIB: u64 = 1024 * 1024;
 /// Data of a run of 100,000 operations, in MiB, and of a check of its history.
 const RUN_MIB: u64 = 216;
 const CHECK_MIB: u64 = 180;
 
 fn probe(environment: &[(&str, &str)]) -> Process {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_probe"), environment);
+    let mut node = Process::start(bin("probe"), environment);
     node.init();
     // Skip the three messages of its timer.
     while node.receive_type("beat")["beats"] != 3 {}
@@ -161,7 +163,7 @@ fn an_environment_variable_limits_the_length_of_lines() {
     );
 
     let (status, _, stderr) =
-        Process::start(env!("CARGO_BIN_EXE_probe"), &[("GLOMER_MAX_LINE", "64MiB")]).finish();
+        Process::start(bin("probe"), &[("GLOMER_MAX_LINE", "64MiB")]).finish();
     assert_eq!(status.code(), Some(1));
     assert_eq!(
         stderr,
@@ -282,7 +284,7 @@ fn flooded(history: HistoryLimits, journal: JournalLimits, logs: &Path) -> Run {
         ..Plan::new(Broadcast::default(), 2)
     };
     let launch = Launch {
-        program: env!("CARGO_BIN_EXE_flood").into(),
+        program: bin("flood").into(),
         args: Vec::new(),
     };
     let control = RunControl {
@@ -389,7 +391,7 @@ fn within(mib: u64, arguments: &str, dir: &Path) {
 #[ignore = "slow"]
 fn the_memory_per_operation_of_runs_and_checks_is_bounded() {
     let dir = tempfile::tempdir().unwrap();
-    let node = env!("CARGO_BIN_EXE_turns");
+    let node = bin("turns");
     let run = format!(
         "test -w echo --bin '{node}' --node-count 1 --concurrency 20 --rate 5000 --time-limit 20 \
          --clock virtual --seed 1 --quiet"

@@ -4,6 +4,8 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
+use crate::bin;
+
 /// Runs its arguments, and prints the peak of their memory in KiB.
 const MEASURE: &str = "import resource, subprocess, sys
 code = subprocess.call(sys.argv[1:], stdout=subprocess.DEVNULL)
@@ -38,7 +40,7 @@ fn measure(arguments: &str, dir: &Path) -> (Output, u64) {
 #[ignore = "slow"]
 fn a_stored_run_needs_at_most_twice_the_memory_of_its_test() {
     let dir = tempfile::tempdir().unwrap();
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_flood"), dir.path().join("flood")).unwrap();
+    std::os::unix::fs::symlink(bin("flood"), dir.path().join("flood")).unwrap();
     // The reads return 12 million values in all.
     let test = "test -w broadcast --bin flood --node-count 2 --rate 100 --time-limit 100 --clock virtual --seed 1";
     let of_test: u64 = peak(test, dir.path());
@@ -64,7 +66,7 @@ with open(sys.argv[1], 'wb') as file:
 fn every_reader_refuses_an_endless_line_in_bounded_memory() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
-    std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_flood"), dir.join("flood")).unwrap();
+    std::os::unix::fs::symlink(bin("flood"), dir.join("flood")).unwrap();
     let test =
         "test -w broadcast --bin flood --node-count 2 --time-limit 1 --clock virtual --seed 1";
     for (file, command) in [
