@@ -7,7 +7,7 @@
 //!
 //! So this module relies on behaviour that the protocol does not document. A server takes a count that
 //! it cannot parse for none, and ends the subscription at once, while the client still reads.
-//! `tests/nats/restarts.rs` fails if a server or a client changes in this.
+//! `tests/it/restarts.rs` fails if a server or a client changes in this.
 
 use std::pin::pin;
 

@@ -114,7 +114,7 @@ fn nodes(is_measuring: bool) -> io::Result<Option<[PathBuf; 2]>> {
             ProgramOptions::or_package(None, "broadcast").find()?,
         ]));
     }
-    let built = glomer_test_machine::built();
+    let built = glomer_test_support::built();
     let nodes = ["examples/echo", "broadcast-node"].map(|name| built.join(name));
     Ok(nodes.iter().all(|node| node.exists()).then_some(nodes))
 }

@@ -27,6 +27,9 @@ use std::path::Path;
 
 use glomer_tests::spin_lock;
 
+/// `glomer` with an additional workload.
+const GLOMER: &str = env!("CARGO_BIN_EXE_workbench");
+
 /// Returns the path of a program that runs the node of `bin/node.rs` with this name.
 fn bin(name: &str) -> &'static str {
     let folder = Path::new(env!("CARGO_BIN_EXE_node")).with_file_name("nodes");

@@ -5,15 +5,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Command;
 
 use glomer_test::Tests;
-use glomer_tests::sandbox::{Sandbox, TERMINAL};
+use glomer_test_support::{Sandbox, TERMINAL, stdout};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Returns the output of `glomer` in a terminal of 80 by 24. `learner` and `flood` are nodes there.
 pub(crate) fn in_terminal(args: &str) -> String {
-    let sandbox = Sandbox::new();
-    let dir = sandbox.0.path();
-    symlink(env!("CARGO_BIN_EXE_workbench"), dir.join("glomer")).unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    let dir = sandbox.dir();
+    symlink(GLOMER, dir.join("glomer")).unwrap();
     // A printed command has the path of the program, whose length would move the line breaks.
     for (name, program) in [("learner", bin("learner")), ("flood", bin("flood"))] {
         symlink(program, dir.join(name)).unwrap();
@@ -26,12 +26,7 @@ pub(crate) fn in_terminal(args: &str) -> String {
         .current_dir(dir)
         .output()
         .unwrap();
-    String::from_utf8(output.stdout).unwrap().replace('\r', "")
-}
-
-/// Returns the exit code and the output of `glomer` in a folder.
-pub(crate) fn glomer(sandbox: &Sandbox, args: &str) -> (Option<i32>, String) {
-    sandbox.glomer(&Vec::from_iter(args.split_whitespace()))
+    stdout(&output).replace('\r', "")
 }
 
 pub(crate) fn failure(tests: Tests) -> String {
@@ -43,11 +38,6 @@ pub(crate) fn failure(tests: Tests) -> String {
 pub(crate) fn first_reason(tests: &Tests) -> String {
     let mut reasons = tests.refused().unwrap().reasons();
     reasons.next().unwrap().to_string()
-}
-
-/// Returns the text with single spaces between its words.
-pub(crate) fn in_one_line(text: &str) -> String {
-    Vec::from_iter(text.split_whitespace()).join(" ")
 }
 
 /// Replaces each number by `N`, for a run whose times and values follow from random draws.

@@ -56,7 +56,7 @@ pub(crate) const NODES: &[Node] = nodes! {
 impl Node {
     /// Builds the node in an empty folder, and returns the path of the program, or why there is none.
     pub(crate) fn build(&self, folder: &Path) -> Result<PathBuf, String> {
-        if glomer_test_machine::find(self.tool).is_none() {
+        if glomer_test_support::find(self.tool).is_none() {
             return Err(format!("{} is not on the PATH", self.tool));
         }
         let path = folder.join("node");

@@ -27,13 +27,19 @@ pub mod unsteady;
 pub mod witness;
 pub mod wrapper;
 
-#[path = "../support/process.rs"]
-mod process;
-#[path = "../support/sandbox.rs"]
-pub mod sandbox;
-#[path = "../support/wire.rs"]
-mod wire;
+/// Makes `turns.py` write its name to its disk, and log `again` if the disk had it before, else `new`.
+pub const LOGS_RESTARTS: [(&str, &str); 2] = [
+    ("import json", "import json\nimport os"),
+    (
+        "        peers = [",
+        "        folder = os.environ[\"GLOMER_DISK\"] + \"/in\"
+        found = os.path.exists(folder + \"/was\")
+        print(\"again\" if found else \"new\", file=sys.stderr)
+        os.makedirs(folder, exist_ok=True)
+        open(folder + \"/was\", \"w\").write(me)
+        peers = [",
+    ),
+];
 
-pub use glomer_test_machine::{built, example};
-pub use process::Process;
-pub use wire::Wire;
+/// Faults that a node without a disk survives.
+pub const FAULTS: &str = "--nemesis partition,pause,skew --nemesis-interval 2 --time-limit 20";

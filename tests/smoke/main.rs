@@ -196,7 +196,7 @@ fn a_lost_value_is_found_shrunk_checked_again_and_shown() {
 
 #[test]
 fn a_node_without_glomer_runs_in_virtual_time() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
     let dir = TempDir::new().unwrap();

@@ -1,4 +1,4 @@
-//! Runs `glomer test --clock virtual` in a folder of its own.
+//! Runs the `glomer` command in a folder of its own.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -8,45 +8,112 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// Returns `glomer` with an additional workload.
-fn glomer() -> Command {
-    Command::new(crate::built().join("workbench"))
-}
+use crate::{Server, printed};
 
 /// A gossiping node in Python that speaks the clock protocol.
 pub const NODE: &str = include_str!("../nodes/turns.py");
 
-/// Makes a node write its name to its disk, and log `again` if the disk had it before, else `new`.
-pub const LOGS_RESTARTS: [(&str, &str); 2] = [
-    ("import json", "import json\nimport os"),
-    (
-        "        peers = [",
-        "        folder = os.environ[\"GLOMER_DISK\"] + \"/in\"
-        found = os.path.exists(folder + \"/was\")
-        print(\"again\" if found else \"new\", file=sys.stderr)
-        os.makedirs(folder, exist_ok=True)
-        open(folder + \"/was\", \"w\").write(me)
-        peers = [",
-    ),
-];
+/// The arguments of a command: a line, which is split at white space, or a slice of words.
+pub trait Words {
+    /// Returns the arguments.
+    fn words(&self) -> Vec<&str>;
+}
 
-/// An empty folder for runs in virtual time.
-#[derive(Debug)]
-pub struct Sandbox(pub TempDir);
-
-impl Default for Sandbox {
-    fn default() -> Sandbox {
-        Sandbox::new()
+impl Words for str {
+    fn words(&self) -> Vec<&str> {
+        self.split_whitespace().collect()
     }
 }
 
+impl Words for String {
+    fn words(&self) -> Vec<&str> {
+        self.as_str().words()
+    }
+}
+
+impl Words for [&str] {
+    fn words(&self) -> Vec<&str> {
+        self.to_vec()
+    }
+}
+
+impl<const N: usize> Words for [&str; N] {
+    fn words(&self) -> Vec<&str> {
+        self.to_vec()
+    }
+}
+
+impl Words for Vec<&str> {
+    fn words(&self) -> Vec<&str> {
+        self.clone()
+    }
+}
+
+/// A temporary folder, in which the command runs.
+#[derive(Debug)]
+pub struct Sandbox {
+    glomer: &'static str,
+    folder: TempDir,
+    has_new_user: bool,
+}
+
 impl Sandbox {
-    /// Creates the folder, which lasts as long as the value.
-    pub fn new() -> Sandbox {
-        Sandbox(tempfile::tempdir().unwrap())
+    /// Creates the folder for a command. Cargo builds for a test only the programs of its own package, so each
+    /// test program has a constant `GLOMER`.
+    pub fn new(glomer: &'static str) -> Sandbox {
+        Sandbox {
+            glomer,
+            folder: TempDir::new().unwrap(),
+            has_new_user: false,
+        }
     }
 
-    /// Writes the Python node with some of its lines replaced.
+    /// Gives the command a user who has tested no program yet, and whose files are in `cache` and `state`.
+    pub fn with_new_user(mut self) -> Sandbox {
+        self.has_new_user = true;
+        self
+    }
+
+    /// Returns the folder.
+    pub fn dir(&self) -> &Path {
+        self.folder.path()
+    }
+
+    /// Returns the path of a file.
+    pub fn path(&self, file: &str) -> PathBuf {
+        self.dir().join(file)
+    }
+
+    /// Reads a file.
+    pub fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.path(file)).unwrap_or_else(|error| panic!("{file}: {error}"))
+    }
+
+    /// Writes a file.
+    pub fn write(&self, file: &str, contents: impl AsRef<[u8]>) {
+        fs::write(self.path(file), contents).unwrap();
+    }
+
+    /// Replaces a text in a file, which must have that text.
+    pub fn edit(&self, file: &str, from: &str, to: &str) {
+        let text = self.read(file);
+        assert!(text.contains(from), "{from} in {file}");
+        self.write(file, text.replace(from, to));
+    }
+
+    /// Writes an executable file, and returns its path.
+    pub fn executable(&self, file: &str, text: &str) -> PathBuf {
+        let path = self.path(file);
+        write_executable(&path, text);
+        path
+    }
+
+    /// Writes the executable file `node.py`.
+    pub fn script(&self, text: &str) -> PathBuf {
+        self.executable("node.py", text)
+    }
+
+    /// Writes [`NODE`] with some of its lines replaced.
     pub fn node(&self, changes: &[(&str, &str)]) -> PathBuf {
         let mut text = NODE.to_owned();
         for (from, to) in changes {
@@ -56,45 +123,58 @@ impl Sandbox {
         self.script(&text)
     }
 
-    /// Writes the executable file `node.py`.
-    pub fn script(&self, text: &str) -> PathBuf {
-        let path = self.0.path().join("node.py");
-        fs::write(&path, text).unwrap();
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
-        path
-    }
-
-    /// Returns the command that tests a broadcast node with these further options.
-    pub fn command(&self, node: &Path, args: &str) -> Command {
-        let command = "test -w broadcast --node-count 3 --clock virtual --no-shrink --bin";
-        let mut glomer = glomer();
-        glomer
-            .args(command.split(' '))
-            .arg(node)
-            .args(args.split_whitespace())
-            .current_dir(self.0.path());
+    /// Returns the command with these arguments.
+    pub fn command(&self, args: &(impl Words + ?Sized)) -> Command {
+        let mut glomer = Command::new(self.glomer);
+        glomer.args(args.words()).current_dir(self.dir());
+        if self.has_new_user {
+            glomer.env_remove("GLOMER_HOME");
+            glomer.env("XDG_CACHE_HOME", self.path("cache"));
+            glomer.env("XDG_STATE_HOME", self.path("state"));
+        }
         glomer
     }
 
-    /// Runs [`command`](Self::command).
+    /// Runs the command.
+    pub fn output(&self, args: &(impl Words + ?Sized)) -> Output {
+        self.command(args).output().unwrap()
+    }
+
+    /// Runs the command, and returns its exit code and all that it [`printed`].
+    pub fn glomer(&self, args: &(impl Words + ?Sized)) -> (Option<i32>, String) {
+        let output = self.output(args);
+        (output.status.code(), printed(&output))
+    }
+
+    /// Asserts the exit code of the command, and a part of its output.
+    #[track_caller]
+    pub fn expect(&self, args: &str, code: i32, part: &str) {
+        let (found, text) = self.glomer(args);
+        assert_eq!(found, Some(code), "{args}: {text}");
+        assert!(text.contains(part), "{args}: {part} in {text}");
+    }
+
+    /// Returns the command that tests three broadcast nodes in virtual time, with further options.
+    pub fn test_command(&self, node: &Path, args: &str) -> Command {
+        let mut glomer =
+            self.command("test -w broadcast --node-count 3 --clock virtual --no-shrink --bin");
+        glomer.arg(node).args(args.words());
+        glomer
+    }
+
+    /// Runs [`test_command`](Self::test_command).
     pub fn test(&self, node: &Path, args: &str) -> Output {
-        self.command(node, args).output().unwrap()
+        self.test_command(node, args).output().unwrap()
     }
 
-    /// Runs `glomer` and returns its exit code and its output.
-    pub fn glomer(&self, args: &[&str]) -> (Option<i32>, String) {
-        let output = glomer()
-            .args(args)
-            .current_dir(self.0.path())
-            .output()
-            .unwrap();
-        let text = stderr(&output) + &stdout(&output);
-        (output.status.code(), text)
+    /// Serves a store.
+    pub fn serve(&self, store: &str) -> Server {
+        Server::start(&mut self.command(&["serve", "--store", store]))
     }
 
     /// Returns the number of stored runs.
     pub fn stored_runs(&self) -> usize {
-        let Ok(runs) = fs::read_dir(self.0.path().join("store/broadcast")) else {
+        let Ok(runs) = fs::read_dir(self.path("store/broadcast")) else {
             return 0;
         };
         // `latest` is a link to one of them.
@@ -109,34 +189,12 @@ impl Sandbox {
 
     /// Reads a file of the last run.
     pub fn kept(&self, file: &str) -> String {
-        let path = self.0.path().join("store/latest").join(file);
-        fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+        self.read(&format!("store/latest/{file}"))
     }
 }
 
-/// Returns the standard error of a program as text.
-pub fn stderr(output: &Output) -> String {
-    String::from_utf8(output.stderr.clone()).unwrap()
+/// Writes a file that everybody may run.
+pub fn write_executable(path: impl AsRef<Path>, text: impl AsRef<[u8]>) {
+    fs::write(&path, text).unwrap();
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }
-
-/// Returns the standard output of a program as text.
-pub fn stdout(output: &Output) -> String {
-    String::from_utf8(output.stdout.clone()).unwrap()
-}
-
-/// Faults that a node without a disk survives.
-pub const FAULTS: &str = "--nemesis partition,pause,skew --nemesis-interval 2 --time-limit 20";
-
-/// A Python program that runs a command in a terminal of 24 rows, and prints its output. Its first argument is the
-/// number of columns.
-pub const TERMINAL: &str = "
-import contextlib, fcntl, os, pty, struct, sys, termios
-child, terminal = pty.fork()
-if child == 0:
-    fcntl.ioctl(1, termios.TIOCSWINSZ, struct.pack('HHHH', 24, int(sys.argv[1]), 0, 0))
-    os.execv(sys.argv[2], sys.argv[2:])
-# At the end, a read fails on Linux, and is empty on macOS.
-with contextlib.suppress(OSError):
-    while output := os.read(terminal, 4096):
-        sys.stdout.buffer.write(output)
-";

@@ -9,7 +9,7 @@ use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
 use glomer_clock::Program;
-pub use glomer_test_machine::tool;
+pub use glomer_test_support::tool;
 
 /// Returns the path of a file next to the tests.
 pub fn source(name: &str) -> PathBuf {

@@ -159,7 +159,7 @@ fn dropping_an_ended_program_kills_nobody() {
         let output = inside.env(RENUMBERS, "1").output().unwrap();
         let text = String::from_utf8_lossy(&output.stderr);
         if text.contains("unshare:") {
-            return glomer_test_machine::skip(text.trim());
+            return glomer_test_support::skip(text.trim());
         }
         assert!(output.status.success(), "{output:?}");
         return;
@@ -219,7 +219,7 @@ fn a_suspended_program_stands_still_and_then_continues() {
 
 #[test]
 fn nothing_stays_behind_when_the_tracer_is_killed() {
-    let mut victim = glomer_test_machine::child("victim")
+    let mut victim = glomer_test_support::child("victim")
         .arg("--nocapture")
         .stdout(Stdio::null())
         .stderr(Stdio::piped())

@@ -65,7 +65,7 @@ fn systemd_accepts_the_units() {
         command.arg(path);
     }
     let Ok(Output { status, stderr, .. }) = command.output() else {
-        return glomer_test_machine::skip("systemd-analyze is not installed");
+        return glomer_test_support::skip("systemd-analyze is not installed");
     };
     let stderr = String::from_utf8(stderr).unwrap();
     assert!(status.success() && stderr.is_empty(), "{stderr}");

@@ -35,7 +35,7 @@ impl Machines {
         };
         let switch = &machines.switch;
         if !ip(&format!("link add {switch} type bridge")) {
-            glomer_test_machine::skip("creating a network bridge is not permitted");
+            glomer_test_support::skip("creating a network bridge is not permitted");
             return None;
         }
         let granted = ip(&format!("addr add {SERVER}/24 dev {switch}"))
@@ -54,7 +54,7 @@ impl Machines {
                     && ip(&format!("-n {machine} link set eth0 up"))
             });
         if !granted {
-            glomer_test_machine::skip("creating a network namespace is not permitted");
+            glomer_test_support::skip("creating a network namespace is not permitted");
         }
         granted.then_some(machines)
     }

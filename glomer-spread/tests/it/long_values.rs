@@ -51,7 +51,7 @@ fn with_short_lines(test: fn()) {
         test();
         return println!("{DONE}");
     }
-    let output = glomer_test_machine::again()
+    let output = glomer_test_support::again()
         .arg("--show-output")
         .env("GLOMER_MAX_LINE", limit)
         .output()

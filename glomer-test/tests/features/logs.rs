@@ -40,7 +40,7 @@ impl log::Log for Own {
 }
 
 fn output(test: &str, seed: Option<&str>) -> String {
-    let output = glomer_test_machine::child(test)
+    let output = glomer_test_support::child(test)
         .arg("--nocapture")
         .envs(seed.map(|seed| ("GLOMER_SEED", seed)))
         .output();

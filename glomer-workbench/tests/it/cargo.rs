@@ -4,7 +4,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use glomer_test_support::{stderr, stdout};
 use tempfile::TempDir;
+
+use crate::GLOMER;
 
 /// A workspace whose programs note that they ran, and exit.
 struct Workspace(TempDir);
@@ -56,7 +59,7 @@ impl Workspace {
         let notes = self.path("ran");
         let _ = fs::remove_dir_all(&notes);
         fs::create_dir(&notes).unwrap();
-        let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+        let output = Command::new(GLOMER)
             .args(args.split_whitespace())
             .arg("--store")
             .arg(self.path("store"))
@@ -72,8 +75,8 @@ impl Workspace {
         ran.sort();
         Tested {
             ran,
-            stderr: String::from_utf8(output.stderr).unwrap(),
-            stdout: String::from_utf8(output.stdout).unwrap(),
+            stderr: stderr(&output),
+            stdout: stdout(&output),
         }
     }
 }

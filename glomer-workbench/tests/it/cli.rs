@@ -5,15 +5,17 @@
 use std::fs;
 use std::io::{self, BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::thread;
 
 use glomer_test::edn::Edn;
+use glomer_test_support::{Sandbox, stderr, stdout};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
-use tempfile::TempDir;
+
+use crate::GLOMER;
 
 /// An echo node. It parses only messages as the workbench formats them, and writes its arguments to
 /// the standard error.
@@ -32,46 +34,17 @@ while read -r line; do
 done
 "#;
 
-/// A directory with the node and the stored runs.
-struct Sandbox {
-    dir: TempDir,
+/// Returns a sandbox with the file `node.sh`.
+fn with_node() -> Sandbox {
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.executable("node.sh", NODE);
+    sandbox
 }
 
-impl Sandbox {
-    fn new() -> Sandbox {
-        let dir = tempfile::tempdir().unwrap();
-        let node = dir.path().join("node.sh");
-        fs::write(&node, NODE).unwrap();
-        fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
-        Sandbox { dir }
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.dir.path().join(name)
-    }
-
-    fn glomer(&self, args: &[&str]) -> Output {
-        Command::new(env!("CARGO_BIN_EXE_glomer"))
-            .args(args)
-            .current_dir(self.dir.path())
-            .output()
-            .unwrap()
-    }
-
-    /// Runs a short echo test with additional options.
-    fn echo(&self, args: &[&str]) -> Output {
-        let echo = "test -w echo --bin node.sh --node-count 2 --time-limit 1 --rate 20";
-        let all: Vec<&str> = echo.split(' ').chain(args.iter().copied()).collect();
-        self.glomer(&all)
-    }
-}
-
-fn stdout(output: &Output) -> String {
-    String::from_utf8(output.stdout.clone()).unwrap()
-}
-
-fn stderr(output: &Output) -> String {
-    String::from_utf8(output.stderr.clone()).unwrap()
+/// Runs a short echo test with additional options.
+fn echo(sandbox: &Sandbox, args: &[&str]) -> Output {
+    let echo = "test -w echo --bin node.sh --node-count 2 --time-limit 1 --rate 20";
+    sandbox.command(echo).args(args).output().unwrap()
 }
 
 fn read(path: &Path) -> String {
@@ -80,11 +53,11 @@ fn read(path: &Path) -> String {
 
 #[test]
 fn a_run_prints_its_results_and_stores_all_files() {
-    let sandbox = Sandbox::new();
-    let short = sandbox.echo(&["--seed", "5"]);
+    let sandbox = with_node();
+    let short = echo(&sandbox, &["--seed", "5"]);
     let text = stdout(&short);
     assert!(text.lines().count() < 10 && !text.contains('{'), "{text}");
-    let output = sandbox.echo(&["--seed", "5", "--results"]);
+    let output = echo(&sandbox, &["--seed", "5", "--results"]);
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(
@@ -138,7 +111,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     // `glomer check` accepts the stored histories.
     for history in ["history.edn", "history.jsonl"] {
         let path = dir.join(history);
-        let checked = sandbox.glomer(&["check", "-w", "echo", path.to_str().unwrap()]);
+        let checked = sandbox.output(&["check", "-w", "echo", path.to_str().unwrap()]);
         assert_eq!(
             checked.status.code(),
             Some(0),
@@ -150,9 +123,9 @@ fn a_run_prints_its_results_and_stores_all_files() {
 
 #[test]
 fn the_seed_repeats_operations() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let values = |seed: &str, store: &str| {
-        let output = sandbox.echo(&["--seed", seed, "--store", store]);
+        let output = echo(&sandbox, &["--seed", seed, "--store", store]);
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         let history = read(&sandbox.path(store).join("latest/history.jsonl"));
         let ops = history
@@ -177,8 +150,8 @@ fn the_seed_repeats_operations() {
 
 #[test]
 fn json_and_quiet_print_only_json() {
-    let sandbox = Sandbox::new();
-    let output = sandbox.echo(&["--json", "--quiet"]);
+    let sandbox = with_node();
+    let output = echo(&sandbox, &["--json", "--quiet"]);
     let results: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(results["workload"]["valid?"], true);
     assert_eq!(stderr(&output), "");
@@ -193,11 +166,11 @@ fn json_and_quiet_print_only_json() {
 
 #[test]
 fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let error = r#"echo "glomer error: \`echo\` at node.sh:9: no $id" >&2"#;
     let node = NODE.replace("*) text=", &format!("*) {error}; text="));
-    fs::write(sandbox.path("node.sh"), node).unwrap();
-    let output = sandbox.echo(&["--rate", "40"]);
+    sandbox.write("node.sh", node);
+    let output = echo(&sandbox, &["--rate", "40"]);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     let results = read(&sandbox.path("store/latest/results.json"));
@@ -232,11 +205,11 @@ fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
 
 #[test]
 fn the_reasons_of_failures_are_printed() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let refused = r#"*) body='"type":"error","code":10,"text":"no handler for echo"'"#;
     let node = NODE.replace("*) text=", &format!("{refused} ;;\n    no) text="));
-    fs::write(sandbox.path("node.sh"), node).unwrap();
-    let output = sandbox.echo(&[]);
+    sandbox.write("node.sh", node);
+    let output = echo(&sandbox, &[]);
     let printed = stderr(&output) + &String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     assert_eq!(
@@ -266,15 +239,18 @@ fn the_reasons_of_failures_are_printed() {
 
 #[test]
 fn arguments_are_passed_to_the_node_and_its_logs_are_printed() {
-    let sandbox = Sandbox::new();
-    let output = sandbox.echo(&[
-        "--log-stderr",
-        "--log-net-send",
-        "--log-net-recv",
-        "--",
-        "--flag",
-        "two words",
-    ]);
+    let sandbox = with_node();
+    let output = echo(
+        &sandbox,
+        &[
+            "--log-stderr",
+            "--log-net-send",
+            "--log-net-recv",
+            "--",
+            "--flag",
+            "two words",
+        ],
+    );
     let printed = stderr(&output);
     assert!(
         printed.contains("n0: started with --flag two words"),
@@ -292,8 +268,8 @@ fn arguments_are_passed_to_the_node_and_its_logs_are_printed() {
 
 #[test]
 fn several_runs_have_consecutive_seeds_and_one_exit_code() {
-    let sandbox = Sandbox::new();
-    let output = sandbox.echo(&["--runs", "2", "--seed", "10"]);
+    let sandbox = with_node();
+    let output = echo(&sandbox, &["--runs", "2", "--seed", "10"]);
     assert_eq!(output.status.code(), Some(0));
     let printed = stderr(&output);
     assert!(
@@ -310,10 +286,10 @@ fn several_runs_have_consecutive_seeds_and_one_exit_code() {
 
 #[test]
 fn runs_with_too_few_transactions_are_unknown() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     // A run has a single transaction, which reads an unwritten register or writes one.
     let node = NODE.replace(
         r#"text=${line##*\"echo\":\"}"#,
@@ -323,10 +299,10 @@ fn runs_with_too_few_transactions_are_unknown() {
         r#"\"type\":\"echo_ok\",\"echo\":\"$text\""#,
         r#"\"type\":\"txn_ok\",\"txn\":$txn"#,
     );
-    fs::write(sandbox.path("node.sh"), node).unwrap();
+    sandbox.write("node.sh", node);
     let test = "test -w txn-rw-register --bin node.sh --node-count 1 --concurrency 2n --rate 0.1 \
                 --time-limit 1 --max-txn-length 1 --clock virtual --runs 2 --seed 1 --probes false";
-    let output = sandbox.glomer(&test.split_whitespace().collect::<Vec<_>>());
+    let output = sandbox.output(test);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(2), "{printed}");
     assert!(
@@ -341,17 +317,20 @@ fn runs_with_too_few_transactions_are_unknown() {
 
 #[test]
 fn until_failure_stops_at_the_first_failing_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     // A node that replies only to `init`.
     let silent = NODE.replace("*) text=", "*) continue; text=");
-    fs::write(sandbox.path("node.sh"), silent).unwrap();
-    let output = sandbox.echo(&[
-        "--until-failure",
-        "--runs",
-        "50",
-        "--json",
-        "--probes=false",
-    ]);
+    sandbox.write("node.sh", silent);
+    let output = echo(
+        &sandbox,
+        &[
+            "--until-failure",
+            "--runs",
+            "50",
+            "--json",
+            "--probes=false",
+        ],
+    );
     assert_eq!(output.status.code(), Some(1));
     assert!(
         stderr(&output).contains("1 run: 0 valid, 1 invalid"),
@@ -362,7 +341,7 @@ fn until_failure_stops_at_the_first_failing_run() {
 
 #[test]
 fn wrong_usage_is_explained_and_ends_with_255() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     for file in [
         "crate/Cargo.toml",
         "crate/main.rs",
@@ -376,9 +355,9 @@ fn wrong_usage_is_explained_and_ends_with_255() {
     let failing = r#"{"workload":"echo","seed":1,"nodes":["n0"],"concurrency":1,"time-limit":1,
         "operations":[],"faults":[{"fault":"kill","value":"nil","begin":0.5,
         "effects":[{"disk-health":["n0","failing"]}]}]}"#;
-    fs::write(sandbox.path("disk.json"), failing).unwrap();
-    fs::write(sandbox.path("seeds.txt"), "\u{feff}# none yet\n").unwrap();
-    fs::write(sandbox.path("seeds.bin"), "1\n\u{0}2").unwrap();
+    sandbox.write("disk.json", failing);
+    sandbox.write("seeds.txt", "\u{feff}# none yet\n");
+    sandbox.write("seeds.bin", "1\n\u{0}2");
     let cases = [
         (
             "--bin node.sh --seeds seeds.txt",
@@ -465,7 +444,7 @@ fn wrong_usage_is_explained_and_ends_with_255() {
     ];
     for (options, part) in cases {
         let command = format!("test -w echo {options}");
-        let output = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
+        let output = sandbox.output(&command);
         assert_eq!(output.status.code(), Some(255), "{options}");
         assert!(
             stderr(&output).contains(part),
@@ -476,9 +455,9 @@ fn wrong_usage_is_explained_and_ends_with_255() {
         // The message must not suggest `-- --bni`.
         assert!(!stderr(&output).contains("-- --"), "{}", stderr(&output));
     }
-    assert_eq!(sandbox.glomer(&["tset"]).status.code(), Some(255));
+    assert_eq!(sandbox.output(&["tset"]).status.code(), Some(255));
     fs::set_permissions(sandbox.path("node.sh"), fs::Permissions::from_mode(0o644)).unwrap();
-    let output = sandbox.echo(&[]);
+    let output = echo(&sandbox, &[]);
     assert_eq!(output.status.code(), Some(255));
     assert!(
         stderr(&output).contains("try chmod +x node.sh"),
@@ -489,30 +468,30 @@ fn wrong_usage_is_explained_and_ends_with_255() {
 
 #[test]
 fn without_concurrency_each_workload_has_enough_clients() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let node = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/nodes/lin_kv.py");
     let script = format!("#!/bin/sh\nexec python3 '{node}'\n");
-    fs::write(sandbox.path("node.sh"), script).unwrap();
+    sandbox.write("node.sh", script);
     let options = "test --bin node.sh --time-limit 1 --rate 20";
-    let output = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
+    let output = sandbox.output(options);
     // A short run may lack a successful operation of each kind, so any verdict will do.
     assert_ne!(output.status.code(), Some(255), "{}", stderr(&output));
 }
 
 #[test]
 fn help_and_version_have_exit_code_0() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     for args in [
         &["--help"][..],
         &["test", "--help"],
         &["--version"],
         &["check", "--help"],
     ] {
-        let output = sandbox.glomer(args);
+        let output = sandbox.output(args);
         assert_eq!(output.status.code(), Some(0), "{args:?}");
         assert!(!output.stdout.is_empty());
     }
-    let help = stdout(&sandbox.glomer(&["test", "--help"]));
+    let help = stdout(&sandbox.output(&["test", "--help"]));
     let (_, help) = help.split_once("Options:").unwrap();
     for (option, default) in [
         ("--workload", "lin-kv"),
@@ -543,8 +522,8 @@ fn help_and_version_have_exit_code_0() {
 
 #[test]
 fn help_begins_with_examples_whose_options_exist() {
-    let sandbox = Sandbox::new();
-    let help = stdout(&sandbox.glomer(&["--help"]));
+    let sandbox = with_node();
+    let help = stdout(&sandbox.output(&["--help"]));
     let (top, _) = help.split_once("Usage:").unwrap();
     let top = top.replace("\\\n", "");
     let lines = top.lines().map(str::trim);
@@ -556,15 +535,15 @@ fn help_begins_with_examples_whose_options_exist() {
     for example in examples {
         // clap rejects a wrong argument before it reaches `--help`.
         let args: Vec<&str> = example.split_whitespace().chain(["--help"]).collect();
-        let output = sandbox.glomer(&args);
+        let output = sandbox.output(&args);
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     }
 }
 
 #[test]
 fn short_help_has_groups_with_a_line_for_each_common_option() {
-    let sandbox = Sandbox::new();
-    let help = stdout(&sandbox.glomer(&["test", "-h"]));
+    let sandbox = with_node();
+    let help = stdout(&sandbox.output(&["test", "-h"]));
     let groups = [
         "What to run:",
         "Load:",
@@ -586,28 +565,28 @@ fn short_help_has_groups_with_a_line_for_each_common_option() {
 
 #[test]
 fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
-    let sandbox = Sandbox::new();
-    let output = sandbox.glomer(&["test", "-w", "echo", "--virtual"]);
+    let sandbox = with_node();
+    let output = sandbox.output(&["test", "-w", "echo", "--virtual"]);
     assert_eq!(output.status.code(), Some(255));
     assert!(stderr(&output).contains("type --clock virtual"));
     for args in ["challenge 3c ./node.sh --seed 1", "test ./node.sh -w echo"] {
-        let output = sandbox.glomer(&args.split(' ').collect::<Vec<_>>());
+        let output = sandbox.output(args);
         let right = args.replace("./", "--bin ./");
         assert_eq!(output.status.code(), Some(255));
         // A path with a space is in quotes.
         let printed = stderr(&output).replace("glomer' ", "glomer ");
         assert!(printed.ends_with(&format!("glomer {right}\n")), "{printed}");
     }
-    let of_workload = |name| stderr(&sandbox.glomer(&["test", "--bin", "node.sh", "-w", name]));
+    let of_workload = |name| stderr(&sandbox.output(&["test", "--bin", "node.sh", "-w", name]));
     assert!(of_workload("tickets").contains("type `cargo glomer`"));
     assert!(!of_workload("brodcast").contains("cargo glomer"));
     assert!(of_workload("3c").ends_with("type -w broadcast\n"));
     for (given, right) in [("5b", "kafka"), ("raft", "own")] {
-        let printed = stderr(&sandbox.glomer(&["new", "node", "-w", given]));
+        let printed = stderr(&sandbox.output(&["new", "node", "-w", given]));
         let hint = format!("type -w {right}\n");
         assert!(printed.ends_with(&hint), "{printed}");
     }
-    let output = sandbox.glomer(&["test", "--bin", "node.sh", "--time-limit", "1"]);
+    let output = sandbox.output(&["test", "--bin", "node.sh", "--time-limit", "1"]);
     let text = stderr(&output);
     assert!(
         text.contains("default workload, lin-kv. Choose another one with -w"),
@@ -617,15 +596,15 @@ fn a_wrong_or_missing_option_is_answered_with_the_right_one() {
 
 #[test]
 fn a_program_that_cannot_start_is_reported_with_a_solution() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let mut cases = vec![("#!/no/such/interpreter\n", "the interpreter of")];
     // On macOS, `posix_spawnp` gives a script without `#!` to the shell.
     if !cfg!(target_os = "macos") {
         cases.push(("echo hello\n", "#!/usr/bin/env python3"));
     }
     for (node, part) in cases {
-        fs::write(sandbox.path("node.sh"), node).unwrap();
-        let output = sandbox.echo(&[]);
+        sandbox.write("node.sh", node);
+        let output = echo(&sandbox, &[]);
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255));
         for part in ["could not be started", "/node.sh", part] {
@@ -640,24 +619,24 @@ fn a_program_that_cannot_start_is_reported_with_a_solution() {
 
 #[test]
 fn a_missing_program_in_a_workspace_suggests_package() {
-    let sandbox = Sandbox::new();
-    let printed = || stderr(&sandbox.glomer(&["test", "-w", "echo", "--bin", "target/echo"]));
+    let sandbox = with_node();
+    let printed = || stderr(&sandbox.output(&["test", "-w", "echo", "--bin", "target/echo"]));
     assert!(!printed().contains("--package"), "{}", printed());
-    fs::write(sandbox.path("Cargo.toml"), "").unwrap();
+    sandbox.write("Cargo.toml", "");
     assert!(printed().contains("--package NAME"), "{}", printed());
 }
 
 #[test]
 fn the_error_of_a_node_without_its_file_names_the_working_directory() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let node = NODE.replace("while read", "cat settings >&2 || exit 4\nwhile read");
-    fs::write(sandbox.path("node.sh"), node).unwrap();
+    sandbox.write("node.sh", node);
     fs::create_dir(sandbox.path("tmp")).unwrap();
     let in_tmp = || {
-        Command::new(env!("CARGO_BIN_EXE_glomer"))
+        Command::new(GLOMER)
             .args(["test", "-w", "echo", "--bin", "node.sh"])
             .args(["--time-limit", "1"])
-            .current_dir(sandbox.dir.path())
+            .current_dir(sandbox.dir())
             .env("TMPDIR", sandbox.path("tmp"))
             .output()
             .unwrap()
@@ -670,7 +649,7 @@ fn the_error_of_a_node_without_its_file_names_the_working_directory() {
         "{}",
         stderr(&output)
     );
-    fs::write(sandbox.path("tmp/settings"), "").unwrap();
+    sandbox.write("tmp/settings", "");
     assert_eq!(in_tmp().status.code(), Some(0));
 
     fs::remove_dir_all(sandbox.path("tmp")).unwrap();
@@ -684,7 +663,7 @@ fn the_error_of_a_node_without_its_file_names_the_working_directory() {
 
 #[test]
 fn every_outcome_has_its_exit_code_and_last_line() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let answers = |instead: &str| NODE.replace("*) text=", &format!("*) {instead}; text="));
     let cut_short = "The run could not be completed.";
     let invalid = "Analysis invalid!";
@@ -705,8 +684,8 @@ fn every_outcome_has_its_exit_code_and_last_line() {
         (NODE.replace("$text", "no"), "--runs 2", 1, invalid),
     ];
     for (node, options, code, last) in cases {
-        fs::write(sandbox.path("node.sh"), &node).unwrap();
-        let output = sandbox.echo(&options.split_whitespace().collect::<Vec<_>>());
+        sandbox.write("node.sh", &node);
+        let output = echo(&sandbox, &options.split_whitespace().collect::<Vec<_>>());
         let printed = (output.status.code(), stdout(&output));
         assert_eq!(
             printed.0,
@@ -720,10 +699,10 @@ fn every_outcome_has_its_exit_code_and_last_line() {
 
 #[test]
 fn a_very_long_interval_means_never() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let options =
         "--nemesis partition --nemesis-interval 1e300 --recovery-time 1e300 --rate 1e-300";
-    let output = sandbox.echo(&options.split(' ').collect::<Vec<_>>());
+    let output = echo(&sandbox, &options.split(' ').collect::<Vec<_>>());
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     assert!(stdout(&output).contains(" 1 ok\n"), "{}", stdout(&output));
 }
@@ -737,11 +716,11 @@ fn interrupted(
 ) -> (Option<i32>, Vec<String>) {
     // The node logs each operation.
     let node = NODE.replace("*) text=", "*) echo working >&2; text=");
-    fs::write(sandbox.path("node.sh"), node).unwrap();
+    sandbox.write("node.sh", node);
     let mut run = command
         .args(["test", "-w", "echo", "--bin", "node.sh", "--log-stderr"])
         .args(["--node-count", "1", "--rate", "50"])
-        .current_dir(sandbox.dir.path())
+        .current_dir(sandbox.dir())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -764,13 +743,13 @@ fn interrupted(
 #[test]
 fn an_interrupted_run_stores_its_results_and_ends_with_255() {
     for signal in [Signal::SIGINT, Signal::SIGQUIT, Signal::SIGHUP] {
-        let sandbox = Sandbox::new();
+        let sandbox = with_node();
         // Under `nohup`, the command would inherit that SIGHUP is ignored. A shell cannot undo that.
         let start = "import os, signal, sys
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 os.execv(sys.argv[1], sys.argv[1:])";
         let mut glomer = Command::new("python3");
-        glomer.args(["-c", start, env!("CARGO_BIN_EXE_glomer")]);
+        glomer.args(["-c", start, GLOMER]);
         let (code, printed) = interrupted(&sandbox, signal, &mut glomer);
         if signal != Signal::SIGHUP {
             assert!(printed.iter().any(|line| line.contains("was interrupted")));
@@ -790,8 +769,8 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
 : > "$GLOMER_DISK/was""#;
     let node = NODE.replace(r#"echo "started with $*" >&2"#, logs_restarts);
     let starts = |nemesis: &str| {
-        let sandbox = Sandbox::new();
-        fs::write(sandbox.path("node.sh"), &node).unwrap();
+        let sandbox = with_node();
+        sandbox.write("node.sh", &node);
         let options = [
             "--seed",
             "1",
@@ -800,7 +779,7 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
             "--nemesis",
             nemesis,
         ];
-        let output = sandbox.echo(&options);
+        let output = echo(&sandbox, &options);
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         assert!(!sandbox.path("store/latest/node-logs/n0.disk").exists());
         let logs = ["n0", "n1"]
@@ -818,21 +797,21 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
 
 #[test]
 fn an_ignored_signal_does_not_interrupt_a_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let mut shell = Command::new("sh");
     shell.args(["-c", r#"trap "" HUP; exec "$0" "$@" --time-limit 1"#]);
-    shell.arg(env!("CARGO_BIN_EXE_glomer"));
+    shell.arg(GLOMER);
     let (code, _) = interrupted(&sandbox, Signal::SIGHUP, &mut shell);
     assert_eq!(code, Some(0));
 }
 
 #[test]
 fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     // Limit all files to 16 blocks, which causes the same errors as a full disk.
     let output = Command::new("sh")
         .args(["-c", r#"trap "" XFSZ; ulimit -f 16; exec "$0" "$@""#])
-        .arg(env!("CARGO_BIN_EXE_glomer"))
+        .arg(GLOMER)
         .args([
             "test",
             "-w",
@@ -843,7 +822,7 @@ fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
             "2",
         ])
         .args(["--node-count", "2", "--rate", "100", "--seed", "1"])
-        .current_dir(sandbox.dir.path())
+        .current_dir(sandbox.dir())
         .output()
         .unwrap();
     assert_eq!(output.status.code(), Some(255));
@@ -865,11 +844,11 @@ fn on_a_full_disk_the_verdict_is_printed_and_no_file_is_truncated() {
 
 #[test]
 fn a_message_with_a_false_source_is_delivered_with_a_warning() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     // The node uses the name of the client as the source of its reply.
     let forged = NODE.replace("*) text=", "*) dest=$src; text=");
-    fs::write(sandbox.path("node.sh"), forged).unwrap();
-    let output = sandbox.echo(&["--json", "--rate", "5"]);
+    sandbox.write("node.sh", forged);
+    let output = echo(&sandbox, &["--json", "--rate", "5"]);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let results: Value = serde_json::from_slice(&output.stdout).unwrap();
     let warnings = results["warnings"].as_array().unwrap();
@@ -886,11 +865,11 @@ fn a_message_with_a_false_source_is_delivered_with_a_warning() {
 
 #[test]
 fn a_single_run_prints_the_warning_of_a_caught_panic_once() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let warning = "caught a panic at src/main.rs:3:5: a task failed";
     let node = NODE.replace("started with $*", &format!("glomer warn: {warning}"));
-    fs::write(sandbox.path("node.sh"), node).unwrap();
-    let output = sandbox.echo(&["--json", "--rate", "5"]);
+    sandbox.write("node.sh", node);
+    let output = echo(&sandbox, &["--json", "--rate", "5"]);
     let stderr = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{stderr}");
     assert_eq!(stderr.matches(warning).count(), 1, "{stderr}");
@@ -898,8 +877,8 @@ fn a_single_run_prints_the_warning_of_a_caught_panic_once() {
 
 #[test]
 fn edn_and_json_results_have_the_same_order_of_keys() {
-    let sandbox = Sandbox::new();
-    let output = sandbox.echo(&["--json"]);
+    let sandbox = with_node();
+    let output = echo(&sandbox, &["--json"]);
     let edn = Edn::parse(&read(&sandbox.path("store/latest/results.edn"))).unwrap();
     let expected = serde_json::to_string(&edn).unwrap();
     assert_eq!(stdout(&output).trim_end(), expected);
@@ -912,7 +891,7 @@ fn edn_and_json_results_have_the_same_order_of_keys() {
 
 #[test]
 fn packages_and_examples_are_built_and_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let start = r#"
 use std::os::unix::process::CommandExt;
 
@@ -939,7 +918,7 @@ fn main() {
     }
     let test = |options: &str| {
         let short = "test -w echo --node-count 1 --time-limit 1 --rate 20 --quiet";
-        sandbox.glomer(
+        sandbox.output(
             &short
                 .split(' ')
                 .chain(options.split(' '))
@@ -971,7 +950,7 @@ fn main() {
     assert_eq!(stored["case"]["program"]["package"], "tiny");
 
     fs::create_dir(sandbox.path("src/bin")).unwrap();
-    fs::write(sandbox.path("src/bin/second.rs"), start).unwrap();
+    sandbox.write("src/bin/second.rs", start);
     let output = test("--seed 1");
     assert_eq!(output.status.code(), Some(255));
     let text = stderr(&output);
@@ -995,14 +974,14 @@ fn main() {
 
 #[test]
 fn options_set_the_names_of_nodes() {
-    let sandbox = Sandbox::new();
-    fs::write(sandbox.path("names"), "a1\n\nb2\n").unwrap();
-    fs::write(sandbox.path("odd"), "a1\na b\n").unwrap();
-    fs::write(sandbox.path("blank"), "\n \n").unwrap();
+    let sandbox = with_node();
+    sandbox.write("names", "a1\n\nb2\n");
+    sandbox.write("odd", "a1\na b\n");
+    sandbox.write("blank", "\n \n");
     let base = "test -w echo --bin node.sh --time-limit 1 --rate 20 --json";
     let names = |args: &str| {
         let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
-        let output = sandbox.glomer(&args);
+        let output = sandbox.output(&args);
         let mut logs: Vec<String> = fs::read_dir(sandbox.path("store/echo/latest/node-logs"))
             .unwrap()
             .map(|log| log.unwrap().file_name().into_string().unwrap())
@@ -1060,19 +1039,16 @@ fn options_set_the_names_of_nodes() {
 
 #[test]
 fn a_valid_run_suggests_on_time_delivery() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let nodes = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes/txn.py");
-    let node = sandbox.path("txn.sh");
-    fs::write(
-        &node,
-        format!("#!/bin/sh\nexec python3 '{}' register\n", nodes.display()),
-    )
-    .unwrap();
-    fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
+    sandbox.executable(
+        "txn.sh",
+        &format!("#!/bin/sh\nexec python3 '{}' register\n", nodes.display()),
+    );
     let run = |args: &str| {
         let base = "test -w txn-rw-register --bin txn.sh --node-count 2 --time-limit 2 --rate 30";
         let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
-        stderr(&sandbox.glomer(&args))
+        stderr(&sandbox.output(&args))
     };
     let hint = "which can hide stale reads; --delivery on-time shows them.\n";
     let printed = run("--latency 5");
@@ -1088,9 +1064,9 @@ fn a_valid_run_suggests_on_time_delivery() {
 
 #[test]
 fn completions_and_manuals_cover_the_commands() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let run = |args: &[&str]| {
-        let output = sandbox.glomer(args);
+        let output = sandbox.output(args);
         let printed = [output.stdout, output.stderr].concat();
         (output.status.code(), String::from_utf8(printed).unwrap())
     };
@@ -1144,11 +1120,11 @@ const SCHEDULE: &str = r#"{
 /// Replays a schedule with 1 GB of address space and 10 s of processor time.
 fn replay_with_limits(sandbox: &Sandbox, file: &str) -> Output {
     let limited = "ulimit -v 1000000 2>/dev/null; ulimit -t 10; exec \"$0\" \"$@\"";
-    let glomer = env!("CARGO_BIN_EXE_glomer");
+    let glomer = GLOMER;
     Command::new("sh")
         .args(["-c", limited, glomer, "test", "-w", "echo"])
         .args(["--bin", "node.sh", "--schedule", file])
-        .current_dir(sandbox.dir.path())
+        .current_dir(sandbox.dir())
         .output()
         .unwrap()
 }
@@ -1157,9 +1133,9 @@ fn replay_with_limits(sandbox: &Sandbox, file: &str) -> Output {
 /// touches a file.
 #[test]
 fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     fs::create_dir(sandbox.path("precious.disk")).unwrap();
-    fs::write(sandbox.path("precious.disk/data"), "mine").unwrap();
+    sandbox.write("precious.disk/data", "mine");
     let many: Vec<String> = (0..=100_000).map(|node| format!("\"n{node}\"")).collect();
     let many = format!("[{}]", many.join(","));
     let long = format!("\"{}\"", "n".repeat(241));
@@ -1289,7 +1265,7 @@ fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
     ];
     for (part, odd, location, advice) in cases {
         assert!(SCHEDULE.contains(part), "{part}");
-        fs::write(sandbox.path("odd.json"), SCHEDULE.replacen(part, odd, 1)).unwrap();
+        sandbox.write("odd.json", SCHEDULE.replacen(part, odd, 1));
         let output = replay_with_limits(&sandbox, "odd.json");
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{advice}: {printed}");
@@ -1301,7 +1277,7 @@ fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
     assert_eq!(read(&sandbox.path("precious.disk/data")), "mine");
     assert!(!sandbox.path("store").exists());
 
-    fs::write(sandbox.path("good.json"), SCHEDULE).unwrap();
+    sandbox.write("good.json", SCHEDULE);
     let output = replay_with_limits(&sandbox, "good.json");
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
 }
@@ -1309,13 +1285,13 @@ fn an_odd_schedule_is_refused_with_the_location_and_a_solution() {
 /// A small file can also be much larger once it is unpacked.
 #[test]
 fn a_schedule_that_exceeds_the_memory_is_refused() {
-    let sandbox = Sandbox::new();
+    let sandbox = with_node();
     let large = fs::File::create(sandbox.path("large.json")).unwrap();
     large.set_len(8 << 30).unwrap();
     let packing = "head -c 150000000 large.json | gzip -1 > packed.json";
     let packed = Command::new("sh")
         .args(["-c", packing])
-        .current_dir(sandbox.dir.path())
+        .current_dir(sandbox.dir())
         .status();
     assert!(packed.unwrap().success());
     for file in ["large.json", "packed.json"] {

@@ -8,3 +8,5 @@ mod released_types;
 mod report;
 mod slow;
 mod terminal;
+
+const GLOMER: &str = env!("CARGO_BIN_EXE_glomer");

@@ -4,8 +4,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use glomer_test_support::{stderr, stdout};
 use serde_json::Value;
 use tempfile::TempDir;
+
+use crate::GLOMER;
 
 /// Creates a stand-in for a clone, and a crate that depends on it. Returns the notes of `glomer new`.
 fn create(clone: &Path, folder: &Path) -> String {
@@ -15,14 +18,14 @@ fn create(clone: &Path, folder: &Path) -> String {
 }
 
 fn new(folder: &Path, option: &str, source: &str) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = Command::new(GLOMER)
         .args(["new", option, source])
         .arg(folder)
         .env("CARGO_CARGO_NEW_VCS", "none")
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
-    String::from_utf8(output.stderr).unwrap()
+    stderr(&output)
 }
 
 /// Returns the clone in which Cargo looks for the runtime of a crate.
@@ -101,12 +104,12 @@ fn cargo_reads_the_path_of_a_clone_with_any_characters() {
 #[test]
 fn the_printed_cd_works_for_a_folder_with_a_space() {
     let dir = TempDir::new().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = Command::new(GLOMER)
         .args(["new", "--git", "file:///glomer", "my nodes/node"])
         .current_dir(&dir)
         .output()
         .unwrap();
-    let text = String::from_utf8(output.stdout).unwrap();
+    let text = stdout(&output);
     let cd = text.lines().find(|line| line.starts_with("  cd ")).unwrap();
     let script = format!("{cd} && test -f Cargo.toml");
     let shell = Command::new("sh")

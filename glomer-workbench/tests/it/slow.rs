@@ -11,6 +11,8 @@ use std::thread;
 
 use serde_json::Value;
 
+use crate::GLOMER;
+
 /// Number of parallel runs.
 const PARALLEL: usize = 8;
 
@@ -354,7 +356,7 @@ fn run(case: &Case, number: usize, python: &str, store: &Path) -> Result<(), Str
         status,
         stdout,
         stderr,
-    } = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    } = Command::new(GLOMER)
         .args(["test", "--workload", case.workload, "--bin", python])
         // The options of the case come later and override these.
         .args(["--recovery-time", "1", "--json", "--seed", "7"])

@@ -1,8 +1,10 @@
 //! The output of the command on a terminal, which Python's `pty` emulates.
 
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
+
+use glomer_test_support::write_executable;
+
+use crate::GLOMER;
 
 /// An echo node.
 const NODE: &str = "#!/usr/bin/env python3
@@ -31,12 +33,11 @@ sys.exit(os.waitpid(child, 0)[1] != 0)
 fn terminal_output(options: &[&str], no_color: Option<&str>) -> String {
     let dir = tempfile::tempdir().unwrap();
     let node = dir.path().join("node.py");
-    fs::write(&node, NODE).unwrap();
-    fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
+    write_executable(&node, NODE);
     let mut command = Command::new("python3");
     command
         .args(["-c", TERMINAL])
-        .arg(env!("CARGO_BIN_EXE_glomer"))
+        .arg(GLOMER)
         .args("test -w echo --bin node.py --node-count 1 --time-limit 1 --rate 20 -q".split(' '))
         .args(options)
         .env("TERM", "xterm")

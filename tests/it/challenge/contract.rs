@@ -1,11 +1,12 @@
 //! What Maelstrom's `workloads.md` and the pages of the challenges require. Each requirement has a node that
 //! violates it, and one that meets it in an unusual way. Both are variants of `tests/nodes/contract.py`.
 
-use std::fs;
 use std::process::Command;
 
-use glomer_tests::sandbox::{Sandbox, stdout};
+use glomer_test_support::{Sandbox, stdout};
 use serde_json::Value;
+
+use crate::GLOMER;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/nodes/contract.py");
 
@@ -115,7 +116,7 @@ fn glomer(sandbox: &Sandbox, command: &str, variant: &str) -> (Option<i32>, Stri
 fn each_requirement_fails_a_wrong_node_and_passes_an_unusual_one() {
     let mut wrong_verdicts = Vec::new();
     for &(requirement, options, wrong, gets, legal) in CONTRACT {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let test = format!("test {options} --time-limit 3 --rate 40 --require-progress");
         let mut expect = |(found, text): (Option<i32>, String), code, closing, part| {
             if found != Some(code) || !text.contains(closing) || !text.contains(part) {
@@ -143,7 +144,7 @@ fn each_requirement_fails_a_wrong_node_and_passes_an_unusual_one() {
 
 #[test]
 fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (_, text) = glomer(
         &sandbox,
         &format!("test {STORE} --time-limit 3"),
@@ -154,13 +155,9 @@ fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
     let (_, text) = sandbox.glomer(&["explain"]);
     assert!(text.contains(accepted), "{text}");
 
-    fs::write(
-        sandbox.0.path().join("log.edn"),
-        sandbox.kept("history.edn"),
-    )
-    .unwrap();
+    sandbox.write("log.edn", sandbox.kept("history.edn"));
     let check = "check -w txn-rw-register --consistency-models read-committed log.edn";
-    let (code, text) = sandbox.glomer(&Vec::from_iter(check.split(' ')));
+    let (code, text) = sandbox.glomer(check);
     assert!(
         code == Some(0) && text.contains("differ from the requests"),
         "{text}"
@@ -170,10 +167,10 @@ fn a_history_alone_keeps_its_verdict_if_results_differ_from_requests() {
 /// Runs a challenge that is not done, and then the command that it prints, which must fail in the same way.
 /// Returns the result.
 fn failed_challenge(name: &str, variant: &str) -> Value {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = glomer(&sandbox, &format!("challenge {name}"), variant);
     assert_eq!(code, Some(1), "{text}");
-    let stored = fs::read_to_string(sandbox.0.path().join("store/challenges.json")).unwrap();
+    let stored = sandbox.read("store/challenges.json");
     let result = serde_json::from_str::<Value>(&stored).unwrap()[name].take();
 
     let command = result["command"].as_str().unwrap();
@@ -184,7 +181,7 @@ fn failed_challenge(name: &str, variant: &str) -> Value {
     let mut shell = Command::new("sh");
     let again = shell
         .args(["-c", command])
-        .current_dir(&sandbox.0)
+        .current_dir(sandbox.dir())
         .output()
         .unwrap();
     assert_eq!(again.status.code(), Some(1));
@@ -197,7 +194,7 @@ fn failed_challenge(name: &str, variant: &str) -> Value {
 
 #[test]
 fn a_challenge_has_the_caveat_about_refusals() {
-    let (code, text) = glomer(&Sandbox::new(), "challenge 3a", "refuses-writes");
+    let (code, text) = glomer(&Sandbox::new(GLOMER), "challenge 3a", "refuses-writes");
     assert!(
         code == Some(0) && text.contains("Challenge 3a is done, but "),
         "{text}"
@@ -261,7 +258,7 @@ mod slow {
         assert!(why.contains("'s second write to key "), "{why}");
 
         for variant in ["sends-once", "name-decides"] {
-            let (code, text) = glomer(&Sandbox::new(), "challenge 6b", variant);
+            let (code, text) = glomer(&Sandbox::new(GLOMER), "challenge 6b", variant);
             assert!(
                 code == Some(0) && text.contains("Challenge 6b is done, but n"),
                 "{text}"

@@ -1,13 +1,13 @@
 //! The runs of a challenge beside the official ones, and its options. The nodes are variants of
 //! `tests/nodes/challenger.py`.
 
-use std::fs;
 use std::process::Command;
 
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 use serde_json::{Value, json};
 
-use crate::output::{glomer, without_numbers};
+use crate::GLOMER;
+use crate::output::without_numbers;
 
 const NODE: &str = include_str!("../../nodes/challenger.py");
 const CHALLENGE: &str = "challenge --bin node.py --clock virtual --no-shrink";
@@ -17,9 +17,9 @@ fn challenge(args: &str, expected_code: i32) -> (Sandbox, String) {
 }
 
 fn challenge_with(node: &str, args: &str, expected_code: i32) -> (Sandbox, String) {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(node);
-    let (code, text) = glomer(&sandbox, &format!("{CHALLENGE} {args}"));
+    let (code, text) = sandbox.glomer(&format!("{CHALLENGE} {args}"));
     assert_eq!(code, Some(expected_code), "{text}");
     (sandbox, text)
 }
@@ -35,7 +35,7 @@ fn schedule(sandbox: &Sandbox) -> Value {
 
 /// Returns for each start of a node whether it was asked for its states.
 fn starts(sandbox: &Sandbox) -> Vec<bool> {
-    let starts = fs::read_to_string(sandbox.0.path().join("starts")).unwrap();
+    let starts = sandbox.read("starts");
     starts.lines().map(|line| line == "True").collect()
 }
 
@@ -46,7 +46,7 @@ fn printed<'a>(text: &'a str, subcommand: &str) -> Vec<&'a str> {
 
 fn exit_code(sandbox: &Sandbox, command: &str) -> Option<i32> {
     let mut shell = Command::new("sh");
-    shell.args(["-c", command]).current_dir(&sandbox.0);
+    shell.args(["-c", command]).current_dir(sandbox.dir());
     shell.output().unwrap().status.code()
 }
 
@@ -71,8 +71,8 @@ fn the_command_of_a_later_run_repeats_that_run() {
     let reported = ["seed", "time-limit"].map(|key| schedule(&sandbox)[key].clone());
     assert_eq!(reported, [json!(6), json!(20.0)], "{text}");
 
-    fs::write(sandbox.0.path().join("fails"), "").unwrap();
-    let (_, explained) = glomer(&sandbox, "explain store/latest");
+    sandbox.write("fails", "");
+    let (_, explained) = sandbox.glomer("explain store/latest");
     let page = sandbox.kept("explained/index.html");
     assert!(page.contains("--no-short-run"), "{explained}");
     assert_eq!(exit_code(&sandbox, printed(&text, "challenge")[0]), Some(1));
@@ -112,7 +112,7 @@ fn a_challenge_whose_last_run_is_interrupted_is_not_done() {
     let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
     assert_eq!(outcome["done"], false);
     assert_eq!(schedule(&sandbox)["time-limit"], 20.0);
-    assert!(!sandbox.0.path().join("store/challenges.json").exists());
+    assert!(!sandbox.path("store/challenges.json").exists());
 }
 
 #[test]
@@ -223,13 +223,13 @@ fn a_fixed_option_leads_to_the_equivalent_test() {
 #[test]
 fn a_challenge_keeps_a_result_that_arrives_while_it_runs() {
     let (other, _) = challenge("3a --seed 1", 0);
-    let store = Sandbox::new();
-    let [from, to] = [other.0.path().join("store"), store.0.path().to_owned()]
-        .map(|dir| dir.join("challenges.json"));
+    let store = Sandbox::new(GLOMER);
+    let [from, to] =
+        [other.dir().join("store"), store.dir().to_owned()].map(|dir| dir.join("challenges.json"));
     let copy = format!("import sys\nopen({to:?}, 'w').write(open({from:?}).read())");
-    let args = format!("1 --seed 1 --store {}", store.0.path().display());
+    let args = format!("1 --seed 1 --store {}", store.dir().display());
     challenge_with(&NODE.replace("import sys", &copy), &args, 0);
 
-    let (_, list) = glomer(&store, "challenge --store .");
+    let (_, list) = store.glomer("challenge --store .");
     assert_eq!(list.matches(" done").count(), 2, "{list}");
 }

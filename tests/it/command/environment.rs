@@ -1,9 +1,8 @@
 //! What a program in any language finds around it in virtual time: services, peers and its directory.
 
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
+use glomer_test_support::Sandbox;
 
-use glomer_tests::sandbox::Sandbox;
+use crate::GLOMER;
 
 /// An echo node that runs `INIT` before it replies to `init`.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -24,9 +23,7 @@ for line in sys.stdin:
 
 /// Tests two such nodes, and returns the exit code and the output.
 fn test(sandbox: &Sandbox, init: &str, options: &str) -> (Option<i32>, String) {
-    let path = sandbox.0.path().join("node.py");
-    fs::write(&path, NODE.replace("INIT", init)).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    sandbox.executable("node.py", &NODE.replace("INIT", init));
     let command =
         "test -w echo --node-count 2 --time-limit 2 --clock virtual --seed 1 --bin ./node.py";
     let words: Vec<&str> = command
@@ -38,7 +35,7 @@ fn test(sandbox: &Sandbox, init: &str, options: &str) -> (Option<i32>, String) {
 
 #[test]
 fn init_may_use_services_peers_and_time() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
     for init in [
@@ -46,17 +43,17 @@ fn init_may_use_services_peers_and_time() {
         r#"send([it for it in body["node_ids"] if it != me][0], type="hello"); sys.stdin.readline()"#,
         r#"send(me, type="hello"); sys.stdin.readline(); time.sleep(1)"#,
     ] {
-        let (code, printed) = test(&Sandbox::new(), init, "");
+        let (code, printed) = test(&Sandbox::new(GLOMER), init, "");
         assert_eq!(code, Some(0), "{init}: {printed}");
     }
 }
 
 #[test]
 fn each_run_has_an_empty_directory_that_survives_kills() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let init = r#"print(os.path.exists(me), file=sys.stderr); open(me, "w").close()"#;
     for _ in 0..2 {
         let (code, printed) = test(&sandbox, init, "--nemesis kill --nemesis-interval 0.2");
@@ -72,8 +69,8 @@ fn each_run_has_an_empty_directory_that_survives_kills() {
 
 #[test]
 fn a_node_that_misses_a_relative_path_gets_its_directory() {
-    let sandbox = Sandbox::new();
-    fs::write(sandbox.0.path().join("settings"), "").unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.write("settings", "");
     let (code, printed) = test(&sandbox, r#"open("settings")"#, "");
     assert_eq!(code, Some(255), "{printed}");
     for part in ["FileNotFoundError", "empty directory"] {
@@ -87,7 +84,7 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn a_node_that_writes_without_end_in_a_turn_is_ended() {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let endless =
             "    while held: sys.stdout.write('x\\n' * 1000000)\n    send(\"clock\", done)";
         let node = sandbox.node(&[("    send(\"clock\", done)", endless)]);

@@ -1,7 +1,7 @@
 //! A node that opens `/dev/stderr` again may erase its errors. Other systems than Linux only duplicate the descriptor.
 #![cfg(target_os = "linux")]
 
-use glomer_test_machine::has_tracer;
+use glomer_test_support::has_tracer;
 
 use super::real_time::{ECHO, echo_node};
 use crate::disks::crashes::glomer;

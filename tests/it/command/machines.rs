@@ -1,27 +1,16 @@
 //! The command on other machines: with many cores, few open files, or without `ptrace`.
 
 use std::io::Read;
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::Duration;
 use std::{env, fs};
 
-use glomer_test_machine::{deny_tracer, has_tracer, tool};
-use glomer_tests::sandbox::{Sandbox, stderr};
+use glomer_test_support::{Sandbox, deny_tracer, has_tracer, stderr, tool};
 
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
-
-fn script(sandbox: &Sandbox, text: &str) -> PathBuf {
-    let path = sandbox.0.path().join("node");
-    fs::write(&path, text).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
-    path
-}
+use crate::{GLOMER, bin};
 
 /// Runs a command after `ulimit` with these arguments.
 fn with_open_files(limit: &str, command: &Command) -> Output {
@@ -36,9 +25,9 @@ fn with_open_files(limit: &str, command: &Command) -> Output {
 
 #[test]
 fn a_search_with_many_jobs_stays_within_the_limit_of_open_files() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--node-count 12 --time-limit 1 --rate 5 --latency 10 --probes false --seed 1 --runs 16 --jobs 16";
-    let search = sandbox.command(Path::new(bin("flood")), options);
+    let search = sandbox.test_command(Path::new(bin("flood")), options);
     // The command can raise the first limit, but not the second.
     for (limit, is_hard) in [("-Sn 256", false), ("-n 256", true)] {
         let output = with_open_files(limit, &search);
@@ -68,9 +57,9 @@ fn a_tracer_without_enough_open_files_blames_no_node() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
-    let test = sandbox.command(
-        &script(&sandbox, WAITS_FOR_PIPES),
+    let sandbox = Sandbox::new(GLOMER);
+    let test = sandbox.test_command(
+        &sandbox.executable("node", WAITS_FOR_PIPES),
         "--time-limit 1 --seed 1",
     );
     let output = with_open_files("-n 100", &test);
@@ -91,8 +80,8 @@ exec sleep 600
 
 #[test]
 fn nodes_and_their_children_end_with_a_killed_command() {
-    let sandbox = Sandbox::new();
-    let alive = sandbox.0.path().join("alive");
+    let sandbox = Sandbox::new(GLOMER);
+    let alive = sandbox.path("alive");
     assert!(
         Command::new("mkfifo")
             .arg(&alive)
@@ -100,10 +89,9 @@ fn nodes_and_their_children_end_with_a_killed_command() {
             .unwrap()
             .success()
     );
-    let mut run = Command::new(COMMAND)
-        .args("test -w echo --node-count 1 --bin".split(' '))
-        .args([&script(&sandbox, PARENT), Path::new("--"), &alive])
-        .current_dir(sandbox.0.path())
+    let mut run = sandbox
+        .command("test -w echo --node-count 1 --bin")
+        .args([&sandbox.executable("node", PARENT), Path::new("--"), &alive])
         .stderr(Stdio::null())
         .spawn()
         .unwrap();
@@ -124,8 +112,8 @@ fn without_tracer(sandbox: &Sandbox, node: &str) -> Output {
 }
 
 fn without_tracer_with(sandbox: &Sandbox, node: &str, options: &str) -> Output {
-    let mut test = sandbox.command(
-        &script(sandbox, node),
+    let mut test = sandbox.test_command(
+        &sandbox.executable("node", node),
         &format!("--node-count 1 --time-limit 1 --seed 1 {options}"),
     );
     // The filter applies to one thread and to the processes that it starts.
@@ -139,7 +127,7 @@ fn without_tracer_with(sandbox: &Sandbox, node: &str, options: &str) -> Output {
 #[test]
 fn without_a_tracer_a_power_loss_is_refused() {
     let node = format!("#!/bin/sh\nexec '{}'\n", bin("flood"));
-    let output = without_tracer_with(&Sandbox::new(), &node, "--nemesis power-loss");
+    let output = without_tracer_with(&Sandbox::new(GLOMER), &node, "--nemesis power-loss");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(255), "{printed}");
     assert!(
@@ -152,14 +140,14 @@ fn without_a_tracer_a_power_loss_is_refused() {
 fn a_node_that_starts_slowly_needs_no_tracer() {
     // `cat` empties the pipe at once, so the node seems to have read its turn, as always on macOS.
     let node = format!("#!/bin/sh\ncat | {{ sleep 1; exec '{}'; }}\n", bin("flood"));
-    let output = without_tracer(&Sandbox::new(), &node);
+    let output = without_tracer(&Sandbox::new(GLOMER), &node);
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
 }
 
 #[test]
 fn without_a_tracer_a_node_that_fails_at_its_start_shows_its_output() {
     let node = "#!/bin/sh\necho 'panicked: no config' >&2\nexit 101\n";
-    let printed = stderr(&without_tracer(&Sandbox::new(), node));
+    let printed = stderr(&without_tracer(&Sandbox::new(GLOMER), node));
     assert!(
         printed.contains("n0 ended at its start: exit code 101"),
         "{printed}"
@@ -177,7 +165,7 @@ fn without_a_tracer_a_node_without_the_clock_protocol_is_refused() {
             "#!/bin/sh\nwhile read -r line; do\n\
              case $line in *init*) echo '{reply}' ;; *) {unknown} ;; esac\ndone\n"
         );
-        let output = without_tracer(&Sandbox::new(), &node);
+        let output = without_tracer(&Sandbox::new(GLOMER), &node);
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(255), "{printed}");
         assert!(printed.contains("(--clock real)"), "{printed}");
@@ -192,7 +180,7 @@ fn a_skip_is_visible_and_a_missing_tool_fails_in_ci() {
         return assert!(!has_tracer() && tool(&name).is_none());
     }
     for is_ci in [false, true] {
-        let output = glomer_test_machine::again()
+        let output = glomer_test_support::again()
             .env("MISSING_TOOL", "no-such-tool")
             .env("CI", is_ci.to_string())
             .output()

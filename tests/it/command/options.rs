@@ -1,13 +1,12 @@
 //! Options as users of Maelstrom and of Python write them.
 
-use std::fs;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, stderr};
 use serde_json::{Value, json};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 fn test(sandbox: &Sandbox, options: &[&str]) -> (Option<i32>, String) {
     let test = "test -w broadcast --clock virtual --time-limit 2 --seed 1 --no-shrink";
@@ -16,10 +15,16 @@ fn test(sandbox: &Sandbox, options: &[&str]) -> (Option<i32>, String) {
 
 #[test]
 fn python_keeps_its_virtual_environment() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let mut create = Command::new("python3");
     create.args(["-m", "venv", "--without-pip", ".venv"]);
-    assert!(create.current_dir(&sandbox.0).status().unwrap().success());
+    assert!(
+        create
+            .current_dir(sandbox.dir())
+            .status()
+            .unwrap()
+            .success()
+    );
     let node = sandbox.node(&[(
         "import sys",
         "import sys\nassert sys.prefix.endswith('.venv')",
@@ -35,35 +40,30 @@ fn python_keeps_its_virtual_environment() {
 /// A link can change what its target does, as that of a virtual environment does.
 #[test]
 fn another_link_to_a_known_program_needs_consent() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for link in ["mine", "theirs"] {
-        symlink(bin("flood"), sandbox.0.path().join(link)).unwrap();
+        symlink(bin("flood"), sandbox.dir().join(link)).unwrap();
     }
     test(&sandbox, &["--bin=mine", "--p-loss=1"]);
     let (code, text) = sandbox.glomer(&["shrink"]);
     assert_eq!(code, Some(1), "{text}");
     let theirs = sandbox.kept("run.json").replace("\"mine\"", "\"theirs\"");
-    fs::write(sandbox.0.path().join("store/latest/run.json"), theirs).unwrap();
+    sandbox.write("store/latest/run.json", theirs);
     let (code, text) = sandbox.glomer(&["shrink"]);
     assert!(code == Some(255) && text.contains("add --yes"), "{text}");
 }
 
 #[test]
 fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
-    let sandbox = Sandbox::new();
-    symlink(bin("flood"), sandbox.0.path().join("node")).unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    symlink(bin("flood"), sandbox.path("node")).unwrap();
     test(&sandbox, &["--bin=node", "--p-loss=1"]);
-    let run = sandbox
-        .0
-        .path()
-        .join("store/latest")
-        .canonicalize()
-        .unwrap();
+    let run = sandbox.path("store/latest").canonicalize().unwrap();
     let shrink = |options: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
+        let mut command = Command::new(GLOMER);
         command.args(["shrink", ".", "--yes"]).args(options);
         let output = command.current_dir(&run).output().unwrap();
-        let text = String::from_utf8(output.stderr).unwrap();
+        let text = stderr(&output);
         (output.status.code(), text)
     };
     let (code, text) = shrink(&[]);
@@ -76,7 +76,7 @@ fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
 
 #[test]
 fn a_number_as_the_only_node_name_gets_a_warning() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (nodes, warns) in [("5", true), ("1", false), ("4,5", false), ("n5", false)] {
         let (code, text) = test(&sandbox, &["--bin", bin("flood"), "--nodes", nodes]);
         assert_eq!(code, Some(0), "{text}");
@@ -88,7 +88,7 @@ fn a_number_as_the_only_node_name_gets_a_warning() {
 
 #[test]
 fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (options, spelling) in [
         (
             "--nemesis duplicate pause",
@@ -141,7 +141,7 @@ fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
 
 #[test]
 fn an_option_in_the_wrong_place_is_named() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = test(
         &sandbox,
         &["--bin", bin("flood"), "--", "--fast", "--runs=200"],
@@ -177,8 +177,8 @@ fn an_option_in_the_wrong_place_is_named() {
 
 #[test]
 fn a_variable_that_the_command_ignores_gets_a_warning() {
-    let sandbox = Sandbox::new();
-    let home = sandbox.0.path().to_str().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    let home = sandbox.dir().to_str().unwrap();
     let test = "test -w broadcast --time-limit 2";
     let challenge = "challenge 3a";
     for (command, name, value, warns) in [
@@ -190,7 +190,7 @@ fn a_variable_that_the_command_ignores_gets_a_warning() {
         (test, "GLOMER_HOME", "", false),
         (test, "GLOMER_HOME", home, false),
     ] {
-        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+        let output = Command::new(GLOMER)
             .args(command.split(' '))
             .args(["--clock=virtual", "--seed=1", "--bin", bin("flood")])
             .envs([("XDG_STATE_HOME", home), ("XDG_CACHE_HOME", home)])
@@ -198,7 +198,7 @@ fn a_variable_that_the_command_ignores_gets_a_warning() {
             .current_dir(home)
             .output()
             .unwrap();
-        let text = String::from_utf8(output.stderr).unwrap();
+        let text = stderr(&output);
         assert!(output.status.success(), "{text}");
         let warning = format!("{name} has no effect");
         assert_eq!(text.contains(&warning), warns, "{text}");
@@ -207,7 +207,7 @@ fn a_variable_that_the_command_ignores_gets_a_warning() {
 
 #[test]
 fn lists_may_have_spaces_and_numbers_may_be_ratios() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let forms = [
         ("nemesis", "duplicate, slow", "duplicate,slow"),
         ("availability", "9/10", "0.9"),
@@ -238,7 +238,7 @@ fn lists_may_have_spaces_and_numbers_may_be_ratios() {
 
 #[test]
 fn a_given_option_replaces_one_of_maelstrom_even_if_that_is_unreadable() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let history = [
         ("invoke", "nil"),
         ("ok", "1"),
@@ -248,7 +248,7 @@ fn a_given_option_replaces_one_of_maelstrom_even_if_that_is_unreadable() {
         ("fail", "nil"),
     ]
     .map(|(kind, id)| format!("{{:type :{kind}, :process 0, :f :generate, :value {id}}}\n"));
-    fs::write(sandbox.0.path().join("history.edn"), history.concat()).unwrap();
+    sandbox.write("history.edn", history.concat());
     for (recorded, command, expected) in [
         ("1/2", "check .", 0),
         ("9/10", "check .", 1),
@@ -258,8 +258,8 @@ fn a_given_option_replaces_one_of_maelstrom_even_if_that_is_unreadable() {
         let log = format!(
             "Command line:\nlein run test -w unique-ids --bin node --availability {recorded}\n"
         );
-        fs::write(sandbox.0.path().join("jepsen.log"), log).unwrap();
-        let (code, text) = sandbox.glomer(&Vec::from_iter(command.split(' ')));
+        sandbox.write("jepsen.log", log);
+        let (code, text) = sandbox.glomer(command);
         assert_eq!(code, Some(expected), "{recorded}, {command}: {text}");
     }
 }

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use glomer_test_machine::{has_tracer, tool, with_clock_protocol};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer, in_one_line, tool, with_clock_protocol};
+
+use crate::GLOMER;
 
 /// A counter for one node. `HABIT` stands for Python, which may change `reply` and `dest`.
 const COUNTER: &str = r#"
@@ -41,9 +42,9 @@ const TEST: &str = "test -w g-counter --node-count 1 --concurrency 1 --time-limi
 /// Runs `glomer`, which must end with this code. Returns its output in one line.
 #[track_caller]
 fn run(sandbox: &Sandbox, command: &str, code: i32) -> String {
-    let (ended, text) = sandbox.glomer(&Vec::from_iter(command.split_whitespace()));
+    let (ended, text) = sandbox.glomer(command);
     assert_eq!(ended, Some(code), "{command}\n{text}");
-    Vec::from_iter(text.split_whitespace()).join(" ")
+    in_one_line(&text)
 }
 
 #[track_caller]
@@ -65,10 +66,10 @@ fn a_debug_build_that_polls_runs_and_its_panics_are_a_caveat() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let built = Command::new("rustc")
         .args(["--edition", "2024", "polls.rs", "--out-dir"])
-        .arg(sandbox.0.path())
+        .arg(sandbox.dir())
         .current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("nodes"))
         .status();
     assert!(built.unwrap().success());
@@ -93,7 +94,7 @@ fn a_debug_build_that_polls_runs_and_its_panics_are_a_caveat() {
 
 #[test]
 fn an_exception_follows_the_violation_even_in_a_stored_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let habit = r#"if kind == "add": in_thread(lambda: {}["total"]); body["delta"] = 0"#;
     let tested = run_counter(&sandbox, habit, TEST, 1);
     for text in [tested, run(&sandbox, "explain store/latest", 1)] {
@@ -110,7 +111,7 @@ fn an_exception_follows_the_violation_even_in_a_stored_run() {
 
 #[test]
 fn advice_on_nondeterminism_fits_any_language() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let search = format!("{TEST} --runs 2 --rate 2");
     let text = run_counter(&sandbox, "log(os.urandom(8).hex())", &search, 0);
     assert_has(
@@ -136,7 +137,12 @@ fn advice_on_nondeterminism_fits_any_language() {
 #[test]
 fn a_second_reply_is_no_wrong_number() {
     let habit = "if number == 3: reply['in_reply_to'] -= 1";
-    let text = run_counter(&Sandbox::new(), habit, &format!("{TEST} --rate 20"), 0);
+    let text = run_counter(
+        &Sandbox::new(GLOMER),
+        habit,
+        &format!("{TEST} --rate 20"),
+        0,
+    );
     assert_has(
         &text,
         &["it replied a second time to request 2, and not to request 3"],
@@ -146,7 +152,7 @@ fn a_second_reply_is_no_wrong_number() {
 
 #[test]
 fn an_undefined_error_code_is_named() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let refusal = |code: &str| {
         let habit =
             format!("if kind == 'add' and number < 9: reply.update(type='error', code={code})");
@@ -166,7 +172,7 @@ fn an_undefined_error_code_is_named() {
 #[test]
 fn messages_to_services_are_not_called_messages_between_nodes() {
     let habit = r#"print(json.dumps({"src": me, "dest": "lin-tso", "body": {"type": "ts", "msg_id": number}}))"#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     assert_has(
         &run_counter(&sandbox, habit, TEST, 0),
         &[" between nodes and services, "],
@@ -184,19 +190,19 @@ fn the_line_of_jq_in_the_manual_checks_a_limit() {
     }
     let page = include_str!("../../../docs/how-to/from-maelstrom.md");
     let line = page.lines().find(|line| line.starts_with("jq ")).unwrap();
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     run_counter(&sandbox, "pass", TEST, 0);
     for (limit, holds) in [("< 30", true), ("< 0", false)] {
         let mut shell = Command::new("sh");
         shell.args(["-c", &line.replace("< 30", limit)]);
-        let output = shell.current_dir(sandbox.0.path()).output().unwrap();
+        let output = shell.current_dir(sandbox.dir()).output().unwrap();
         assert_eq!(output.status.success(), holds, "{output:?}");
     }
 }
 
 #[test]
 fn a_challenge_takes_a_topology() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.node(&[]);
     let command = "challenge 3b --topology line --bin ./node.py --clock virtual --seed 1";
     assert_has(
@@ -207,12 +213,12 @@ fn a_challenge_takes_a_topology() {
 
 #[test]
 fn a_transaction_without_a_node_belongs_to_its_process() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let history = "{:type :invoke :process 0 :f :txn :value [[:append 1 1]]}
         {:type :fail :process 0 :f :txn :value [[:append 1 1]]}
         {:type :invoke :process 1 :f :txn :value [[:r 1 nil]]}
         {:type :ok :process 1 :f :txn :value [[:r 1 [1]]]}";
-    std::fs::write(sandbox.0.path().join("history.edn"), history).unwrap();
+    sandbox.write("history.edn", history);
     let text = run(&sandbox, "check history.edn -w txn-list-append", 1);
     assert_has(&text, &["is the transaction of process 0 "]);
 }

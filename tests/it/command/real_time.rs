@@ -3,9 +3,9 @@
 use std::fs;
 use std::process::Command;
 
-use glomer_test_machine::{skip, tool};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, skip, tool};
 
+use crate::GLOMER;
 use crate::disks::crashes::{glomer, sandbox};
 
 /// Returns an echo node that runs this Python statement before each reply.
@@ -30,8 +30,8 @@ fn a_node_skips_its_syncs_only_on_the_disk_of_a_test() {
         return skip("needs LD_PRELOAD");
     }
     let Some(compiler) = tool("cc") else { return };
-    let sandbox = Sandbox::new();
-    let folder = sandbox.0.path();
+    let sandbox = Sandbox::new(GLOMER);
+    let folder = sandbox.dir();
     let spy = r#"#include <stdio.h>
 int fdatasync(int file) { fputs("synced\n", stderr); return 0; }"#;
     fs::write(folder.join("spy.c"), spy).unwrap();

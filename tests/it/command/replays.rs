@@ -1,9 +1,9 @@
 //! Replays whose settings differ from those of the recorded run.
 
-use std::fs;
-
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 use serde_json::{Value, json};
+
+use crate::GLOMER;
 
 /// Replays a broadcast under a fault that was recorded without latency, and returns the output.
 fn replay(fault: &Value, options: &str) -> String {
@@ -13,8 +13,8 @@ fn replay(fault: &Value, options: &str) -> String {
         "operations": [{"thread": 0, "at": 0.5, "f": "broadcast", "value": "1"}],
         "faults": [fault],
     });
-    let sandbox = Sandbox::new();
-    fs::write(sandbox.0.path().join("s.json"), schedule.to_string()).unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.write("s.json", schedule.to_string());
     let node = env!("CARGO_BIN_EXE_broadcast-node");
     let words = ["test", "--schedule", "s.json", "--bin", node].into_iter();
     let (code, text) = sandbox.glomer(&Vec::from_iter(words.chain(options.split_whitespace())));

@@ -1,9 +1,7 @@
 //! In virtual time, nodes run the same way in the process of the test and as processes.
 
-use std::fs::{self, Permissions};
-use std::os::unix::fs::PermissionsExt;
+use std::fs::{self};
 use std::path::Path;
-use std::process::Command;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
@@ -13,15 +11,13 @@ use glomer_test::Test;
 use glomer_test::faults::plan::Plan;
 use glomer_test::faults::{Kill, Partition, Pause, Skew};
 use glomer_test::workloads::{self, Broadcast};
+use glomer_test_support::{Sandbox, stderr, stdout};
 use glomer_workbench::internal::drivers::process::Launch;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 
 use glomer_tests::flood::Flood;
-use glomer_tests::sandbox::{Sandbox, stdout};
 
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
 
 #[test]
 fn nodes_run_the_same_way_in_process_and_as_processes() {
@@ -56,26 +52,22 @@ fn nodes_run_the_same_way_in_process_and_as_processes() {
 /// `glomer test` prints a line of Rust that replays the smallest run in a test.
 #[test]
 fn the_printed_line_replays_a_run_of_the_command() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--node-count 5 --nemesis partition --nemesis-interval 3 --rate 10 --time-limit 20 \
                    --recovery-time 1 --seed 0";
     let output = sandbox
-        .command(Path::new(bin("flood")), options)
+        .test_command(Path::new(bin("flood")), options)
         .args(["--latency", "50"])
         .output()
         .unwrap();
     let text = stdout(&output);
     assert_eq!(output.status.code(), Some(1), "{text}");
 
-    let output = Command::new(COMMAND)
-        .args(["shrink", "store/latest"])
-        .current_dir(sandbox.0.path())
-        .output()
-        .unwrap();
+    let output = sandbox.output("shrink store/latest");
     let text = stdout(&output);
     let (_, why) = text.split_once("Why: ").expect(&text);
     let why = why.lines().next().unwrap();
-    let file = sandbox.0.path().join("store/latest/smallest/schedule.json");
+    let file = sandbox.path("store/latest/smallest/schedule.json");
     let line = r#"Test::new(workloads::Broadcast::default()).regression("tests/failure.json").run::<State>()"#;
     assert!(text.contains(line), "{text}");
     let tests = regression(&file);
@@ -88,8 +80,8 @@ fn the_printed_line_replays_a_run_of_the_command() {
 
 #[test]
 fn the_printed_line_overwrites_no_earlier_regression_test() {
-    let sandbox = Sandbox::new();
-    let tests = sandbox.0.path().join("tests");
+    let sandbox = Sandbox::new(GLOMER);
+    let tests = sandbox.path("tests");
     fs::create_dir(&tests).unwrap();
     fs::write(tests.join("failure.json"), "{}").unwrap();
 
@@ -101,10 +93,10 @@ fn the_printed_line_overwrites_no_earlier_regression_test() {
 
 #[test]
 fn variants_without_the_recorded_run_get_a_warning() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = Path::new(bin("flood"));
     sandbox.test(node, "--time-limit 1 --seed 7");
-    let folder = sandbox.0.path();
+    let folder = sandbox.dir();
     fs::copy(
         folder.join("store/latest/schedule.json"),
         folder.join("kept.json"),
@@ -118,8 +110,8 @@ fn variants_without_the_recorded_run_get_a_warning() {
         ("--seed 8", true),
     ] {
         let options = format!("--schedule kept.json --runs 2 {seed}");
-        let output = sandbox.command(node, options.trim()).output().unwrap();
-        let text = String::from_utf8(output.stderr).unwrap();
+        let output = sandbox.test_command(node, options.trim()).output().unwrap();
+        let text = stderr(&output);
         assert!(text.contains("2 runs"), "{text}");
         assert_eq!(text.contains("omit the seed 7"), warns, "{options}: {text}");
     }
@@ -149,8 +141,8 @@ fn printed_line(sandbox: &Sandbox, options: &str) -> Option<String> {
 
 #[test]
 fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
-    let sandbox = Sandbox::new();
-    let file = sandbox.0.path().join("store/latest/smallest/schedule.json");
+    let sandbox = Sandbox::new(GLOMER);
+    let file = sandbox.path("store/latest/smallest/schedule.json");
     printed_line(&sandbox, "--p-loss 0.9 --availability 0.5").unwrap();
     let tests = regression(&file);
     let refused = tests.refused().unwrap();
@@ -161,8 +153,6 @@ fn the_printed_line_has_the_checks_and_the_network_of_the_run() {
     let tests = regression(&file);
     assert!(tests.refused().unwrap().plan.faults.named("loss").is_some());
     // No test can ask this program.
-    let check = sandbox.0.path().join("check.sh");
-    fs::write(&check, WANTS_NO_VALUES).unwrap();
-    fs::set_permissions(&check, Permissions::from_mode(0o755)).unwrap();
+    sandbox.executable("check.sh", WANTS_NO_VALUES);
     assert_eq!(printed_line(&sandbox, "--always ./check.sh"), None);
 }

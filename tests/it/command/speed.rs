@@ -7,10 +7,9 @@ use std::env;
 use glomer_runtime::sim::{Latency, ms};
 use glomer_test::Test;
 use glomer_test::workloads::Echo;
-use glomer_test_machine::with_clock_protocol;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, with_clock_protocol};
 
-use crate::output::glomer;
+use crate::GLOMER;
 
 /// Blocks for each request if its argument says so, and asks a store for a missing key.
 const BLOCKS: &str = r#"
@@ -31,13 +30,13 @@ for message in map(json.loads, sys.stdin):
 
 #[test]
 fn the_command_names_the_most_frequent_message_and_keeps_the_results() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(BLOCKS));
     let test = "test -w echo --bin node.py --clock virtual --node-count 1 --rate 20 --time-limit 1 --seed 1";
-    glomer(&sandbox, test);
+    sandbox.glomer(test);
     let results = sandbox.results();
 
-    let (code, text) = glomer(&sandbox, &format!("{test} -- blocks"));
+    let (code, text) = sandbox.glomer(&format!("{test} -- blocks"));
     assert_eq!(code, Some(0), "{text}");
     assert_eq!(text.matches("slower than real time").count(), 1, "{text}");
     let message = "`read` from n0 to lin-kv (error 20: key does not exist)";
@@ -62,10 +61,10 @@ for count, turn in enumerate(map(json.loads, sys.stdin)):
 
 #[test]
 fn an_interrupted_run_names_the_node_that_wakes_up_for_nothing() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(WAKES);
     let test = "test -w echo --bin node.py --clock virtual --node-count 1 --rate 1 --time-limit 60 --seed 1";
-    let (code, text) = glomer(&sandbox, test);
+    let (code, text) = sandbox.glomer(test);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains(" of them, n0 woke up, "), "{text}");
 }
@@ -99,7 +98,7 @@ fn a_test_prints_past_the_captured_output() {
         return test.run::<blocking::State>().assert_valid();
     }
 
-    let output = glomer_test_machine::again()
+    let output = glomer_test_support::again()
         .env(CHILD, "1")
         .output()
         .unwrap();

@@ -4,9 +4,9 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
 
-use glomer_tests::sandbox::{Sandbox, TERMINAL, stderr, stdout};
+use glomer_test_support::{Sandbox, TERMINAL, stderr, stdout};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Returns the output of a command in a terminal. Checks that only single words exceed its width.
 fn output(dir: &Path, width: usize, args: &str) -> String {
@@ -18,7 +18,7 @@ fn output(dir: &Path, width: usize, args: &str) -> String {
         .current_dir(dir)
         .output()
         .unwrap();
-    let text = String::from_utf8(output.stdout).unwrap().replace('\r', "");
+    let text = stdout(&output).replace('\r', "");
     for line in text.lines().filter(|line| line.chars().count() > width) {
         let word = line.trim().trim_end_matches(" \\");
         assert!(!word.contains(' '), "{line:?} is too long:\n{text}");
@@ -30,7 +30,7 @@ fn output(dir: &Path, width: usize, args: &str) -> String {
 fn a_failed_run_fits_into_the_terminal() {
     let dir = tempfile::tempdir().unwrap();
     // The paths of the programs may have spaces, and a command with quotes stays on one line.
-    symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
+    symlink(GLOMER, dir.path().join("glomer")).unwrap();
     symlink(bin("flood"), dir.path().join("flood")).unwrap();
     let run = "test -q -w broadcast --bin flood --node-count 3 --time-limit 5 --rate 10 --latency 10 \
                --nemesis partition --nemesis-interval 1 --clock virtual --seed 1";
@@ -56,7 +56,7 @@ fn a_failed_run_fits_into_the_terminal() {
 #[test]
 fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
     let dir = tempfile::tempdir().unwrap();
-    symlink(env!("CARGO_BIN_EXE_workbench"), dir.path().join("glomer")).unwrap();
+    symlink(GLOMER, dir.path().join("glomer")).unwrap();
     symlink(bin("scenario"), dir.path().join("scenario")).unwrap();
     let args =
         "test -w broadcast --node-count 1 --rate 0 --clock virtual -q --bin scenario -- correct";
@@ -72,7 +72,7 @@ fn an_unknown_run_closes_with_the_words_of_maelstrom_only_for_scripts() {
 
 #[test]
 fn control_characters_of_a_node_are_escaped() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let refuses = r#"text = "\x1b]0;TITLE\x07\x9b2J\r"
         print("glomer warn:", text, file=sys.stderr)
         answer = {"type": "error", "code": 13, "text": text}"#;
@@ -88,15 +88,9 @@ fn control_characters_of_a_node_are_escaped() {
     }
     // Glomer's own colors remain.
     let colored = Command::new("python3")
-        .args([
-            "-c",
-            TERMINAL,
-            "100",
-            env!("CARGO_BIN_EXE_workbench"),
-            "explain",
-        ])
+        .args(["-c", TERMINAL, "100", GLOMER, "explain"])
         .envs([("NO_COLOR", ""), ("TERM", "xterm")])
-        .current_dir(&sandbox.0)
+        .current_dir(sandbox.dir())
         .output();
     let text = stdout(&colored.unwrap());
     assert!(

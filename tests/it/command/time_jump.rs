@@ -5,10 +5,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use glomer_test::faults::{self, TimeJump};
 use glomer_test::{Test, workloads};
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer};
 use glomer_tests::scenarios::Scenario;
 use serde_json::Value;
+
+use crate::GLOMER;
 
 /// A node whose ids are the second on a clock, with a count of the ids in that second. It logs how far its
 /// wall clock is ahead of the monotonic one.
@@ -32,7 +33,7 @@ for line in sys.stdin:
 fn glomer(sandbox: &Sandbox, options: &str, clock: &str) -> (Option<i32>, String) {
     sandbox.script(NODE);
     let command = format!("test {options} --bin ./node.py -- {clock}");
-    sandbox.glomer(&command.split(' ').collect::<Vec<_>>())
+    sandbox.glomer(&command)
 }
 
 const RUN: &str = "-w unique-ids --node-count 1 --clock virtual --time-limit 20 --rate 10 --nemesis-interval 1 --seed 1";
@@ -42,7 +43,7 @@ fn ids_from_the_wall_clock_repeat_and_those_from_the_monotonic_clock_do_not() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = glomer(&sandbox, &format!("{RUN} --nemesis time-jump"), "monotonic");
     assert_eq!(code, Some(0), "{text}");
 
@@ -70,11 +71,7 @@ fn ids_from_the_wall_clock_repeat_and_those_from_the_monotonic_clock_do_not() {
         "time",
     );
     assert_eq!(code, Some(1), "{text}");
-    std::fs::write(
-        sandbox.0.path().join("run.json"),
-        sandbox.kept("schedule.json"),
-    )
-    .unwrap();
+    sandbox.write("run.json", sandbox.kept("schedule.json"));
     for (clock, expected) in [("time", 1), ("monotonic", 0)] {
         let (code, text) = glomer(&sandbox, "--schedule run.json --no-shrink", clock);
         assert_eq!(code, Some(expected), "{text}");
@@ -84,7 +81,11 @@ fn ids_from_the_wall_clock_repeat_and_those_from_the_monotonic_clock_do_not() {
 #[test]
 fn the_fault_is_in_no_set_and_is_refused_where_nodes_have_no_virtual_wall_clock() {
     assert!(faults::all().named("time-jump").is_none());
-    let (code, text) = glomer(&Sandbox::new(), "-w unique-ids --nemesis time-jump", "time");
+    let (code, text) = glomer(
+        &Sandbox::new(GLOMER),
+        "-w unique-ids --nemesis time-jump",
+        "time",
+    );
     assert!(
         code == Some(255) && text.contains("need virtual time"),
         "{text}"

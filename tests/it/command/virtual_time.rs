@@ -5,18 +5,16 @@ use std::io::Read;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::process::{Child, Command, Output, Stdio};
 
+use glomer_test_support::{Sandbox, stderr, stdout};
+use glomer_tests::{FAULTS, LOGS_RESTARTS};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
-
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
 
 #[test]
 fn a_python_node_gives_the_same_files_for_the_same_seed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[(
         "def handle(",
         "print('starts', file=sys.stderr)\n\n\ndef handle(",
@@ -47,10 +45,10 @@ fn a_python_node_gives_the_same_files_for_the_same_seed() {
 
 #[test]
 fn a_program_without_the_clock_protocol_gets_an_explanation() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (change, expected) in [
         (
             r#"print('{"src":"n0","dest":"clock","body":{"type":"error","in_reply_to":1,"code":10}}', flush=True)"#,
@@ -82,7 +80,7 @@ fn a_program_without_the_clock_protocol_gets_an_explanation() {
 
 #[test]
 fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[("import json", "import no_such_module, json")]);
     let output = sandbox.test(&node, "--runs 9 --jobs 1");
     assert_eq!(output.status.code(), Some(255));
@@ -99,7 +97,7 @@ fn a_program_that_ends_at_its_start_is_not_blamed_on_virtual_time() {
 
 #[test]
 fn a_hanging_node_is_reported_by_name() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[(
         "    send(\"clock\", done)",
         "    if me == 'n1' and held:\n        sys.stdin.read()\n    send(\"clock\", done)",
@@ -115,7 +113,7 @@ fn a_hanging_node_is_reported_by_name() {
 
 #[test]
 fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let lose = (
         "held.add(body[\"message\"])",
         "body[\"message\"] % 5 or held.add(body[\"message\"])",
@@ -144,7 +142,7 @@ fn a_nondeterministic_failure_is_reported_with_its_first_difference() {
 
 #[test]
 fn a_line_outside_of_a_turn_marks_the_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let late = "    sys.stdout.flush()\n    if 3e9 < turn['body']['now'] < 4e9:\n        \
                 send('n0', {'type': 'gossip', 'messages': []})\n        sys.stdout.flush()";
     let node = sandbox.node(&[("    sys.stdout.flush()", late)]);
@@ -178,7 +176,7 @@ fn a_line_outside_of_a_turn_marks_the_run() {
 
 #[test]
 fn text_after_the_end_of_a_turn_is_ignored() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let dumps = r#"print(json.dumps({"src": me, "dest": dest, "body": body}))"#;
     let node = sandbox.node(&[(dumps, &dumps.replace("}))", "}), 'sent')"))]);
     let output = sandbox.test(&node, "--seed 1 --time-limit 3");
@@ -189,21 +187,21 @@ fn text_after_the_end_of_a_turn_is_ignored() {
 
 #[test]
 fn recording_states_does_not_change_a_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "-w broadcast --node-count 5 --time-limit 10 --rate 2 --latency 50 \
                    --nemesis partition --nemesis-interval 3 --concurrency 5 --clock virtual --seed 2";
     let test = |more: &str| {
-        let mut glomer = Command::new(COMMAND);
+        let mut glomer = Command::new(GLOMER);
         glomer
             .args(["test", "--bin", bin("flood")])
-            .current_dir(&sandbox.0);
+            .current_dir(sandbox.dir());
         glomer.args(options.split_whitespace().chain(more.split_whitespace()));
         let output = glomer.output().unwrap();
         assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
         let kept = ["history.edn", "results.json"].map(|file| sandbox.kept(file));
         let has_states = |folder: &str| {
             let logs = format!("store/latest/{folder}node-logs");
-            let mut logs = fs::read_dir(sandbox.0.path().join(logs)).unwrap();
+            let mut logs = fs::read_dir(sandbox.dir().join(logs)).unwrap();
             logs.any(|file| {
                 file.unwrap()
                     .path()
@@ -232,7 +230,7 @@ fn recording_states_does_not_change_a_run() {
 
 #[test]
 fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&LOGS_RESTARTS);
     for (nemesis, again) in [("kill", true), ("wipe", false)] {
         let options = "--time-limit 3 --rate 1 --seed 1 --nemesis-interval 0.3 --nemesis";
@@ -249,25 +247,13 @@ fn a_disk_survives_kills_but_not_wipes_and_a_valid_run_deletes_it() {
     }
     sandbox.test(&node, "--time-limit 2 --rate 5 --seed 1");
     assert_eq!(sandbox.results()["valid?"], true);
-    assert!(
-        sandbox
-            .0
-            .path()
-            .join("store/latest/node-logs/n0.log")
-            .exists()
-    );
-    assert!(
-        !sandbox
-            .0
-            .path()
-            .join("store/latest/node-logs/n0.disk")
-            .exists()
-    );
+    assert!(sandbox.path("store/latest/node-logs/n0.log").exists());
+    assert!(!sandbox.path("store/latest/node-logs/n0.disk").exists());
 }
 
 #[test]
 fn a_schedule_keeps_the_delay_of_nodes_with_which_it_was_recorded() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[]);
     let delay = || {
         let results = sandbox.results();
@@ -283,7 +269,7 @@ fn a_schedule_keeps_the_delay_of_nodes_with_which_it_was_recorded() {
     let older = schedule.replace(&format!(",\"--turn-latency\",\"{drawn}\""), "");
     assert_ne!(older, schedule);
     for (text, expected) in [(schedule, drawn), (older, 2.0)] {
-        fs::write(sandbox.0.path().join("replayed.json"), text).unwrap();
+        sandbox.write("replayed.json", text);
         sandbox.test(&node, "--schedule replayed.json");
         assert_eq!(delay(), expected);
     }
@@ -291,7 +277,7 @@ fn a_schedule_keeps_the_delay_of_nodes_with_which_it_was_recorded() {
 
 #[test]
 fn printing_the_path_of_the_disk_keeps_a_run_deterministic() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let changes = [
         ("import json", "import json\nimport os"),
         (
@@ -308,7 +294,7 @@ fn printing_the_path_of_the_disk_keeps_a_run_deterministic() {
 
 #[test]
 fn a_node_that_dies_after_the_final_reads_does_not_excuse_lost_values() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // The last read comes after 3 s of operations and 10 s of recovery.
     let changes = [
         ("held.add(body[\"message\"])", "pass"),
@@ -332,7 +318,7 @@ struct Watched {
 
 impl Watched {
     fn new(sandbox: &Sandbox) -> Watched {
-        let listener = UnixListener::bind(sandbox.0.path().join("alive")).unwrap();
+        let listener = UnixListener::bind(sandbox.path("alive")).unwrap();
         let nodes = Vec::new();
         Watched { listener, nodes }
     }
@@ -340,7 +326,7 @@ impl Watched {
     /// Returns the changes that make a node connect. `then` is Python code that each broadcast
     /// runs.
     fn changes(sandbox: &Sandbox, then: &str) -> [(&'static str, String); 2] {
-        let path = sandbox.0.path().join("alive");
+        let path = sandbox.path("alive");
         let connect = format!(
             "import socket\n\n\ndef connect():\n    alive = socket.socket(socket.AF_UNIX)\n    \
              alive.connect({path:?})\n    return alive\n\n\nstarted, received = connect(), []\n"
@@ -389,11 +375,11 @@ fn spawn(command: &mut Command) -> Child {
 fn an_interrupted_run_is_stored_and_its_nodes_end() {
     // In the second pass, the nodes hang in a turn.
     for then in ["", "sys.stdin.read()\n        "] {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let mut nodes = Watched::new(&sandbox);
         let changes = Watched::changes(&sandbox, then);
         let node = sandbox.node(&changes.each_ref().map(|(from, to)| (*from, to.as_str())));
-        let run = spawn(&mut sandbox.command(&node, "--rate 20 --time-limit 1000000"));
+        let run = spawn(&mut sandbox.test_command(&node, "--rate 20 --time-limit 1000000"));
         nodes.connect(4);
         let output = interrupt(run);
         assert!(nodes.have_ended());
@@ -411,7 +397,7 @@ fn an_interrupted_run_is_stored_and_its_nodes_end() {
 
 #[test]
 fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let mut nodes = Watched::new(&sandbox);
     // A node loses the first value it receives.
     let lose = "if not received[1:]: held.add(-1)\n        else: ";
@@ -421,7 +407,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
     let options = "--rate 20 --time-limit 2 --runs 60 --jobs 2 --seed 1";
     let run = spawn(
         sandbox
-            .command(&node, options)
+            .test_command(&node, options)
             .env("TMPDIR", temporary.path()),
     );
     let temporary_files = || std::fs::read_dir(temporary.path()).unwrap().count();
@@ -446,7 +432,7 @@ fn an_interrupted_search_reports_its_findings_and_all_nodes_end() {
 
 #[test]
 fn values_missing_after_an_aborted_run_may_be_in_flight() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // Nodes do not gossip, and a node ends once it has eight values.
     let changes = [
         ("if peers:", "if False:"),
@@ -471,12 +457,11 @@ fn values_missing_after_an_aborted_run_may_be_in_flight() {
 
 #[test]
 fn options_for_virtual_time_are_refused_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for option in ["--turn-latency 5", "--jobs 2", "--nemesis skew"] {
-        let output = Command::new(COMMAND)
-            .args(["test", "-w", "echo", "--bin", bin("probe")])
+        let output = sandbox
+            .command(&["test", "-w", "echo", "--bin", bin("probe")])
             .args(option.split(' '))
-            .current_dir(sandbox.0.path())
             .output()
             .unwrap();
         assert_eq!(output.status.code(), Some(255));
@@ -487,12 +472,12 @@ fn options_for_virtual_time_are_refused_in_real_time() {
 
 #[test]
 fn a_stored_run_is_explained_without_the_files_that_its_options_name() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[]);
-    let names = sandbox.0.path().join("names");
+    let names = sandbox.path("names");
     fs::write(&names, "east\nwest\n").unwrap();
     let options = "test -w broadcast --clock virtual --time-limit 5 --seed 1 --nodes-file names --bin ./node.py";
-    let (code, printed) = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
+    let (code, printed) = sandbox.glomer(options);
     assert_eq!(code, Some(0), "{printed}");
     fs::remove_file(names).unwrap();
     fs::remove_file(node).unwrap();
@@ -502,7 +487,7 @@ fn a_stored_run_is_explained_without_the_files_that_its_options_name() {
 
 #[test]
 fn without_a_workload_the_command_says_which_one_the_node_speaks() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let advice = "The workload was lin-kv, the default, but the node seems to speak broadcast. Add -w broadcast";
     for (more, is_advised) in [("", true), ("--runs 2", true), ("-w lin-kv", false)] {
         let options =
@@ -520,7 +505,7 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn endless_turns_without_delay_are_reported_with_their_nodes() {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let node = sandbox.node(&[(
             r#""next": next_gossip"#,
             r#""next": next_gossip if me == "n0" else now"#,
@@ -539,12 +524,11 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn a_blocking_handler_is_reported_although_the_run_is_valid() {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let options = "test -w echo --node-count 1 --clock virtual --time-limit 10 --rate 10 --bin";
-        let output = Command::new(COMMAND)
-            .args(options.split(' '))
+        let output = sandbox
+            .command(options)
             .args([bin("turns"), "--", "blocking"])
-            .current_dir(sandbox.0.path())
             .output()
             .unwrap();
         let printed = stderr(&output);

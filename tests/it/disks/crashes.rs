@@ -1,12 +1,12 @@
 //! Kills land inside turns, and the fault `power-loss` drops what a process has not synced.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 
 use glomer_test::faults;
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer, in_one_line};
 use serde_json::{Value, json};
+
+use crate::GLOMER;
 
 pub(crate) const STORES: &str = include_str!("../../nodes/stores.py");
 const FILES: &str = include_str!("../../nodes/files.py");
@@ -15,21 +15,21 @@ const SEARCH: &str = "-w g-set --node-count 1 --time-limit 2 --clock virtual --s
 
 pub(crate) fn glomer(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32>, String) {
     let command = format!("test {options} --bin ./node.py -- {how}");
-    let (code, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
-    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+    let (code, text) = sandbox.glomer(&command);
+    (code, in_one_line(&text))
 }
 
 /// Runs a search. Returns its exit code, and the number of invalid runs.
 pub(crate) fn count_invalid(sandbox: &Sandbox, options: &str, how: &str) -> (Option<i32>, usize) {
     let command = format!("test {options} --json --bin ./node.py -- {how}");
-    let (code, text) = sandbox.glomer(&command.split_whitespace().collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&command);
     let runs = text.lines().flat_map(serde_json::from_str::<Value>);
     let invalid = runs.filter(|results| results["valid?"] == false);
     (code, invalid.count())
 }
 
 pub(crate) fn sandbox(node: &str) -> Sandbox {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(node);
     sandbox
 }
@@ -46,7 +46,7 @@ pub(crate) fn replay(
         "version": 7, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 1, "time-limit": 3.0,
         "operations": [add(0.0, "1"), add(1.1, "2")], "faults": faults,
     });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     glomer(
         sandbox,
         "--schedule run.json --clock virtual --no-shrink",
@@ -82,7 +82,7 @@ fn assert_found(fault: &str, wrong: &str, fixed: &str, why: &str) {
     );
     let history = sandbox.kept("smallest/history.edn");
 
-    fs::write(sandbox.0.path().join("run.json"), smallest).unwrap();
+    sandbox.write("run.json", smallest);
     let (code, text) = glomer(&sandbox, "--schedule run.json --no-shrink", wrong);
     assert!(code == Some(1) && text.contains(why), "{text}");
     assert_eq!(sandbox.kept("history.edn"), history);
@@ -233,7 +233,7 @@ fn outcomes(losses: u32, argument: &str) -> (BTreeMap<String, BTreeSet<String>>,
         "operations": [{"thread": 0, "at": 0.0, "f": "echo", "value": "\"hello\""}],
         "faults": Vec::from_iter((1..=losses).map(loss)),
     });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     let (code, text) = glomer(&sandbox, "--schedule run.json --clock virtual", argument);
     assert_eq!(code, Some(0), "{text}");
     let mut outcomes: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -307,7 +307,7 @@ fn a_glomer_node_syncs_its_real_store_under_the_fault() {
                    --nemesis-targets any --bin";
     let mut words: Vec<&str> = command.split_whitespace().collect();
     words.push(env!("CARGO_BIN_EXE_broadcast-node"));
-    let (code, text) = Sandbox::new().glomer(&words);
+    let (code, text) = Sandbox::new(GLOMER).glomer(&words);
     assert_eq!(code, Some(0), "{text}");
     assert!(
         text.contains("4 runs ended with a power loss") && !text.contains("Warning"),
@@ -395,7 +395,7 @@ fn a_node_that_cannot_restart_gets_its_crash_only_if_the_run_needs_each_fault() 
             "version": 7, "workload": "g-set", "seed": 0, "nodes": ["n0"], "concurrency": 13, "time-limit": 7.0,
             "operations": Vec::from_iter((0..13).map(add)), "faults": Vec::from_iter(kills.map(kill)),
         });
-        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+        sandbox.write("run.json", schedule.to_string());
 
         let options = "--schedule run.json --clock virtual --no-shrink";
         let (code, text) = glomer(&sandbox, options, "rewrites");

@@ -1,9 +1,6 @@
 //! Crash points do not depend on the names of temporary files, and a replay says if it misses one.
 
-use std::fs;
-
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
 use crate::disks::crashes::{STORES, count_invalid, crash, glomer, replay, sandbox};
@@ -53,7 +50,7 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
 
     let edited = removes_first("'new-' + os.urandom(2).hex() + '-'", 1);
     for sandbox in [sandbox, edited] {
-        fs::write(sandbox.0.path().join("run.json"), &schedule).unwrap();
+        sandbox.write("run.json", &schedule);
         let (code, text) = glomer(&sandbox, REPLAY, "renames");
         assert_eq!(code, Some(1), "{text}");
         assert_eq!(sandbox.kept("history.edn"), history);
@@ -111,11 +108,7 @@ fn a_crash_that_no_run_meets_is_a_caveat() {
         "renames",
     );
     let history = sandbox.kept("history.edn");
-    fs::write(
-        sandbox.0.path().join("run.json"),
-        sandbox.kept("schedule.json"),
-    )
-    .unwrap();
+    sandbox.write("run.json", sandbox.kept("schedule.json"));
     let (_, text) = glomer(&sandbox, REPLAY, "renames");
     assert!(text.contains("Everything looks good"), "{text}");
     assert_eq!(sandbox.kept("history.edn"), history);

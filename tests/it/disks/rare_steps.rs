@@ -1,9 +1,8 @@
 //! Crashes land at rare steps, before syncs and during restarts.
 
 use std::collections::BTreeSet;
-use std::fs;
 
-use glomer_test_machine::has_tracer;
+use glomer_test_support::has_tracer;
 use serde_json::{Value, json};
 
 use crate::disks::crashes::{STORES, count_invalid, crash, glomer, replay, sandbox};
@@ -22,7 +21,7 @@ fn assert_found(bug: &str) {
     assert!(serde_json::from_str::<Value>(&schedule).unwrap()["version"].as_u64() >= Some(8));
     let history = sandbox.kept("history.edn");
 
-    fs::write(sandbox.0.path().join("run.json"), schedule).unwrap();
+    sandbox.write("run.json", schedule);
     let (code, text) = glomer(&sandbox, "--schedule run.json --no-shrink", bug);
     assert_eq!(code, failure, "{bug}: {text}");
     assert_eq!(sandbox.kept("history.edn"), history, "{bug}");
@@ -156,7 +155,7 @@ fn the_explanation_names_both_crashes_of_an_outage() {
         "operations": [op(0.1, "add", "1"), op(1.1, "read", "nil")],
         "faults": [kill(1.0, ":after-steps 1 :in-restart 1")],
     });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0";
     let (_, text) = glomer(&sandbox, options, "recovery-rewrites");
     for named in [
@@ -194,7 +193,7 @@ fn the_explanation_lists_crashes_only_if_the_run_needs_each() {
                 "version": 8, "workload": "g-set", "seed": seed, "nodes": ["n0"], "concurrency": 4, "time-limit": 5,
                 "operations": [add(0, 0.6), add(1, 1.6), add(2, 2.5)], "faults": faults,
             });
-            fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+            sandbox.write("run.json", schedule.to_string());
             let options = "--schedule run.json --clock virtual --no-shrink --turn-latency 0 --probes false";
             glomer(&sandbox, options, "keeps-torn-tail")
         });
@@ -249,7 +248,7 @@ mod slow {
             "operations": Vec::from_iter((0..12).map(add)),
             "faults": crash("kill", r#"#glomer/crash {:from-step [:remove "snapshot"] :in-restart 1}"#),
         });
-        fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+        sandbox.write("run.json", schedule.to_string());
         let options = "--schedule run.json --clock virtual --probes false --shrink-limit 600";
         let (code, text) = glomer(&sandbox, options, "removes-first");
         assert!(

@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::{env, fs};
 
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer};
 use serde::Deserialize;
 use serde_json::json;
+
+use crate::GLOMER;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/disks");
 
@@ -149,13 +150,13 @@ impl Record {
 
 /// Performs all sequences in one node, and returns their disks before and after a power loss.
 fn lose_power(outcomes: &str) -> [Vec<Disk>; 2] {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let schedule = json!({
         "version": 7, "workload": "echo", "seed": KEEPS_NOTHING, "nodes": ["n0"], "concurrency": 1, "time-limit": 3,
         "operations": [{"thread": 0, "at": 0, "f": "echo", "value": "\"hello\""}],
         "faults": crate::disks::crashes::crash("power-loss", "#glomer/crash {:drops-unsynced? true}"),
     });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     let node = format!("{FOLDER}/node.py");
     let command = "test --schedule run.json --clock virtual --traced --probes false --bin";
     let words = command.split(' ').chain([&*node, "--", outcomes]);

@@ -7,11 +7,11 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 use glomer_runtime::driver::NodeName;
-use glomer_test_machine::{has_tracer, skip};
-use glomer_tests::sandbox::{Sandbox, stderr, stdout};
+use glomer_test_support::{Sandbox, has_tracer, skip, stderr, stdout};
 use glomer_workbench::internal::drivers::disks::Disks;
 use serde_json::json;
 
+use crate::GLOMER;
 use crate::disks::crashes::{crash, glomer, sandbox};
 
 const NODE: &str = include_str!("../../nodes/odd_files.py");
@@ -28,7 +28,7 @@ fn with_power_loss() -> Sandbox {
         "operations": [{"thread": 0, "at": 0.0, "f": "add", "value": "1"}],
         "faults": crash("power-loss", "#glomer/crash {:drops-unsynced? true}"),
     });
-    fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     sandbox
 }
 
@@ -46,24 +46,18 @@ fn assert_survives(how: &str) {
 }
 
 fn is_root() -> bool {
-    Sandbox::new().0.path().metadata().unwrap().uid() == 0
+    Sandbox::new(GLOMER).dir().metadata().unwrap().uid() == 0
 }
 
 /// Runs the command without the right to ignore permissions, and checks that it leaves no temporary file.
 fn as_ordinary_user(options: &str, how: &str) -> (Option<i32>, String) {
     let sandbox = with_power_loss();
-    let folder = sandbox.0.path();
+    let folder = sandbox.dir();
     let temporary = tempfile::tempdir().unwrap();
     // The build folder may be closed to other users. If this process wrote the copy, the child of another test
     // could still have it open.
     let mut copy = Command::new("cp");
-    assert!(
-        copy.arg(env!("CARGO_BIN_EXE_workbench"))
-            .arg(folder)
-            .status()
-            .unwrap()
-            .success()
-    );
+    assert!(copy.arg(GLOMER).arg(folder).status().unwrap().success());
     let mut command = Command::new(folder.join("workbench"));
     if is_root() {
         for path in [folder, temporary.path()] {
@@ -181,7 +175,7 @@ mod slow {
         let (code, text) = glomer(&sandbox, &format!("{SEARCH} --nemesis kill"), "sparse");
         assert_eq!(code, Some(1), "{text}");
         assert_eq!(sandbox.kept("node-logs/n0.disk/data/settings"), "inside");
-        let stored = sandbox.0.path().join("store/latest/node-logs/n0.disk/set");
+        let stored = sandbox.path("store/latest/node-logs/n0.disk/set");
         let about = stored.metadata().unwrap();
         assert_eq!(about.len(), 1 << 30);
         assert!(about.blocks() < 100, "{about:?}");

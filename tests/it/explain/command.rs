@@ -1,23 +1,20 @@
 //! The explanation that `glomer test` prints for an invalid run.
 
-use std::process::Command;
+use glomer_test_support::{Sandbox, stdout};
 
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
 
 #[test]
 fn the_explanation_is_printed_before_the_verdict() {
-    let dir = tempfile::tempdir().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "test -w broadcast --node-count 3 --time-limit 10 --rate 10 --nemesis partition \
                    --nemesis-interval 3 --clock virtual --turn-latency 0 --seed 4 -q --no-shrink";
-    let output = Command::new(COMMAND)
-        .args(options.split(' '))
+    let output = sandbox
+        .command(options)
         .args(["--bin", bin("flood")])
-        .current_dir(dir.path())
         .output()
         .unwrap();
-    let printed = String::from_utf8(output.stdout).unwrap();
+    let printed = stdout(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let why = &printed[printed.find("Why: ").unwrap()..];
     let (why, ways) = why.split_once("Report: ").unwrap();
@@ -35,7 +32,7 @@ The write of 7 (operation 2):
   20.000 s  n2 answered operation 203 without it  read from c11
 
 ");
-    let page = dir.path().join("store/latest/index.html");
+    let page = sandbox.path("store/latest/index.html");
     let page = std::fs::read_to_string(page).unwrap();
     let first = why.lines().next().unwrap().trim_start_matches("Why: ");
     assert!(page.contains(&format!("<b>{first}</b>")), "{first}");

@@ -1,13 +1,10 @@
 //! Nodes that crash, and what their logs say.
 
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
-
-use glomer_test_machine::{has_tracer, with_clock_protocol};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer, with_clock_protocol};
 
 use super::layout::stable;
-use crate::output::{glomer, without_numbers};
+use crate::GLOMER;
+use crate::output::without_numbers;
 
 const ECHO: &str =
     "test -w echo --bin node.py --clock virtual --node-count 1 --time-limit 2 --seed 1 --no-shrink";
@@ -39,14 +36,14 @@ fn kinds(text: &str) -> Vec<&str> {
 
 #[test]
 fn crashes_are_grouped_by_exception_and_line_and_do_not_hide_invalid_runs() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // The first value depends on the seed. Two exceptions share a line, and two lines share an exception.
     let each = r#"bug = bug or count and 1 + sum(body["echo"].encode()) % 4
     if bug in (1, 2): [{}, []][bug - 1][3]
     if bug == 3: body["ecko"]
     if bug == 4: reply["echo"] = "hello""#;
     sandbox.script(&with_clock_protocol(&echo_node("bug = 0", each)));
-    let (code, text) = glomer(&sandbox, &format!("{ECHO} --runs 24"));
+    let (code, text) = sandbox.glomer(&format!("{ECHO} --runs 24"));
 
     let kinds = kinds(&text);
     let count = |class| kinds.iter().filter(|kind| kind.contains(class)).count();
@@ -71,7 +68,7 @@ fn crashes_are_grouped_by_exception_and_line_and_do_not_hide_invalid_runs() {
 
 #[test]
 fn violations_of_one_program_differ_by_their_words_and_not_by_their_data() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let each = r#"print(json.dumps({"state": body.get("echo")}), file=sys.stderr, flush=True)"#;
     sandbox.script(&with_clock_protocol(&echo_node("", each)));
     let check = r#"#!/usr/bin/env python3
@@ -81,11 +78,9 @@ for line in sys.stdin:
     number = sum(state.encode()) if state else 0
     print(number and ["an even sum of %d in %r", "an odd sum of %d in %r"][number % 2] % (number, state) or "", flush=True)
 "#;
-    let path = sandbox.0.path().join("check.py");
-    fs::write(&path, check).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    sandbox.executable("check.py", check);
 
-    let (_, text) = glomer(&sandbox, &format!("{ECHO} --runs 12 --always ./check.py"));
+    let (_, text) = sandbox.glomer(&format!("{ECHO} --runs 12 --always ./check.py"));
     let kinds = kinds(&text);
     let has = |words| kinds.iter().any(|kind| kind.contains(words));
     assert!(
@@ -109,9 +104,9 @@ def chatter():
         sys.stderr.write(f"heartbeat {number}\n")
 for task in replicate, chatter:
     threading.Thread(target=task, daemon=True).start()"#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&format!("#!/usr/bin/env python3{}", echo_node(first, "")));
-    let (_, text) = glomer(&sandbox, &format!("{ECHO} --runs 10"));
+    let (_, text) = sandbox.glomer(&format!("{ECHO} --runs 10"));
     let warning = "Warning in 10 runs, first with seed 1: n0 had an uncaught exception at ";
     assert!(text.contains(warning), "{text}");
     assert!(
@@ -127,9 +122,9 @@ worker = threading.Thread(target=lambda: queue.Queue().get_nowait())
 worker.start()
 worker.join()";
     let each = r#"print("Error: cache miss", file=sys.stderr, flush=True)"#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(&echo_node(first, each)));
-    let (_, text) = glomer(&sandbox, ECHO);
+    let (_, text) = sandbox.glomer(ECHO);
     assert!(
         text.contains(": _queue.Empty") && !text.contains("cache miss"),
         "{text}"
@@ -141,9 +136,9 @@ fn a_process_that_exits_has_its_log_and_its_last_messages() {
     let each = r#"if count == 2:
         print("got " + "x" * 5000, "token too long", sep="\n", file=sys.stderr)
         sys.exit(1)"#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(&echo_node("", each)));
-    let (_, text) = glomer(&sandbox, ECHO);
+    let (_, text) = sandbox.glomer(ECHO);
 
     let (log, why) = text.split_once("\nWhy: ").expect(&text);
     let long = log.lines().find(|line| line.contains("got x")).expect(log);
@@ -155,19 +150,19 @@ fn a_process_that_exits_has_its_log_and_its_last_messages() {
 
 #[test]
 fn a_crash_is_not_mixed_up_with_a_restart_of_a_client_or_with_a_target() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(&echo_node(
         "",
         "if count > 0: sys.exit(1)",
     )));
     let node = "--bin node.py --clock virtual --seed 1 --no-shrink";
 
-    let (_, text) = glomer(&sandbox, &format!("test -w kafka --node-count 1 {node}"));
+    let (_, text) = sandbox.glomer(&format!("test -w kafka --node-count 1 {node}"));
     assert!(
         text.contains("operation 0 at n0: its client restarts"),
         "{text}"
     );
-    let (_, text) = glomer(&sandbox, &format!("challenge 6b {node}"));
+    let (_, text) = sandbox.glomer(&format!("challenge 6b {node}"));
     assert!(
         text.contains("ended by itself") && !text.contains("missed"),
         "{text}"
@@ -177,9 +172,9 @@ fn a_crash_is_not_mixed_up_with_a_restart_of_a_client_or_with_a_target() {
 #[test]
 fn a_long_last_line_keeps_its_end_and_loses_its_colours() {
     let each = r#"if count == 2: sys.exit("\x1b[31mERROR\x1b[0m " + "x" * 200 + " disk is full")"#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(&echo_node("", each)));
-    let (_, text) = glomer(&sandbox, ECHO);
+    let (_, text) = sandbox.glomer(ECHO);
     assert!(
         text.contains(" ERROR x") && text.contains("x disk is full"),
         "{text}"
@@ -192,17 +187,17 @@ fn an_exit_comes_before_the_exception_of_a_thread_that_died_earlier() {
 worker = threading.Thread(target=lambda: 1 / 0)
 worker.start()
 worker.join()";
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(&echo_node(
         first,
         "if count == 4: sys.exit(3)",
     )));
-    insta::assert_snapshot!(why(&glomer(&sandbox, ECHO).1));
+    insta::assert_snapshot!(why(&sandbox.glomer(ECHO).1));
 }
 
 #[test]
 fn the_error_of_ruby_is_quoted_without_its_frames() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(
         r#"#!/bin/sh
 printf '%s\n\t%s\n' >&2 \
@@ -210,7 +205,7 @@ printf '%s\n\t%s\n' >&2 \
     "from /src/node.rb:3:in '<main>'"
 exit 1"#,
     );
-    let (_, text) = glomer(&sandbox, ECHO);
+    let (_, text) = sandbox.glomer(ECHO);
     assert!(text.contains("standard error (store/echo/"), "{text}");
     let lines = why(&text);
     let exception = lines.lines().nth(1).unwrap();
@@ -238,8 +233,8 @@ for message in map(json.loads, sys.stdin):
 
 #[test]
 fn a_process_that_exits_has_all_messages_of_its_last_turn() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(TWO_IN_ONE_TURN));
     let test = "test -w echo --bin node.py --clock virtual --node-count 2 --time-limit 2 --seed 1 --turn-latency 0";
-    insta::assert_snapshot!(why(&glomer(&sandbox, test).1));
+    insta::assert_snapshot!(why(&sandbox.glomer(test).1));
 }

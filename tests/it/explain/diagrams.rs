@@ -4,13 +4,14 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use glomer_test_support::{Sandbox, stderr};
 use serde_json::{Value, json};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Returns the standard output and the standard error of the command.
 fn glomer(dir: &Path, args: &str) -> (String, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+    let output = Command::new(GLOMER)
         .args(args.split_whitespace())
         .args(
             args.starts_with("test")
@@ -104,15 +105,14 @@ fn a_changed_message_is_named() {
 
 #[test]
 fn a_search_names_a_kind_of_failure_without_placeholders() {
-    let dir = tempfile::tempdir().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args("test -w g-counter --node-count 3 --latency 5 --rate 50 --time-limit 2".split(' '))
+    let sandbox = Sandbox::new(GLOMER);
+    let output = sandbox
+        .command("test -w g-counter --node-count 3 --latency 5 --rate 50 --time-limit 2")
         .args("--clock virtual --seed 0 --runs 2 --no-shrink --bin".split(' '))
         .args([bin("planted"), "--", "counter-loses-adds"])
-        .current_dir(dir.path())
         .output()
         .unwrap();
-    let text = String::from_utf8(output.stderr).unwrap();
+    let text = stderr(&output);
     let (lines, table) = text.split_once("kind of failure").expect(&text);
     assert!(
         lines.contains("): the sum of n") && table.contains(" the sum of n"),

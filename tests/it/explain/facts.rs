@@ -6,13 +6,13 @@ use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::faults::TailLatency;
 use glomer_test::workloads::{GCounter, GSet, LinKv, UniqueIds};
 use glomer_test::{Test, Tested, Tests};
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
 use super::layout::stable;
 use super::turns::schedule;
-use crate::output::{failure, first_reason, glomer, without_numbers};
+use crate::GLOMER;
+use crate::output::{failure, first_reason, without_numbers};
 
 /// Returns the output of a failed test, without the lines of its source locations.
 fn whole(tests: Tests) -> String {
@@ -299,7 +299,7 @@ fn the_faults_list_a_message_that_a_tail_latency_delayed_by_less_than_six_latenc
     let folder = text
         .split_once("Report: ")
         .and_then(|(_, rest)| rest.split_once("/index.html"));
-    let (_, explained) = Sandbox::new().glomer(&["explain", folder.expect(&text).0]);
+    let (_, explained) = Sandbox::new(GLOMER).glomer(&["explain", folder.expect(&text).0]);
     for text in [&text, &explained] {
         let late = text
             .lines()
@@ -313,8 +313,8 @@ fn the_faults_list_a_message_that_a_tail_latency_delayed_by_less_than_six_latenc
 
 #[test]
 fn the_folder_of_maelstrom_names_its_nodes_in_their_order() {
-    let sandbox = Sandbox::new();
-    let folder = sandbox.0.path().join("run");
+    let sandbox = Sandbox::new(GLOMER);
+    let folder = sandbox.path("run");
     fs::create_dir_all(folder.join("node-logs")).unwrap();
     for node in 0..11 {
         fs::write(folder.join(format!("node-logs/n{node}.log")), "").unwrap();
@@ -331,7 +331,7 @@ fn the_folder_of_maelstrom_names_its_nodes_in_their_order() {
             "INFO jepsen.core: Command line:\nlein run test -w broadcast --bin ./node {options}\n"
         );
         fs::write(folder.join("jepsen.log"), log).unwrap();
-        let (code, text) = glomer(&sandbox, "explain run");
+        let (code, text) = sandbox.glomer("explain run");
         assert_eq!(code, Some(1), "{text}");
         let why = &text[text.find("Why: ").expect(&text)..];
         format!("{options}\n{}\n", why.split_once("\n\n").expect(why).0)
@@ -347,9 +347,9 @@ fn the_folder_of_maelstrom_names_its_nodes_in_their_order() {
 
 #[test]
 fn a_message_that_a_client_got_at_another_offset_is_not_called_undelivered() {
-    let sandbox = Sandbox::new();
-    fs::write(
-        sandbox.0.path().join("history.edn"),
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.write(
+        "history.edn",
         r#"
 {:type :invoke, :process 0, :f :send, :value [[:send "k" 10]]}
 {:type :ok, :process 0, :f :send, :value [[:send "k" [1 10]]]}
@@ -364,9 +364,8 @@ fn a_message_that_a_client_got_at_another_offset_is_not_called_undelivered() {
 {:type :invoke, :process 1, :f :poll, :value [[:poll]]}
 {:type :ok, :process 1, :f :poll, :value [[:poll {"k" [[1 11]]}]]}
 "#,
-    )
-    .unwrap();
-    let (_, text) = glomer(&sandbox, "check -w kafka history.edn");
+    );
+    let (_, text) = sandbox.glomer("check -w kafka history.edn");
     insta::assert_snapshot!(text[text.find("Why: ").expect(&text)..text.find("\n{").expect(&text)]);
 }
 
@@ -449,17 +448,10 @@ for line in sys.stdin:
 
 /// Runs that node in virtual time with a schedule, and returns the output from *Why* to the report.
 fn why(args: &str, bug: &str, schedule: Option<String>) -> String {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(NODE);
-    fs::write(
-        sandbox.0.path().join("plan.json"),
-        schedule.unwrap_or_default(),
-    )
-    .unwrap();
-    let (code, text) = glomer(
-        &sandbox,
-        &format!("{args} --clock virtual --bin node.py -- {bug}"),
-    );
+    sandbox.write("plan.json", schedule.unwrap_or_default());
+    let (code, text) = sandbox.glomer(&format!("{args} --clock virtual --bin node.py -- {bug}"));
     assert_eq!(code, Some(1), "{text}");
     text[text.find("Why: ").expect(&text)..text.find("\nReport: ").expect(&text)].to_owned()
 }
@@ -489,7 +481,7 @@ fn a_trail_follows_the_cited_write_and_is_silent_on_states_that_no_node_shows() 
 
 #[test]
 fn in_real_time_a_stale_answer_behind_the_wrong_read_is_a_bare_fact() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(NODE);
     let operations = json!([
         {"thread": 0, "at": 0.0, "f": "write", "value": "[0 3]"},
@@ -502,9 +494,9 @@ fn in_real_time_a_stale_answer_behind_the_wrong_read_is_a_bare_fact() {
             "version": 1, "workload": "lin-kv", "seed": seed, "nodes": ["n0", "n1"], "concurrency": 4,
             "time-limit": 0.6, "operations": operations, "faults": [],
         });
-        fs::write(sandbox.0.path().join("plan.json"), plan.to_string()).unwrap();
+        sandbox.write("plan.json", plan.to_string());
         let options = "--schedule plan.json --clock real --probes false --no-shrink";
-        glomer(&sandbox, &format!("test {options} --bin node.py -- uses-seq-kv"))
+        sandbox.glomer(&format!("test {options} --bin node.py -- uses-seq-kv"))
     });
     runs.find(|(code, _)| *code == Some(1)).unwrap();
     let results = sandbox.results();

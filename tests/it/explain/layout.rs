@@ -6,10 +6,10 @@ use glomer_runtime::sim::secs;
 use glomer_test::Test;
 use glomer_test::faults::Partition;
 use glomer_test::workloads::{Broadcast, UniqueIds};
-use glomer_tests::sandbox::{Sandbox, TERMINAL, stdout};
+use glomer_test_support::{Sandbox, TERMINAL, in_one_line, stdout};
 
-use crate::bin;
-use crate::output::{failure, glomer, in_one_line, in_terminal, without_numbers};
+use crate::output::{failure, in_terminal, without_numbers};
+use crate::{GLOMER, bin};
 use glomer_tests::learner;
 
 /// The rows that the prompt takes below a command, and that Cargo adds below a test.
@@ -155,13 +155,13 @@ fn a_long_reason_loses_no_line() {
 
 #[test]
 fn values_of_operations_are_json_as_in_their_messages() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let test = "test -q -w txn-rw-register --node-count 1 --time-limit 2 --clock virtual --turn-latency 0 --seed 1 --require-progress";
     let node = ["--bin", bin("learner"), "--", "stores-nothing"];
     let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ').chain(node)));
     assert_eq!(code, Some(1), "{text}");
 
-    let (_, text) = glomer(&sandbox, "explain store/latest/smallest");
+    let (_, text) = sandbox.glomer("explain store/latest/smallest");
     let operations = text.lines().filter(|line| line.contains(": txn "));
     insta::assert_snapshot!(Vec::from_iter(operations).join("\n"));
 }

@@ -8,12 +8,13 @@ use glomer_test::Test;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::history::OpType;
 use glomer_test::workloads::{Echo as Echoes, GCounter};
-use glomer_test_machine::with_clock_protocol;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, with_clock_protocol};
 use serde_json::json;
 
-use crate::output::{failure, glomer};
+use crate::output::failure;
 use glomer_tests::learner;
+
+use crate::GLOMER;
 
 #[test]
 fn an_endless_cas_is_quoted_with_its_error_and_the_run_stays_small() {
@@ -53,9 +54,9 @@ const TEST: &str = "test -w lin-kv --bin node.py --clock virtual --node-count 1 
 
 #[test]
 fn a_forwarding_loop_is_named_while_it_runs_and_an_interrupted_search_names_its_seed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(FORWARDS));
-    let (_, text) = glomer(&sandbox, &format!("{TEST} -- interrupts"));
+    let (_, text) = sandbox.glomer(&format!("{TEST} -- interrupts"));
     assert!(
         text.contains("n0 is in a loop: it has sent the same `"),
         "{text}"
@@ -63,7 +64,7 @@ fn a_forwarding_loop_is_named_while_it_runs_and_an_interrupted_search_names_its_
     assert!(text.contains("` to n0 1000 times"), "{text}");
     assert!(text.contains("\nThe run has a message loop, "), "{text}");
 
-    let (code, text) = glomer(&sandbox, &format!("{TEST} --runs 5 --jobs 1 -- interrupts"));
+    let (code, text) = sandbox.glomer(&format!("{TEST} --runs 5 --jobs 1 -- interrupts"));
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains("seed 7 was still running: n0 is in a loop"),
@@ -297,11 +298,11 @@ for count, line in enumerate(sys.stdin):
 
 #[test]
 fn a_loop_of_replies_is_named_with_its_error() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(BOUNCES));
     let test = "test -w echo --bin node.py --clock virtual --node-count 2 --rate 1 --time-limit 15 --latency 0 \
                 --turn-latency 8 --seed 7 --probes false --no-shrink";
-    let (_, text) = glomer(&sandbox, test);
+    let (_, text) = sandbox.glomer(test);
     let warning = "n1 is in a loop: it has sent the same `error` to n0 1000 times (error 10)";
     assert!(text.contains(warning), "{text}");
 }

@@ -1,9 +1,9 @@
 //! Harmless activity of a node does not change *Why*.
 
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer};
 
-use crate::output::{glomer, without_numbers};
+use crate::GLOMER;
+use crate::output::without_numbers;
 
 /// A node with the bug that its first argument names, and the kinds of noise that the others name.
 const NODE: &str = r#"#!/usr/bin/env -S python3 -S -E
@@ -97,10 +97,9 @@ fn why(sandbox: &Sandbox, options: &str, arguments: &str) -> String {
     // Without a turn latency, the noise cannot change which of two clients is served first.
     let common =
         "--node-count 2 --concurrency 2 --time-limit 2 --rate 5 --clock virtual --turn-latency 0";
-    let (code, text) = glomer(
-        sandbox,
-        &format!("test {common} {options} --bin node.py -- {arguments}"),
-    );
+    let (code, text) = sandbox.glomer(&format!(
+        "test {common} {options} --bin node.py -- {arguments}"
+    ));
     assert_eq!(code, Some(1), "{text}");
 
     let mut lines = text.lines().skip_while(|line| !line.starts_with("Why: "));
@@ -114,7 +113,7 @@ fn why_is_the_same_with_harmless_noise() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(NODE);
     let mut explained = Vec::new();
     for (bug, options) in BUGS {

@@ -1,9 +1,9 @@
 //! A failure never hides what a node said, and leads with its violation.
 
-use glomer_test_machine::{has_tracer, with_clock_protocol};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer, in_one_line, with_clock_protocol};
 
-use crate::output::{glomer, in_one_line, without_numbers};
+use crate::GLOMER;
+use crate::output::without_numbers;
 
 /// Registers without replication, with the bug that the first argument names.
 const NODE: &str = r#"#!/usr/bin/env python3
@@ -48,7 +48,7 @@ fn why(sandbox: &Sandbox, command: &str, bug: &str) -> [String; 2] {
         if is_shrunk { "/smallest" } else { "" }
     );
     [&command, &explain].map(|command| {
-        let (code, text) = glomer(sandbox, command);
+        let (code, text) = sandbox.glomer(command);
         assert_eq!(code, Some(1), "{text}");
         in_one_line(&text[text.find("Why: ").expect(&text)..])
     })
@@ -57,7 +57,7 @@ fn why(sandbox: &Sandbox, command: &str, bug: &str) -> [String; 2] {
 #[test]
 fn too_few_successes_quote_the_first_error() {
     let [text, _] = why(
-        &Sandbox::new(),
+        &Sandbox::new(GLOMER),
         &format!("{TEST} --availability total --probes false"),
         "refuses",
     );
@@ -75,7 +75,7 @@ fn the_lines_after_a_stray_one_are_quoted_and_stored() {
         .chain(has_tracer().then_some("virtual"))
     {
         for text in why(
-            &Sandbox::new(),
+            &Sandbox::new(GLOMER),
             &format!("{TEST} --clock {clock}"),
             "prints",
         ) {
@@ -92,7 +92,7 @@ fn a_missed_replication_target_shrinks() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let [tested, explained] = why(&sandbox, "challenge 6b --clock virtual", "none");
     let (reason, _) = tested.split_once(" Report:").unwrap();
     assert!(explained.starts_with(reason), "{explained}");
@@ -108,7 +108,11 @@ fn a_logged_exception_follows_the_violation_whenever_it_came() {
         return;
     }
     for request in ["2", "9"] {
-        for text in why(&Sandbox::new(), &format!("{TEST} --clock virtual"), request) {
+        for text in why(
+            &Sandbox::new(GLOMER),
+            &format!("{TEST} --clock virtual"),
+            request,
+        ) {
             assert!(
                 text.contains("Also: n0 had an uncaught exception"),
                 "{text}"
@@ -132,13 +136,9 @@ fn an_order_of_appends_names_its_read() {
         let history = steps.iter().enumerate().map(|(process, [request, result])| {
             format!("{{:process {process} :type :invoke :f :txn :value [[{request}]]}}\n{{:process {process} :type :ok :f :txn :value [[{result}]]}}\n")
         });
-        let sandbox = Sandbox::new();
-        std::fs::write(
-            sandbox.0.path().join("history.edn"),
-            String::from_iter(history),
-        )
-        .unwrap();
-        let (_, text) = glomer(&sandbox, "check history.edn");
+        let sandbox = Sandbox::new(GLOMER);
+        sandbox.write("history.edn", String::from_iter(history));
+        let (_, text) = sandbox.glomer("check history.edn");
         let line = |start| {
             text.lines()
                 .find(|line| line.starts_with(start))
@@ -160,15 +160,12 @@ for message in map(json.loads, sys.stdin):
     body = {"type": message["body"]["type"] + "_ok", "in_reply_to": message["body"]["msg_id"], "id": label}
     print(json.dumps({"src": message["dest"], "dest": message["src"], "body": body}), flush=True)
 "#;
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&with_clock_protocol(node));
     let test =
         "test -w unique-ids --node-count 1 --time-limit 1 --clock virtual --seed 1 --no-shrink";
-    let starts = sandbox.0.path().join("starts");
-    glomer(
-        &sandbox,
-        &format!("{test} --bin node.py -- {}", starts.display()),
-    );
+    let starts = sandbox.path("starts");
+    sandbox.glomer(&format!("{test} --bin node.py -- {}", starts.display()));
     let difference = sandbox.results()["clock"]["unrepeatable"].to_string();
     assert_eq!(difference.matches("ID-UPPER-").count(), 2, "{difference}");
 }

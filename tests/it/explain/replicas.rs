@@ -5,9 +5,10 @@ use std::env;
 use crate::or_set;
 use glomer_runtime::sim::ms;
 use glomer_test::Test;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 
 use super::stored_runs::{explained, read, stored};
+use crate::GLOMER;
 
 #[test]
 fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
@@ -24,7 +25,7 @@ fn the_commands_show_the_calls_of_replicas_and_advise_a_test() {
         assert!(text.contains(".apply(u"), "{text}");
         assert!(!text.contains("lacks the workload"), "{text}");
     }
-    let (_, text) = Sandbox::new().glomer(&["shrink", folder.to_str().unwrap()]);
+    let (_, text) = Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap()]);
     let (_, rest) = text
         .split_once("`Test::replicas().schedule_file(\"")
         .expect(&text);
@@ -50,7 +51,7 @@ fn a_replay_warns_if_the_checks_skip_its_last_value() {
         n1.apply(u2)
     "#;
     for (end, warns) in [("", true), ("n1.value()", true), ("n0.value()", false)] {
-        let output = glomer_test_machine::again()
+        let output = glomer_test_support::again()
             .arg("--nocapture")
             .env("REPLAYED_CALLS", format!("{start}{end}"))
             .output()

@@ -14,7 +14,7 @@ use glomer_tests::flood::{Broadcast, Flood};
 
 /// Returns the folder with the report of a test in this file.
 fn report(test: &str) -> PathBuf {
-    glomer_tests::built().join(format!("glomer-reports/it.explain.reports.{test}"))
+    glomer_test_support::built().join(format!("glomer-reports/it.explain.reports.{test}"))
 }
 
 #[test]
@@ -192,7 +192,7 @@ fn a_test_names_its_page() {
 #[test]
 fn an_environment_variable_changes_messages_of_a_test() {
     let run = |changes: &str| {
-        let output = glomer_test_machine::child("flooding_loses_a_value")
+        let output = glomer_test_support::child("flooding_loses_a_value")
             .arg("--nocapture")
             .env("GLOMER_WHAT_IF", changes)
             .output()

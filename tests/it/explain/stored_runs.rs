@@ -12,15 +12,15 @@ use glomer_test::checker::Availability;
 use glomer_test::faults::{Kill, OneMessage, Partition, SlowDisk};
 use glomer_test::workloads::{Broadcast, Topology, UniqueIds};
 use glomer_test::{Test, Tests};
+use glomer_test_support::Sandbox;
 use glomer_workbench::prelude::{
     Client, Deserialize, OpContext, Reason, Serialize, TypedHistory, Verdict, Workload,
 };
 use serde_json::Value;
 
 use glomer_tests::flood::Flood;
-use glomer_tests::sandbox::Sandbox;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Lets a test fail, and returns the folder of its whole run.
 pub(crate) fn stored(tests: Tests) -> PathBuf {
@@ -45,7 +45,7 @@ fn json(folder: &Path, file: &str) -> Value {
 /// Checks that `glomer explain` finds the stored results of an invalid run again, and returns its text.
 #[track_caller]
 pub(crate) fn explained(folder: &Path) -> String {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let path = folder.to_str().unwrap();
     let (code, text) = sandbox.glomer(&["explain", path, "--json"]);
     assert_eq!(code, Some(1), "{text}");
@@ -109,7 +109,7 @@ impl Workload for NoIds {
 fn a_workload_of_a_test_is_not_mistaken_for_one_of_the_same_name() {
     let test = Test::new(NoIds).nodes(1).concurrency(1).time_limit(secs(2));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let path = folder.to_str().unwrap();
     let (code, text) = sandbox.glomer(&["explain", path]);
     assert_eq!(code, Some(1), "{text}");
@@ -124,7 +124,7 @@ fn shrinking_says_that_only_the_test_checks_eventually() {
     let test = flooding().eventually(|_: &BTreeMap<&str, &Flood>| panic!("never enough"));
     let folder = stored(test.rate(5.0).shrink(secs(0)).run::<Flood>());
     let (code, text) =
-        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
+        Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("Only the test objected"), "{text}");
 }
@@ -138,7 +138,7 @@ fn faults_that_only_tests_have_do_not_hinder_the_explanation() {
     assert!(read(&folder, "schedule.json").contains(r#""fault":"slow-disk""#));
     assert!(explained(&folder).contains("is lost."));
     let (code, text) =
-        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
+        Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(
         text.contains(r#"cannot inject the fault "slow-disk""#),
@@ -156,7 +156,7 @@ fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
         .latency(Latency::constant(Duration::from_micros(300)));
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
     let (code, text) =
-        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
+        Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
     assert!(read(&folder, "smallest/schedule.json").contains(r#""--latency","0.3""#));
@@ -181,7 +181,9 @@ fn the_run_of_a_cluster_is_explained_and_cannot_be_shrunk() {
     })
     .unwrap_err();
     let name = "it.explain.stored_runs.the_run_of_a_cluster_is_explained_and_cannot_be_shrunk";
-    let folder = glomer_tests::built().join("glomer-reports").join(name);
+    let folder = glomer_test_support::built()
+        .join("glomer-reports")
+        .join(name);
     fs::remove_file(folder.join("index.html")).unwrap();
     assert!(explained(&folder).contains("n1 lacks the value"));
     let page = read(&folder, "explained/index.html");
@@ -190,14 +192,14 @@ fn the_run_of_a_cluster_is_explained_and_cannot_be_shrunk() {
     }
     assert!(read(&folder, "explained/node-logs/n0.states.js").contains("4711"));
     let (code, text) =
-        Sandbox::new().glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
+        Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(255), "{text}");
     assert!(text.contains("a `Cluster`"), "{text}");
 }
 
 #[test]
 fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "test -w broadcast --nodes a$(id),b;x,c --time-limit 4 --rate 7 --clock virtual \
                    --nemesis partition --nemesis-interval 1 --seed 2 --bin";
     let words: Vec<&str> = options.split(' ').chain([bin("flood")]).collect();
@@ -223,7 +225,7 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
         let mut shell = std::process::Command::new("sh");
         shell
             .args(["-c", command])
-            .current_dir(&sandbox.0)
+            .current_dir(sandbox.dir())
             .output()
             .unwrap()
     };
@@ -235,7 +237,7 @@ fn the_printed_command_of_the_smallest_run_is_short_and_repeats_it_exactly() {
 
 #[test]
 fn shrinking_stores_no_other_failure() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.test(
         Path::new(bin("flood")),
         "--time-limit 3 --p-loss 0.9 --seed 1",
@@ -250,24 +252,24 @@ fn shrinking_stores_no_other_failure() {
         text.contains("fails in another way") && text.contains("stored: value "),
         "{text}"
     );
-    assert!(!sandbox.0.path().join("store/latest/smallest").exists());
+    assert!(!sandbox.path("store/latest/smallest").exists());
 }
 
 #[test]
 fn a_run_has_what_scripts_for_maelstrom_read() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let output = sandbox.test(
         Path::new(bin("flood")),
         "--time-limit 2 first --latency 100 3 --seed 1 -- last",
     );
-    let text = glomer_tests::sandbox::stdout(&output);
+    let text = glomer_test_support::stdout(&output);
     let latencies = &sandbox.results()["workload"]["stable-latencies"];
     let line = format!(
         "{} ms median, {} ms maximum",
         latencies["0.5"], latencies["1"]
     );
     assert!(text.contains(&line), "{line} in {text}");
-    let current = sandbox.0.path().join("store/current");
+    let current = sandbox.path("store/current");
     let log = read(&current, "jepsen.log");
     assert!(
         log.contains(":msgs-per-op") && log.ends_with("\nEverything looks good!\n"),
@@ -314,13 +316,13 @@ fn a_run_stays_invalid_if_only_the_test_objected() {
 
 #[test]
 fn wrong_replies_stay_the_first_reason() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[(
         r#"body["msg_id"], **"#,
         r#"0 if kind == "broadcast" else body["msg_id"], **"#,
     )]);
     sandbox.test(&node, "--time-limit 3 --seed 1");
-    let text = explained(&sandbox.0.path().join("store/latest"));
+    let text = explained(&sandbox.path("store/latest"));
     assert!(
         text.contains("Why: clients got no reply to `broadcast`."),
         "{text}"
@@ -348,11 +350,11 @@ fn the_stored_arguments_replay_a_test_with_processes() {
         "--schedule",
         file.to_str().unwrap(),
     ]);
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(sandbox.kept("history.edn"), read(&folder, "history.edn"));
-    let results = json(&sandbox.0.path().join("store/latest"), "results.json");
+    let results = json(&sandbox.path("store/latest"), "results.json");
     for key in ["net", "workload", "why"] {
         assert_eq!(results[key], json(&folder, "results.json")[key]);
     }
@@ -366,9 +368,9 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
     let test = flooding().judge(move |run| assert!(!run.results.map.to_string().contains(delay)));
     let tests = test.shrink(secs(0)).run::<Flood>();
     let tested = tests.refused().unwrap();
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let schedule = tested.run.schedule.to_json().unwrap();
-    fs::write(sandbox.0.path().join("schedule.json"), schedule).unwrap();
+    sandbox.write("schedule.json", schedule);
     let words = tested.run.schedule.arguments.join(" ");
     sandbox.test(
         Path::new(bin("flood")),
@@ -380,7 +382,7 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
 
 #[test]
 fn a_replay_takes_the_last_value_of_a_repeated_option() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--time-limit 2 --seed 1 --turn-latency 1 --turn-latency=9";
     sandbox.test(Path::new(bin("flood")), options);
     let history = sandbox.kept("history.edn");
@@ -394,13 +396,13 @@ fn a_replay_takes_the_last_value_of_a_repeated_option() {
 
 #[test]
 fn a_run_from_elsewhere_is_shrunk_with_a_program_from_here() {
-    let sandbox = Sandbox::new();
-    let gone = sandbox.0.path().join("gone");
+    let sandbox = Sandbox::new(GLOMER);
+    let gone = sandbox.path("gone");
     std::os::unix::fs::symlink(bin("flood"), &gone).unwrap();
     sandbox.test(&gone, "--time-limit 3 --p-loss 0.9 --seed 1");
     fs::remove_file(gone).unwrap();
     let of_test = stored(flooding().nemesis(Partition).shrink(secs(0)).run::<Flood>());
-    for folder in [sandbox.0.path().join("store/latest"), of_test] {
+    for folder in [sandbox.path("store/latest"), of_test] {
         let path = folder.to_str().unwrap();
         let (code, text) = sandbox.glomer(&["shrink", path]);
         assert_eq!(code, Some(255), "{text}");

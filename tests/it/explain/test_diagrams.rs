@@ -15,7 +15,10 @@ use glomer_test::edn::Edn;
 use glomer_test::faults::{Kill, LateCopy, Partition};
 use glomer_test::workloads::{GSet, TxnListAppend};
 use glomer_test::{Test, Tests};
+use glomer_test_support::stderr;
 use serde_json::Value;
+
+use crate::GLOMER;
 
 /// Offers each element to its peers once, among many pulses. A copy of an offer counts again.
 #[derive(Debug, Default)]
@@ -173,11 +176,11 @@ fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
     let run = text
         .split_whitespace()
         .find(|word| word.contains("glomer-reports"));
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
+    let output = Command::new(GLOMER)
         .args(["explain", run.expect(&text).trim_end_matches("index.html")])
         .output()
         .unwrap();
-    let errors = String::from_utf8(output.stderr).unwrap();
+    let errors = stderr(&output);
     let (_, page) = errors.split_once("Full report: ").expect(&errors);
     let page = fs::read_to_string(page.trim()).unwrap();
     assert!(page.contains(r#""zoom":null"#));

@@ -4,10 +4,11 @@ use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_test::Test;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::workloads::{GCounter, GSet, Kafka, LinKv, UniqueIds};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, in_one_line};
 use serde_json::json;
 
-use crate::output::{failure, first_reason, glomer, in_one_line};
+use crate::GLOMER;
+use crate::output::{failure, first_reason};
 
 /// Returns the source location of the line of this file that has only this attribute.
 fn location(attribute: &str) -> String {
@@ -90,10 +91,10 @@ fn turns_replace_the_diagram_of_a_counter_and_are_stored() {
     insta::assert_snapshot!(turns);
 
     let (_, rest) = text.split_once("Report: ").unwrap();
-    let (_, explained) = glomer(
-        &Sandbox::new(),
-        &format!("explain {}", rest.split_once("/index.html").unwrap().0),
-    );
+    let (_, explained) = Sandbox::new(GLOMER).glomer(&format!(
+        "explain {}",
+        rest.split_once("/index.html").unwrap().0
+    ));
     assert!(explained.contains(turns), "{explained}");
 }
 

@@ -7,10 +7,10 @@ use std::path::Path;
 use glomer_runtime::sim::{Program, secs};
 use glomer_test::workloads::Broadcast;
 use glomer_test::{Test, Tests};
+use glomer_test_support::{Sandbox, in_one_line};
 use glomer_tests::quiet::Quiet;
-use glomer_tests::sandbox::Sandbox;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Each mistake that loses values, with the start and the end of its error.
 const MISTAKES: [(&str, &str, &str); 3] = [
@@ -34,7 +34,7 @@ fn command(mistake: &str, code: i32) -> [String; 2] {
     let words =
         "test -w broadcast --node-count 2 --rate 10 --time-limit 1 --seed 1 --clock virtual --bin";
     let words = words.split(' ').chain([bin("quiet"), "--", mistake]);
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     [words.collect(), vec!["explain", "store/latest"]].map(|words| {
         let (ended, text) = sandbox.glomer(&words);
         assert_eq!(ended, Some(code), "{text}");
@@ -42,13 +42,9 @@ fn command(mistake: &str, code: i32) -> [String; 2] {
     })
 }
 
-fn one_line(text: &str) -> String {
-    Vec::from_iter(text.split_whitespace()).join(" ")
-}
-
 #[track_caller]
 fn assert_quotes(text: &str, start: &str, end: &str) {
-    let line: String = one_line(text);
+    let line: String = in_one_line(text);
     let (_, why) = line.rsplit_once("Why: ").expect(text);
     let is_drawn = |row: &str| row.contains(" ! ") && row.contains(start);
     assert!(text.lines().any(is_drawn), "{text}");
@@ -67,10 +63,10 @@ fn a_test_and_its_stored_run_quote_the_error() {
         let folder = Path::new(page.unwrap()).parent().unwrap();
         let log: String = fs::read_to_string(folder.join("node-logs/n0.log")).unwrap();
         assert!(log.contains(start), "{log}");
-        let (_, again) = Sandbox::new().glomer(&["explain", folder.to_str().unwrap()]);
+        let (_, again) = Sandbox::new(GLOMER).glomer(&["explain", folder.to_str().unwrap()]);
         assert_quotes(&again, start, end);
         let quote = text.lines().rfind(|line| line.contains(start)).unwrap();
-        assert!(one_line(&again).contains(quote.trim()), "{again}");
+        assert!(in_one_line(&again).contains(quote.trim()), "{again}");
     }
 }
 

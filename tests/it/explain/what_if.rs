@@ -1,37 +1,33 @@
 //! `--what-if`: repeats a run with one message changed, and the explanation of a failing run names
 //! the message whose delivery would have saved it.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::Command;
 
-use tempfile::TempDir;
+use glomer_test_support::{Sandbox, Words};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Runs the flooding node, which sends each value once, in virtual time.
-fn run(dir: &TempDir, nodes: &str, options: &[&str]) -> (Output, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args("test -w broadcast --rate 5 --time-limit 4 --latency 10".split(' '))
-        .args(["--clock", "virtual", "-q", "--bin", bin("flood")])
-        .args(["--node-count", nodes])
-        .args(options)
-        .current_dir(dir.path())
-        .output()
-        .unwrap();
-    let text = [&output.stderr, &output.stdout].map(|text| String::from_utf8_lossy(text));
-    let text = text.concat();
-    (output, text)
+fn run(sandbox: &Sandbox, nodes: &str, options: &[&str]) -> (Option<i32>, String) {
+    let test = "test -w broadcast --rate 5 --time-limit 4 --latency 10 --clock virtual -q".words();
+    sandbox.glomer(
+        &[
+            &test,
+            &["--bin", bin("flood"), "--node-count", nodes][..],
+            options,
+        ]
+        .concat(),
+    )
 }
 
 #[test]
 fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
-    let dir = tempfile::tempdir().unwrap();
-    let (valid, text) = run(&dir, "2", &["--seed", "1"]);
-    assert_eq!(valid.status.code(), Some(0), "{text}");
+    let sandbox = Sandbox::new(GLOMER);
+    let (valid, text) = run(&sandbox, "2", &["--seed", "1"]);
+    assert_eq!(valid, Some(0), "{text}");
 
-    let (lost, text) = run(&dir, "2", &["--seed", "1", "--what-if", "drop:n0:n1:1"]);
-    assert_eq!(lost.status.code(), Some(1), "{text}");
+    let (lost, text) = run(&sandbox, "2", &["--seed", "1", "--what-if", "drop:n0:n1:1"]);
+    assert_eq!(lost, Some(1), "{text}");
     assert!(text.contains("is lost"), "{text}");
     assert!(text.contains(", 0 faults, 1 changed message\n"), "{text}");
     let differ = "The runs differ from ";
@@ -39,30 +35,34 @@ fn dropping_one_message_loses_a_value_and_delaying_it_does_not() {
     let changed = " Changed run: broadcast from n0 to n1 lost.";
     assert!(line.expect(&text).ends_with(changed), "{text}");
 
-    let (valid, text) = run(&dir, "2", &["--seed", "1", "--what-if", "drop:n0:n1:9999"]);
-    assert_eq!(valid.status.code(), Some(0), "{text}");
+    let (valid, text) = run(
+        &sandbox,
+        "2",
+        &["--seed", "1", "--what-if", "drop:n0:n1:9999"],
+    );
+    assert_eq!(valid, Some(0), "{text}");
     let unused = "drop:n0:n1:9999 has no effect, since n0 sent only ";
     assert!(text.contains(unused), "{text}");
 
     let (late, text) = run(
-        &dir,
+        &sandbox,
         "2",
         &["--seed", "1", "--what-if", "delay:n0:n1:1:0.5"],
     );
-    assert_eq!(late.status.code(), Some(0), "{text}");
+    assert_eq!(late, Some(0), "{text}");
 }
 
 #[test]
 fn the_explanation_names_the_message_that_would_have_saved_the_run() {
-    let dir = tempfile::tempdir().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let faults = ["--nemesis", "partition", "--nemesis-interval", "1"];
     let search = ["--until-failure", "--runs", "50", "--jobs", "1"];
-    let (failed, text) = run(&dir, "3", &[&faults[..], &search[..]].concat());
-    assert_eq!(failed.status.code(), Some(1), "{text}");
+    let (failed, text) = run(&sandbox, "3", &[&faults[..], &search[..]].concat());
+    assert_eq!(failed, Some(1), "{text}");
     assert!(text.contains("arrives, the run passes."), "{text}");
 
     // Replay the schedule of the smallest run without and with the change.
-    let runs = dir.path().join("store/broadcast");
+    let runs = sandbox.path("store/broadcast");
     // The next run changes the link `latest`, so use the folder of the run.
     let mut runs = std::fs::read_dir(runs).unwrap().map(Result::unwrap);
     let kept = runs.find_map(|run| {
@@ -71,7 +71,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
         schedule.exists().then_some(schedule)
     });
     let schedule = kept.expect("the smallest run is stored");
-    let explained = Command::new(env!("CARGO_BIN_EXE_workbench"))
+    let explained = Command::new(GLOMER)
         .arg("explain")
         .arg(schedule.parent().unwrap())
         .output();
@@ -85,85 +85,37 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
     assert!(small.contains("<a href=\"../index.html\">The whole run</a>"));
     assert!(page("../index.html").contains("<a href=\"smallest/index.html\">The smallest run"));
     let schedule = schedule.to_str().unwrap();
-    let (failed, text) = run(&dir, "3", &["--schedule", schedule, "--no-shrink"]);
-    assert_eq!(failed.status.code(), Some(1), "{text}");
+    let (failed, text) = run(&sandbox, "3", &["--schedule", schedule, "--no-shrink"]);
+    assert_eq!(failed, Some(1), "{text}");
     let changed = ["--schedule", schedule, "--what-if", change];
-    let (saved, text) = run(&dir, "3", &changed);
-    assert_eq!(saved.status.code(), Some(0), "{text}");
+    let (saved, text) = run(&sandbox, "3", &changed);
+    assert_eq!(saved, Some(0), "{text}");
     let rebuilt = "The original run was invalid when it was stored, and is valid now: the program";
     assert!(!text.contains(rebuilt), "{text}");
 
     // A later option replaces the node by one that resends lost messages.
     let correct = ["--bin", env!("CARGO_BIN_EXE_broadcast-node")];
-    let (saved, text) = run(&dir, "3", &[&changed[..], &correct].concat());
-    assert_eq!(saved.status.code(), Some(0), "{text}");
+    let (saved, text) = run(&sandbox, "3", &[&changed[..], &correct].concat());
+    assert_eq!(saved, Some(0), "{text}");
     assert!(text.contains(rebuilt), "{text}");
-    let page = dir.path().join("store/latest/compare.html");
+    let page = sandbox.path("store/latest/compare.html");
     assert!(std::fs::read_to_string(page).unwrap().contains(rebuilt));
-}
-
-/// `glomer serve` for the runs in a folder, until the end of the test.
-struct Server {
-    child: Child,
-    address: String,
-}
-
-impl Server {
-    fn start(dir: &TempDir) -> Server {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_workbench"))
-            .args(["serve", "--port", "0"])
-            .current_dir(dir.path())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut line = String::new();
-        let output = child.stdout.take().unwrap();
-        BufReader::new(output).read_line(&mut line).unwrap();
-        let address = line.strip_prefix("http://").unwrap();
-        let address = address.split('/').next().unwrap().to_owned();
-        Server { child, address }
-    }
-
-    /// Sends a request with these headers and returns the whole response.
-    fn ask(&self, request: &str, headers: &[(&str, &str)], body: &str) -> String {
-        let mut stream = TcpStream::connect(&self.address).unwrap();
-        let headers = headers
-            .iter()
-            .map(|(name, value)| format!("{name}: {value}\r\n"));
-        let headers: String = headers.collect();
-        let length = body.len();
-        write!(
-            stream,
-            "{request} HTTP/1.0\r\n{headers}Content-Length: {length}\r\n\r\n{body}"
-        )
-        .unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
 }
 
 #[test]
 fn only_a_page_of_the_server_can_start_a_what_if_run() {
-    let dir = tempfile::tempdir().unwrap();
-    let (valid, text) = run(&dir, "2", &["--seed", "1"]);
-    assert_eq!(valid.status.code(), Some(0), "{text}");
-    let runs = dir.path().join("store/broadcast");
+    let sandbox = Sandbox::new(GLOMER);
+    let (valid, text) = run(&sandbox, "2", &["--seed", "1"]);
+    assert_eq!(valid, Some(0), "{text}");
+    let runs = sandbox.path("store/broadcast");
     let first = runs.join("latest").canonicalize().unwrap();
     let first = first.file_name().unwrap().to_str().unwrap();
     let page = format!("/broadcast/{first}/index.html");
 
-    let server = Server::start(&dir);
+    let server = sandbox.serve("store");
     let host = server.address.as_str();
     let token = |host: &str| {
-        let page = server.ask(&format!("GET {page}"), &[("Host", host)], "");
+        let page = server.ask(&format!("GET {page}"), &format!("Host: {host}\r\n"), "");
         let (_, rest) = page.split_once("name=\"glomer-serve\" content=\"")?;
         Some(rest.split('"').next().unwrap().to_owned())
     };
@@ -176,8 +128,8 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
     let run = encoded(&page);
     let wanted = |token: &str| format!("token={token}&run={run}&change=drop:n0:n1:1");
     let ask = |host: &str, origin: Option<&str>, token: &str| {
-        let mut headers = vec![("Host", host)];
-        headers.extend(origin.map(|origin| ("Origin", origin)));
+        let origin = origin.map_or(String::new(), |origin| format!("Origin: {origin}\r\n"));
+        let headers = format!("Host: {host}\r\n{origin}");
         server.ask("POST /what-if", &headers, &wanted(token))
     };
     let other_site = "http://another.example";
@@ -201,7 +153,7 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
     let location = location.lines().next().unwrap();
     assert!(location.ends_with("/compare.html"), "{location}");
     assert_eq!(count(), 3);
-    let compared = server.ask(&format!("GET {location}"), &[], "");
+    let compared = server.get(location);
     let verdicts = ["valid", "invalid"].map(|verdict| format!("class=\"badge\">{verdict}<"));
     for part in [
         &verdicts[0],
@@ -213,30 +165,28 @@ fn only_a_page_of_the_server_can_start_a_what_if_run() {
     }
 
     // The page that `glomer explain` writes is in a folder of its run.
-    let explained = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args(["explain", &format!("store/broadcast/{first}")])
-        .current_dir(dir.path())
+    let explained = sandbox
+        .command(&["explain", &format!("store/broadcast/{first}")])
         .output();
     assert!(explained.unwrap().status.success());
     let form = wanted(&token).replace("/index.html", "/explained/index.html");
-    let headers = [("Host", host), ("Origin", own.as_str())];
-    let answer = server.ask("POST /what-if", &headers, &form);
+    let answer = server.post("/what-if", &form);
     assert!(answer.contains(" 303 "), "{answer}");
 
     // Any two runs can be compared.
     let second = encoded(location.trim_end_matches("/compare.html"));
     let first = encoded(&format!("/broadcast/{first}"));
-    let pair = server.ask(&format!("GET /compare?run={first}&run={second}"), &[], "");
+    let pair = server.get(&format!("/compare?run={first}&run={second}"));
     assert!(pair.contains("Two runs side by side"), "{pair}");
-    let one = server.ask(&format!("GET /compare?run={first}"), &[], "");
+    let one = server.get(&format!("/compare?run={first}"));
     assert!(one.contains("choose two runs to compare, not 1"), "{one}");
 }
 
 #[test]
 fn an_invalid_change_is_refused_with_an_explanation() {
-    let dir = tempfile::tempdir().unwrap();
-    let (_, printed) = run(&dir, "3", &["--what-if", "lose n0 n1"]);
+    let sandbox = Sandbox::new(GLOMER);
+    let (_, printed) = run(&sandbox, "3", &["--what-if", "lose n0 n1"]);
     assert!(printed.contains("drop:n1:n4:3"), "{printed}");
-    let (_, printed) = run(&dir, "3", &["--what-if", "drop:n0:n9:1"]);
+    let (_, printed) = run(&sandbox, "3", &["--what-if", "drop:n0:n9:1"]);
     assert!(printed.contains("unknown node n9"), "{printed}");
 }

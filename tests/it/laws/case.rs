@@ -6,8 +6,9 @@ use std::fmt;
 use glomer_runtime::Rng;
 use glomer_test::faults;
 
+use crate::GLOMER;
 use crate::laws::catalogue::{Behaviour, Node, Source};
-use crate::laws::sandbox::{GLOMER, quoted};
+use crate::laws::folder::quoted;
 
 /// The file that `--seeds` names.
 pub(crate) const SEEDS_FILE: &str = "seeds.txt";

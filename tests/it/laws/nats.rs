@@ -3,7 +3,7 @@
 use std::env;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -13,7 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::laws::case::{Case, Way, pick};
 use crate::laws::catalogue::Behaviour;
-use crate::laws::sandbox::{GLOMER, Outcome, Sandbox, quoted};
+use crate::laws::folder::{CaseFolder, Outcome, quoted};
 
 /// The options of a case that it keeps over NATS.
 const OPTIONS: [&str; 7] = [
@@ -26,19 +26,12 @@ const OPTIONS: [&str; 7] = [
     "consistency-models",
 ];
 
-/// The path of `glomer-nats`, if a server is installed. Cargo builds only the programs of this package for a test.
+/// The path of `glomer-nats`, if `NATS_SERVER` names a server. Building the command takes minutes.
 static COMMAND: LazyLock<Option<PathBuf>> = LazyLock::new(|| {
-    let server = env::var_os("NATS_SERVER").unwrap_or("nats-server".into());
-    let command: PathBuf = Path::new(GLOMER).with_file_name("glomer-nats");
-    if command.exists() && Command::new(server).arg("--version").output().is_ok() {
-        return Some(command);
+    if env::var_os("NATS_SERVER").is_some() {
+        return Some(glomer_test_support::program_of("glomer-nats"));
     }
-    let missing = "no case runs over NATS: install nats-server, and run `cargo build --profile test-all -p glomer-nats`";
-    // `.ci/run` installs no server.
-    match env::var_os("NATS_SERVER") {
-        Some(_) => glomer_test_machine::skip_unless_ci(missing),
-        None => glomer_test_machine::skip(missing),
-    }
+    glomer_test_support::skip("no case runs over NATS, because NATS_SERVER names no server");
     None
 });
 
@@ -89,7 +82,7 @@ impl Drop for Up {
 }
 
 /// Starts a cluster, and tests it.
-pub(crate) fn run(case: &Case, sandbox: &Sandbox) -> Rc<Outcome> {
+pub(crate) fn run(case: &Case, sandbox: &CaseFolder) -> Rc<Outcome> {
     let command = COMMAND.as_ref().expect("a server");
     let log = sandbox.path().join("up.log");
     let mut up = Command::new(command);

@@ -11,7 +11,7 @@ use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
 use crate::laws::case::{Case, Way};
-use crate::laws::sandbox::Sandbox;
+use crate::laws::folder::CaseFolder;
 use crate::laws::tally::{Check, EXPECTED_FAILURES, Tally};
 use crate::laws::{SEARCH, law, nats, replicas, shortcuts, symmetry};
 
@@ -153,7 +153,7 @@ fn headline(check: Check, seed: u64) -> String {
 }
 
 fn check_case(case: &Case, keeps_files: bool) -> Tally {
-    let sandbox = Sandbox::new(case, keeps_files);
+    let sandbox = CaseFolder::new(case, keeps_files);
     let mut tally = Tally::default();
     if keeps_files {
         println!("{case}\nIts files stay in {}", sandbox.path().display());

@@ -7,7 +7,7 @@ use glomer_test::checker::Availability;
 use glomer_test::faults::Partition;
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::{Test, workloads};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 
 use crate::laws::case::pick;
 use crate::laws::tally::{Check, Tally};
@@ -26,7 +26,7 @@ pub(crate) fn check(seed: u64) -> Option<(String, Tally)> {
     } else if rng.chance(0.5) {
         Some(check_lock(seed, rng))
     } else {
-        glomer_test_machine::has_tracer().then(|| check_poller(seed, rng))
+        glomer_test_support::has_tracer().then(|| check_poller(seed, rng))
     }
 }
 
@@ -80,7 +80,7 @@ fn check_poller(seed: u64, rng: &Rng) -> (String, Tally) {
     let arguments = ["test", "--bin", POLLER]
         .into_iter()
         .chain(options.split(' '));
-    let (code, text) = Sandbox::new().glomer(&Vec::from_iter(arguments));
+    let (code, text) = Sandbox::new(crate::GLOMER).glomer(&Vec::from_iter(arguments));
 
     let mut tally = Tally::default();
     let looks_good = code == Some(0) && text.contains("Everything looks good!");

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
+use crate::GLOMER;
 use crate::laws::phrases;
-use crate::laws::sandbox::GLOMER;
 
 /// Returns whether an output calls the node correct without a caveat.
 pub(crate) fn is_all_clear(text: &str) -> bool {

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use glomer_test_support::stdout;
+
 use super::readme::read;
 
 /// These settings are part of the identity of a build, so a script that sets one builds everything again.
@@ -31,7 +33,7 @@ fn the_scripts_share_their_builds_with_plain_cargo_commands() {
             .output()
             .unwrap();
         assert!(output.status.success(), "{output:?}");
-        let variables = String::from_utf8(output.stdout).unwrap();
+        let variables = stdout(&output);
         let settings = Vec::from_iter(variables.lines().filter(is_setting));
         assert_eq!(settings, expected.as_slice());
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
+use glomer_test_support::stdout;
 use serde_json::Value;
 
 use super::readme::{read, root};
@@ -23,7 +24,7 @@ fn tree(options: &str) -> BTreeSet<String> {
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
-    let lines = String::from_utf8(output.stdout).unwrap();
+    let lines = stdout(&output);
     let lines = lines.lines().filter(|line| !line.is_empty());
     lines.map(|line| line.replace(" (*)", "")).collect()
 }

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use glomer_engine::internal::Workloads;
+use glomer_test_support::{Sandbox, stdout};
 use glomer_workbench::internal::command::cli::grammar;
 use serde_json::Value;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Compiled, but not run: the schedule and the seeds are those of a reader.
 #[allow(dead_code)]
@@ -355,7 +356,7 @@ fn every_documented_command_exists() {
 /// others run the node of the first command.
 #[test]
 fn the_runs_of_the_readme_end_as_it_says() {
-    let store = tempfile::tempdir().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let readme = read("README.md");
     let commands = commands(&readme);
     let runs = commands
@@ -384,11 +385,7 @@ fn the_runs_of_the_readme_end_as_it_says() {
         } else {
             ["--runs", "2", "--bin", env!("CARGO_BIN_EXE_broadcast-node")]
         });
-        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-            .args(&args)
-            .current_dir(store.path())
-            .output()
-            .unwrap();
+        let output = sandbox.output(&args);
         let text = [output.stdout, output.stderr].concat();
         let text = String::from_utf8(text).unwrap();
         assert_eq!(
@@ -401,22 +398,14 @@ fn the_runs_of_the_readme_end_as_it_says() {
 
 #[test]
 fn glomer_bench_measures_three_loads() {
-    let dir = tempfile::tempdir().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args([
-            "bench",
-            "--quiet",
-            "--time-limit",
-            "1",
-            "--node-count",
-            "50",
-        ])
+    let sandbox = Sandbox::new(GLOMER);
+    let output = sandbox
+        .command("bench --quiet --time-limit 1 --node-count 50")
         .args(["--broadcast", env!("CARGO_BIN_EXE_broadcast-node")])
         .args(["--echo", bin("turns")])
-        .current_dir(dir.path())
         .output()
         .unwrap();
-    let printed = String::from_utf8(output.stdout).unwrap();
+    let printed = stdout(&output);
     assert!(output.status.success(), "{printed}");
     let rows = printed.lines().filter(|line| line.contains("| valid |"));
     assert_eq!(rows.count(), 3, "{printed}");

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use glomer_engine::internal::Workloads;
+use glomer_test_support::stderr;
 use serde_json::Value;
 
 use super::readme::read;
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Returns the type of a body, followed by the names of its own fields.
 fn shape(body: &Value) -> String {
@@ -29,7 +30,7 @@ fn shapes(bodies: impl Iterator<Item = Value>) -> BTreeSet<String> {
 /// Runs a workload on its solution, and returns the shapes of the clients' requests and replies.
 fn exchanged(workload: &str) -> BTreeSet<String> {
     let store = tempfile::tempdir().unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
+    let mut command = Command::new(GLOMER);
     command
         .args(["test", "-w", workload, "--clock", "virtual", "--seed", "1"])
         .args(["--node-count", "1", "--time-limit", "3", "--rate", "100"])
@@ -42,7 +43,7 @@ fn exchanged(workload: &str) -> BTreeSet<String> {
         command.args([bin("solution"), "--", &solution]);
     }
     let output = command.output().unwrap();
-    let log = String::from_utf8(output.stderr).unwrap();
+    let log = stderr(&output);
     assert!(output.status.success(), "{workload}: {log}");
 
     let is_client = |name: &Value| name.as_str().unwrap().starts_with('c');

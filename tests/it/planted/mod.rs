@@ -10,7 +10,6 @@ mod sizes;
 mod slow;
 
 use std::fs;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;

@@ -13,7 +13,7 @@ use glomer_test::workloads::{Broadcast, GCounter, GSet, Kafka, LinKv, TxnListApp
 use glomer_test::{Test, Tests};
 
 use super::{node, nodes};
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Checks that the correct node passes the command with which a failed test ends. This program takes the
 /// place of `cargo test`.
@@ -52,7 +52,7 @@ pub(crate) fn assert_replays_of_command_pass(
 ) {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("run.json"), schedule.to_json().unwrap()).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
+    let mut command = Command::new(GLOMER);
     command
         .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
         .args(options.split(' '))

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::io::{self, Write};
-use std::process::Command;
 use std::time::Duration;
 
 use glomer_runtime::sim::{Latency, ms, secs};
@@ -10,12 +9,13 @@ use glomer_test::faults::{self, Fault, Kill, Partition};
 use glomer_test::verdict::{Reason, Validity};
 use glomer_test::workloads::{GSet, LinKv};
 use glomer_test::{Test, Tested, Tests};
+use glomer_test_support::Sandbox;
 
 use locks::Locks;
 
 use super::catalog::{Drift, PLANTED, Planted, chosen, limit};
 use super::{node, nodes, printed};
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Checks that the smallest run has the failure of the whole one, and that the correct node passes its
 /// replay, in a test and with the command.
@@ -34,8 +34,8 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
         "{name}"
     );
 
-    let dir = tempfile::tempdir().unwrap();
-    let file = dir.path().join("schedule.json");
+    let sandbox = Sandbox::new(GLOMER);
+    let file = sandbox.path("schedule.json");
     fs::write(&file, schedule.to_json().unwrap()).unwrap();
     let replay = (planted.add_invariants)((planted.test)()).schedule_file(&file);
     let replay = replay.shrink(Duration::ZERO);
@@ -57,11 +57,10 @@ fn assert_shrinking_keeps_the_failure(planted: &Planted, tests: &Tests) {
         .iter()
         .all(|entry| entry.fault != Drift.name())
     {
-        let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-            .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
+        let output = sandbox
+            .command(&["test", "-w", &schedule.workload, "--clock", "virtual"])
             .args(["--schedule", "schedule.json", "--bin", bin("planted")])
             .args(["--seed", &seed.to_string(), "--", name, "mended"])
-            .current_dir(dir.path())
             .output()
             .unwrap();
         let printed = String::from_utf8_lossy(&output.stdout);

@@ -1,21 +1,21 @@
 //! What nodes in processes of their own can ask of a search.
 
 use glomer_test::faults::schedule::Schedule;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, in_one_line};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Tests the node `searched` in virtual time. Returns the exit code, and the output in one line.
 fn test(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let common = "test -w echo --clock virtual --node-count 2 --time-limit 2 --rate 5";
     let words = common.split(' ').chain(["--bin", bin("searched")]);
     let (code, text) = sandbox.glomer(&words.chain(options.split(' ')).collect::<Vec<_>>());
-    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+    (code, in_one_line(&text))
 }
 
 #[test]
 fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = test(&sandbox, "--seed 0 --runs 3");
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains(r#""a client asked" in 3 runs"#), "{text}");
@@ -43,7 +43,7 @@ fn a_search_counts_the_cases_of_nodes_and_fails_without_one() {
 #[test]
 fn a_search_of_one_seed_warns_of_an_unreached_case() {
     for (node, warns) in [("", false), (" -- unreached", true)] {
-        let (code, text) = test(&Sandbox::new(), &format!("--seed 0 --runs 1{node}"));
+        let (code, text) = test(&Sandbox::new(GLOMER), &format!("--seed 0 --runs 1{node}"));
         assert_eq!(code, Some(0), "{text}");
         let warning: &str = r#"Warning: no run reached "a client asked""#;
         assert_eq!(text.contains(warning), warns, "{text}");
@@ -52,7 +52,7 @@ fn a_search_of_one_seed_warns_of_an_unreached_case() {
 
 #[test]
 fn only_a_search_draws_options_and_its_commands_repeat_them() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = test(&sandbox, "--seed 0 --runs 8 --until-failure -- options");
     assert_eq!(code, Some(1), "{text}");
     assert!(
@@ -78,7 +78,7 @@ fn only_a_search_draws_options_and_its_commands_repeat_them() {
 #[test]
 fn a_mistyped_value_of_an_option_blames_no_node() {
     let (code, text) = test(
-        &Sandbox::new(),
+        &Sandbox::new(GLOMER),
         "--seed 0 --runs 2 --choose lies=False -- options",
     );
     assert_eq!(code, Some(255), "{text}");
@@ -90,9 +90,9 @@ fn a_mistyped_value_of_an_option_blames_no_node() {
 
 #[test]
 fn a_stored_schedule_keeps_its_option() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let stored = include_str!("../../stored/version-3/choices.json");
-    std::fs::write(sandbox.0.path().join("stored.json"), stored).unwrap();
+    sandbox.write("stored.json", stored);
     let (code, text) = test(&sandbox, "--schedule stored.json --no-shrink -- options");
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("a lie"), "{text}");
@@ -100,7 +100,7 @@ fn a_stored_schedule_keeps_its_option() {
 
 #[test]
 fn the_command_requires_progress_and_explains_its_lack_again() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = test(&sandbox, "-w lin-kv --require-progress --rate 0 --seed 0");
     let expected = "Why: n0 and n1 are stuck";
     assert_eq!(code, Some(1), "{text}");
@@ -116,7 +116,7 @@ fn the_command_requires_progress_and_explains_its_lack_again() {
 
 #[test]
 fn a_passing_search_warns_of_random_numbers_of_the_system() {
-    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 -- random");
+    let (code, text) = test(&Sandbox::new(GLOMER), "--seed 0 --runs 2 -- random");
     assert_eq!(code, Some(0), "{text}");
     assert!(
         text.contains("Seeds that may not reproduce their runs: 1, first 0"),
@@ -129,12 +129,12 @@ fn a_passing_search_warns_of_random_numbers_of_the_system() {
 
 #[test]
 fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
     let printed = |log: &str| -> String {
-        let sandbox = Sandbox::new();
-        let node = sandbox.0.path().join("node.sh");
+        let sandbox = Sandbox::new(GLOMER);
+        let node = sandbox.path("node.sh");
         let refusal =
             r#"{"src":"n0","dest":"c0","body":{"type":"error","code":13,"in_reply_to":1}}"#;
         let script =
@@ -154,10 +154,13 @@ fn a_log_that_an_early_end_cut_off_is_not_a_difference() {
 
 #[test]
 fn a_traced_node_repeats_with_random_numbers_of_the_system() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
-    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --traced -- random");
+    let (code, text) = test(
+        &Sandbox::new(GLOMER),
+        "--seed 0 --runs 2 --traced -- random",
+    );
     assert_eq!(code, Some(0), "{text}");
     assert!(!text.contains("may not reproduce"), "{text}");
     assert!(text.contains(r#""a client asked" in 2 runs"#), "{text}");
@@ -165,7 +168,7 @@ fn a_traced_node_repeats_with_random_numbers_of_the_system() {
 
 #[test]
 fn a_restarted_process_gets_a_new_connection() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--seed 0 --nemesis kill --nemesis-interval 0.3 --log-net-recv --links";
     for (links, learns) in [("tcp", true), ("ordered", false)] {
         let (_, text) = test(&sandbox, &format!("{options} {links}"));
@@ -180,7 +183,10 @@ fn a_restarted_process_gets_a_new_connection() {
 
 #[test]
 fn the_last_line_names_an_option_that_no_node_offered() {
-    let (code, text) = test(&Sandbox::new(), "--seed 0 --runs 2 --choose lise=true");
+    let (code, text) = test(
+        &Sandbox::new(GLOMER),
+        "--seed 0 --runs 2 --choose lise=true",
+    );
     assert_eq!(code, Some(0), "{text}");
     let last = "Valid, but no node offered the option `lise`";
     assert!(text.contains(last), "{text}");
@@ -194,14 +200,14 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
         let node = bin("witness");
         let mut words: Vec<&str> = common.split_whitespace().chain(swarm).collect();
         words.extend(["--bin", node, "--"]);
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let (code, text) = sandbox.glomer(&[&words[..], &["correct", "broadcast"]].concat());
         assert_eq!(code, Some(0), "{text}");
 
         // The runs of a wrong node are stored, with the options that repeat them.
         sandbox.glomer(&[&words[..], &["sends-once", "broadcast"]].concat());
         let mut left_out = 0;
-        for run in std::fs::read_dir(sandbox.0.path().join("store/broadcast")).unwrap() {
+        for run in std::fs::read_dir(sandbox.path("store/broadcast")).unwrap() {
             let schedule = Schedule::open(run.unwrap().path().join("schedule.json")).unwrap();
             for fault in ["loss", "duplicate"] {
                 let mut words = schedule.arguments.iter().flat_map(|arg| arg.split(','));
@@ -225,7 +231,7 @@ mod slow {
     fn the_limit_of_shrinking_is_an_option() {
         // One replay takes all turns that a second of the limit allows. The default limit suffices.
         let (code, text) = test(
-            &Sandbox::new(),
+            &Sandbox::new(GLOMER),
             "--seed 0 --choose lies=true --time-limit 20 --shrink-limit 1 -- options busy",
         );
         assert_eq!(code, Some(1), "{text}");

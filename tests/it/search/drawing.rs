@@ -11,19 +11,19 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{self, Faults, Kill, LinkKind, Loss, Partition, Pause, Skew, Slow};
 use glomer_test::workloads::{Broadcast, Echo};
 use glomer_test::{Test, Tested, Tests};
+use glomer_test_support::{Sandbox, in_one_line};
 
 use glomer_tests::flood::Flood;
-use glomer_tests::sandbox::Sandbox;
 use glomer_tests::scenarios::Scenario;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Runs `glomer test` with a node that floods. Returns the exit code, and the output in one line.
 fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     let words = "test -w broadcast --no-shrink --bin".split(' ');
     let words = words.chain([bin("flood")]);
     let (code, text) = sandbox.glomer(&words.chain(options.split_whitespace()).collect::<Vec<_>>());
-    (code, text.split_whitespace().collect::<Vec<_>>().join(" "))
+    (code, in_one_line(&text))
 }
 
 /// Runs a test, and returns a value for each seed.
@@ -108,7 +108,7 @@ fn the_evidence_names_the_faults_of_a_set_that_had_no_effect() {
 fn a_failure_says_that_all_nodes_were_dead() {
     let options = "--clock virtual --node-count 2 --time-limit 10 --rate 10 --latency 0 --seed 1 --until-failure \
                    --nemesis kill --nemesis-interval 0.5 --nemesis-targets any";
-    let (code, text) = flood(&Sandbox::new(), options);
+    let (code, text) = flood(&Sandbox::new(GLOMER), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("killed all nodes at once"), "{text}");
 }
@@ -145,7 +145,7 @@ fn a_set_fits_each_cluster_without_a_warning() {
 fn only_a_named_fault_warns_that_it_had_no_effect() {
     // Ordered links copy no message.
     let warnings = |faults: &str| {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let options = "--links ordered --time-limit 10 --rate 5 --latency 10 --seed 0 --runs 9";
         let node = Path::new(env!("CARGO_BIN_EXE_broadcast-node"));
         let output = sandbox.test(node, &format!("{options} --nemesis {faults}"));
@@ -160,7 +160,7 @@ fn only_a_named_fault_warns_that_it_had_no_effect() {
 
 #[test]
 fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--node-count 1 --time-limit 1 --recovery-time 0 --seed 0 --nemesis";
     let note = "In real time, the set of faults lacks hold and late-copy";
     let (code, text) = flood(&sandbox, &format!("{options} network"));
@@ -185,7 +185,7 @@ fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
 /// Checks that seeds have the same run in a test, in the command, and in the command that it prints.
 fn assert_same_runs(test: Test, options: &str) {
     let test = test.disk_latency(Latency::constant(ms(0)));
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let mut sizes = BTreeSet::new();
     for seed in 0..6 {
         let (runs, _) = per_seed(test.clone().seeds([seed]), |tested| {
@@ -208,7 +208,7 @@ fn assert_same_runs(test: Test, options: &str) {
         sizes.insert(stored.nodes.len());
 
         let history = sandbox.kept("history.edn");
-        fs::remove_dir_all(sandbox.0.path().join("store")).unwrap();
+        fs::remove_dir_all(sandbox.path("store")).unwrap();
         let words: Vec<&str> = stored.arguments.iter().map(String::as_str).collect();
         let (_, text) = sandbox.glomer(&words);
         assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");

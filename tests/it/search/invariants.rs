@@ -6,13 +6,10 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use glomer_test_support::{Sandbox, in_one_line, stderr, stdout};
 use serde_json::Value;
 
-use glomer_tests::sandbox::{Sandbox, stderr, stdout};
-
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
 
 /// Makes the Python node write its values to its standard error.
 const SHOWS_STATE: (&str, &str) = (
@@ -38,15 +35,12 @@ for line in sys.stdin:
 }
 
 fn script(sandbox: &Sandbox, text: &str) -> PathBuf {
-    let path = sandbox.0.path().join("check.py");
-    fs::write(&path, text).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
-    path
+    sandbox.executable("check.py", text)
 }
 
 #[test]
 fn a_program_checks_the_states_of_nodes() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[SHOWS_STATE]);
     let options = "--time-limit 5 --rate 10 --seed 1 --always ./check.py";
     checker(&sandbox, 1_000);
@@ -76,7 +70,7 @@ fn the_program_of_the_page_finds_two_leaders() {
     let page = include_str!("../../../docs/how-to/invariants.md");
     let (_, program) = page.split_once("```python\n").unwrap();
     let (program, _) = program.split_once("```").unwrap();
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let mut checker = Command::new(script(&sandbox, program));
     let checker = checker.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut checker = checker.spawn().unwrap();
@@ -101,7 +95,7 @@ fn the_program_of_the_page_finds_two_leaders() {
 
 #[test]
 fn nodes_of_this_framework_show_their_states_to_the_program() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let text = "#!/usr/bin/env -S python3 -S -E
 import json
 import sys
@@ -136,7 +130,7 @@ for line in sys.stdin:
 
 #[test]
 fn a_program_that_ends_or_is_missing_is_named() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[SHOWS_STATE]);
     for (text, expected) in [
         (
@@ -154,7 +148,7 @@ fn a_program_that_ends_or_is_missing_is_named() {
     fs::set_permissions(script(&sandbox, ""), fs::Permissions::from_mode(0o644)).unwrap();
     let printed = stderr(&sandbox.test(&node, "--time-limit 2 --always ./check.py"));
     assert!(printed.contains("try chmod +x ./check.py"), "{printed}");
-    let (code, text) = sandbox.glomer(&["test", "--bin", COMMAND, "--always", "check.py"]);
+    let (code, text) = sandbox.glomer(&["test", "--bin", GLOMER, "--always", "check.py"]);
     assert_eq!(code, Some(255));
     assert!(text.contains("--always needs virtual time"), "{text}");
 }
@@ -162,7 +156,7 @@ fn a_program_that_ends_or_is_missing_is_named() {
 /// Runs a node that logs this Python expression before it takes a value, with a program that refuses
 /// every state. Returns the exit code and the output.
 fn refuse_states(logged: &str) -> (Option<i32>, String) {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let log = format!("        print({logged}, file=sys.stderr)\n        held.add(");
     let node = sandbox.node(&[(SHOWS_STATE.0, &log)]);
     let text = "#!/bin/sh
@@ -231,7 +225,7 @@ fn agree(sandbox: &Sandbox, node: &str, options: &str) -> (Option<i32>, String) 
 #[test]
 fn states_must_agree_only_after_the_recovery() {
     let options = "-w broadcast --latency 300 --seed 1";
-    let (code, text) = agree(&Sandbox::new(), bin("flood"), options);
+    let (code, text) = agree(&Sandbox::new(GLOMER), bin("flood"), options);
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains(" 2 checked by an invariant"), "{text}");
 }
@@ -239,7 +233,7 @@ fn states_must_agree_only_after_the_recovery() {
 #[test]
 fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     // The checker of this workload accepts the run, and the workload has no final phase.
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = bin("searched");
     let (code, text) = agree(&sandbox, node, "-w echo --seed 1 -- remembers");
     let why = "n0 and n1 disagree (`eventually` at ./check.py";
@@ -274,11 +268,11 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
 
 #[test]
 fn the_check_after_the_faults_works_with_traced_nodes() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
     let options = "-w echo --seed 1 --no-shrink --traced -- remembers random";
-    let (code, text) = agree(&Sandbox::new(), bin("searched"), options);
+    let (code, text) = agree(&Sandbox::new(GLOMER), bin("searched"), options);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("n0 and n1 disagree"), "{text}");
     assert!(!text.contains("may not reproduce"), "{text}");
@@ -286,7 +280,7 @@ fn the_check_after_the_faults_works_with_traced_nodes() {
 
 #[test]
 fn a_check_after_the_faults_needs_states_a_working_program_and_virtual_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--time-limit 1 --seed 1 --eventually ./check.py";
     demand_agreement(&sandbox);
     let output = sandbox.test(&sandbox.node(&[]), options);
@@ -301,18 +295,18 @@ fn a_check_after_the_faults_needs_states_a_working_program_and_virtual_time() {
     let error = "--eventually ./check.py: the program ended: exit code 3";
     assert!(text.contains(error), "{text}");
 
-    let (_, text) = sandbox.glomer(&["test", "--bin", COMMAND, "--eventually", "check.py"]);
+    let (_, text) = sandbox.glomer(&["test", "--bin", GLOMER, "--eventually", "check.py"]);
     assert!(text.contains("--eventually needs virtual time"), "{text}");
 }
 
 #[test]
 fn a_check_after_the_faults_does_not_pass_by_mistake() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--time-limit 2 --rate 10 --seed 1 --no-shrink --eventually ./check.py";
     let ends = |node: &Path, options: &str, code: i32, part: &str| {
         let output = sandbox.test(node, options);
         let text: String = stderr(&output) + &stdout(&output);
-        let words: String = Vec::from_iter(text.split_whitespace()).join(" ");
+        let words: String = in_one_line(&text);
         assert_eq!(output.status.code(), Some(code), "{text}");
         assert!(words.contains(part), "{text}");
     };
@@ -355,7 +349,7 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
 
 #[test]
 fn shrinking_skips_the_runs_in_which_the_check_crashes() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     script(
         &sandbox,
         "#!/bin/sh\nread -r line; case $line in *'[]'*) exit 3 ;; *) echo wrong ;; esac\n",
@@ -367,7 +361,7 @@ fn shrinking_skips_the_runs_in_which_the_check_crashes() {
 
 #[test]
 fn a_run_without_states_ends_no_search_unless_all_runs_are_like_it() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     checker(&sandbox, 1_000);
     // Only runs with enough operations show a state.
     let from_size = |size: u32| {
@@ -395,7 +389,7 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn a_program_that_does_not_reply_is_named() {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let node = sandbox.node(&[SHOWS_STATE]);
         script(&sandbox, "#!/bin/sh\nwhile read -r line; do :; done");
         let output = sandbox.test(&node, "--time-limit 2 --always ./check.py");

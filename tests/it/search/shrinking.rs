@@ -2,9 +2,10 @@
 
 use std::fs;
 
-use glomer_test_machine::with_clock_protocol;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, with_clock_protocol};
 use serde_json::Value;
+
+use crate::GLOMER;
 
 /// Forgets each transaction when it ends, and adds a byte to a file.
 const STORES_NOTHING: &str = r#"
@@ -24,7 +25,7 @@ for line in sys.stdin:
 #[test]
 fn a_failure_that_the_probes_alone_show_needs_no_replay_of_the_whole_run() {
     let transactions = |option: &str, part: &str| {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let node = sandbox.script(&with_clock_protocol(STORES_NOTHING));
         let test = "test -w txn-rw-register --bin node.py --node-count 1 --concurrency 2 --time-limit 5 --rate 200 \
                     --consistency-models read-uncommitted --require-progress --clock virtual --seed 1";
@@ -58,17 +59,17 @@ for line in sys.stdin:
 
 #[test]
 fn a_replay_is_exact_and_says_so_and_with_runs_it_also_tries_stretched_times() {
-    if !glomer_test_machine::has_tracer() {
+    if !glomer_test_support::has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(&format!(
         "#!/usr/bin/env python3\nimport json, sys, time{FORGETS_LATE_VALUES}"
     ));
     let schedule = r#"{"shrunk": true, "workload": "g-set", "seed": 1, "nodes": ["n0"], "concurrency": 1,
         "time-limit": 1.1, "arguments": ["--clock", "virtual", "--probes", "false"],
         "operations": [{"thread": 0, "at": 1.0, "f": "add", "value": "1"}], "faults": []}"#;
-    fs::write(sandbox.0.path().join("lost.json"), schedule).unwrap();
+    sandbox.write("lost.json", schedule);
     let replay = |options: &str| {
         let words = "test --bin node.py --schedule lost.json".split(' ');
         sandbox.glomer(&Vec::from_iter(words.chain(options.split_whitespace())))
@@ -100,10 +101,10 @@ for line in sys.stdin:
 #[test]
 fn shrinking_removes_no_receiver_and_says_when_it_removes_nodes() {
     let failure = |node: &str| {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         sandbox.script(&with_clock_protocol(node));
         let test = "test -w broadcast --bin node.py --node-count 3 --time-limit 2 --clock virtual --seed 1";
-        let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ')));
+        let (code, text) = sandbox.glomer(test);
         assert!(code == Some(1) && text.contains("Smallest run: "), "{text}");
         text
     };
@@ -142,7 +143,7 @@ for line in sys.stdin:
 fn lose_values(sandbox: &Sandbox, options: &str) -> (String, Vec<usize>) {
     let node = sandbox.script(&with_clock_protocol(KEEPS_VALUES));
     let test = format!("test -w broadcast --bin node.py --clock virtual --seed 1 {options}");
-    let (code, text) = sandbox.glomer(&Vec::from_iter(test.split(' ')));
+    let (code, text) = sandbox.glomer(&test);
     assert_eq!(code, Some(1), "{text}");
     let runs = fs::read_to_string(node.with_extension("py.runs")).unwrap();
     (
@@ -158,7 +159,7 @@ fn trails(sandbox: &Sandbox, file: &str) -> usize {
 
 #[test]
 fn a_large_cluster_runs_only_twice() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (text, runs) = lose_values(&sandbox, "--node-count 25 --rate 100 --time-limit 20");
     assert!(text.contains("1 operation, 0 faults, on 2 of 25"), "{text}");
     assert_eq!(runs[..2], [25, 25]);
@@ -167,7 +168,7 @@ fn a_large_cluster_runs_only_twice() {
 
 #[test]
 fn a_search_repeats_only_the_first_failure_of_a_kind() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "--node-count 2 --rate 5 --time-limit 2 --runs 5 --no-shrink";
     let (text, runs) = lose_values(&sandbox, options);
     assert!(text.contains("5 invalid"), "{text}");
@@ -180,7 +181,7 @@ fn a_search_repeats_only_the_first_failure_of_a_kind() {
 fn an_interrupted_shrink_keeps_its_trail() {
     // The third run is the first candidate.
     for (run, file) in [(3, "run.json"), (4, "smallest/run.json")] {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let options = format!("--node-count 10 --rate 150 --time-limit 20 --jobs 1 -- {run}");
         let (text, _) = lose_values(&sandbox, &options);
         assert!(!text.contains("→ 1 operation"), "{text}");

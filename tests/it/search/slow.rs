@@ -4,13 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
 
+use glomer_test_support::{Sandbox, stderr, stdout};
+use glomer_tests::{FAULTS, LOGS_RESTARTS};
 use serde_json::Value;
 
-use glomer_tests::sandbox::{FAULTS, LOGS_RESTARTS, Sandbox, stderr, stdout};
-
-use crate::bin;
-
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
 
 const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
 
@@ -25,13 +23,13 @@ fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
 }
 
 fn smallest_folder(sandbox: &Sandbox) -> PathBuf {
-    sandbox.0.path().join("store/latest/smallest")
+    sandbox.path("store/latest/smallest")
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_search_stores_only_failing_runs() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // With some seeds, a node draws an interval so long that it does not spread its values.
     let lose = (
         "random.Random(clock[\"seed\"])",
@@ -61,7 +59,7 @@ fn a_search_stores_only_failing_runs() {
     assert_eq!(alone.status.code(), Some(1));
 
     // `--seeds` runs the seeds of a file first.
-    let seeds = sandbox.0.path().join("seeds");
+    let seeds = sandbox.path("seeds");
     fs::write(&seeds, format!("{smallest} # lost\n")).unwrap();
     let options = format!("{options} --seeds {} --until-failure", seeds.display());
     let output = sandbox.test(&node, &format!("{options} --jobs 1"));
@@ -73,7 +71,7 @@ fn a_search_stores_only_failing_runs() {
 #[test]
 #[ignore = "slow"]
 fn a_swarm_varies_runs_within_the_options() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[]);
     let options = format!("--swarm --latency 40 --rate 30 {FAULTS}");
     let output = sandbox.test(&node, &format!("{options} --runs 6 --seed 1"));
@@ -97,7 +95,7 @@ fn a_swarm_varies_runs_within_the_options() {
 #[test]
 #[ignore = "slow"]
 fn the_command_of_a_swarm_run_repeats_it() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[]);
     for seed in 1..5 {
         let options = format!("--swarm --latency 40 --rate 30 --seed {seed} {FAULTS}");
@@ -114,7 +112,7 @@ fn the_command_of_a_swarm_run_repeats_it() {
 #[test]
 #[ignore = "slow"]
 fn a_search_draws_what_the_options_do_not_set() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let search = "--clock virtual --until-failure --no-shrink --jobs 2";
     let (code, text) = flood(&sandbox, search);
     assert_eq!(code, Some(1), "{text}");
@@ -164,7 +162,7 @@ fn a_search_draws_what_the_options_do_not_set() {
 #[test]
 #[ignore = "slow"]
 fn a_search_counts_inconclusive_runs() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // The node has no disk, so it would rightly fail the kill of all nodes that ends the probes.
     let options =
         "--nemesis kill --nemesis-interval 60 --time-limit 2 --runs 30 --seed 1 --probes false";
@@ -178,7 +176,7 @@ fn a_search_counts_inconclusive_runs() {
 #[test]
 #[ignore = "slow"]
 fn a_search_logs_like_a_single_run_with_the_seed_as_prefix() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[
         (
             "\n\ndef handle(",
@@ -211,7 +209,7 @@ fn a_search_logs_like_a_single_run_with_the_seed_as_prefix() {
 #[test]
 #[ignore = "slow"]
 fn a_search_counts_warnings_of_valid_runs() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[(
         "        held.add(",
         "        if me == 'n1' and not held:\n            print('glomer error: `broadcast` at node.py:7: KeyError:', rng.random(), file=sys.stderr)\n        held.add(",
@@ -227,7 +225,7 @@ fn a_search_counts_warnings_of_valid_runs() {
 #[test]
 #[ignore = "slow"]
 fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = flood(&sandbox, "--clock virtual --until-failure --jobs 1");
     assert_eq!(code, Some(1), "{text}");
     for part in [
@@ -249,7 +247,7 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
     // The shell must accept the printed command as it is.
     let again = Command::new("sh")
         .args(["-c", command])
-        .current_dir(sandbox.0.path())
+        .current_dir(sandbox.dir())
         .output()
         .unwrap();
     assert_eq!(again.status.code(), Some(1), "{command}\n{again:?}");
@@ -265,18 +263,18 @@ fn the_smallest_failing_run_is_printed_with_a_command_that_repeats_it() {
 #[test]
 #[ignore = "slow"]
 fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let (code, text) = flood(&sandbox, "--clock virtual --no-shrink");
     assert_eq!(code, Some(1), "{text}");
     assert!(!text.contains(" → 1 operation"), "{text}");
     assert!(!smallest_folder(&sandbox).exists());
     let scratch = tempfile::tempdir().unwrap();
     let shrink = || {
-        let mut glomer = Command::new(COMMAND);
+        let mut glomer = Command::new(GLOMER);
         glomer
             .args(["shrink", "store/latest"])
             .env("TMPDIR", scratch.path());
-        glomer.current_dir(sandbox.0.path()).output().unwrap()
+        glomer.current_dir(sandbox.dir()).output().unwrap()
     };
     let output = shrink();
     let code = output.status.code();
@@ -335,12 +333,12 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
 #[test]
 #[ignore = "slow"]
 fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let schedule = r#"{"version": 1, "workload": "unique-ids", "seed": 1, "nodes": ["n0"],
         "concurrency": 1, "time-limit": 2.0,
         "operations": [{"thread": 0, "at": 0.1, "f": "generate", "value": "nil"}],
         "faults": [{"fault": "kill", "value": ":all", "begin": 0.0, "effects": [{"kill": "n0"}]}]}"#;
-    fs::write(sandbox.0.path().join("down.json"), schedule).unwrap();
+    sandbox.write("down.json", schedule);
     let options =
         "test -w unique-ids --schedule down.json --probes false --runs 2 --until-failure --bin";
     let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
@@ -357,7 +355,7 @@ fn a_run_that_could_ask_nothing_ends_no_search_in_real_time() {
 #[ignore = "slow"]
 fn a_smallest_run_with_fewer_nodes_is_repeated_and_explained() {
     for more in ["--until-failure", "--concurrency 6"] {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let options = "test -w lin-kv --node-count 3 --time-limit 3 --clock virtual --seed 1";
         let options = format!("{options} {more} --bin");
         let args: Vec<&str> = options.split(' ').chain([BROADCAST]).collect();
@@ -373,7 +371,7 @@ fn a_smallest_run_with_fewer_nodes_is_repeated_and_explained() {
         let mut shell = Command::new("sh");
         let repeated = shell
             .args(["-c", repeat])
-            .current_dir(&sandbox.0)
+            .current_dir(sandbox.dir())
             .output()
             .unwrap();
         assert_eq!(repeated.status.code(), Some(1), "{repeated:?}");

@@ -5,18 +5,18 @@
 use std::env;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use glomer_test_support::{Sandbox, stderr, stdout};
 use serde_json::Value;
-use tempfile::TempDir;
+
+use crate::GLOMER;
 
 // The bench of the languages uses this file, too.
 #[path = "../../languages/nodes.rs"]
 mod nodes;
 
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
 const LANGUAGES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/languages");
 
 /// Challenge 3b.
@@ -31,68 +31,33 @@ const OPTIONAL: [&str; 5] = ["deno", "dotnet", "elixirc", "ocamlopt", "ruby"];
 /// Finds a program of a language, or says that the test is skipped.
 fn tool(name: &str) -> Option<PathBuf> {
     if !OPTIONAL.contains(&name) {
-        return glomer_test_machine::tool(name);
+        return glomer_test_support::tool(name);
     }
-    let found = glomer_test_machine::find(name);
+    let found = glomer_test_support::find(name);
     if found.is_none() {
-        glomer_test_machine::skip(&format!("{name} is not on the PATH"));
+        glomer_test_support::skip(&format!("{name} is not on the PATH"));
     }
     found
 }
 
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
+/// Builds the broadcast node of a language, unless its tools are missing.
+fn build(sandbox: &Sandbox, language: &str) -> Option<PathBuf> {
+    let mut nodes = nodes::NODES.iter();
+    let node = nodes.find(|node| node.language == language).unwrap();
+    tool(node.tool)?;
+    Some(node.build(sandbox.dir()).unwrap())
 }
 
-struct Sandbox(TempDir);
+fn run(sandbox: &Sandbox, command: &str, node: &Path, options: &str) -> Output {
+    let mut glomer = sandbox.command(command);
+    glomer.arg("--bin").arg(node);
+    glomer.args(options.split_whitespace()).output().unwrap()
+}
 
-impl Sandbox {
-    fn new() -> Sandbox {
-        Sandbox(tempfile::tempdir().unwrap())
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    /// Builds the broadcast node of a language, unless its tools are missing.
-    fn node(&self, language: &str) -> Option<PathBuf> {
-        let mut nodes = nodes::NODES.iter();
-        let node = nodes.find(|node| node.language == language).unwrap();
-        tool(node.tool)?;
-        Some(node.build(self.0.path()).unwrap())
-    }
-
-    /// Writes a script to the file `node` and returns its path.
-    fn script(&self, text: &str) -> PathBuf {
-        let path = self.path("node");
-        fs::write(&path, text).unwrap();
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
-        path
-    }
-
-    fn glomer(&self, command: &str, node: &Path, options: &str) -> Output {
-        let mut glomer = Command::new(COMMAND);
-        glomer.args(command.split(' ')).arg("--bin").arg(node);
-        glomer.args(options.split_whitespace());
-        glomer.current_dir(self.0.path()).output().unwrap()
-    }
-
-    /// Tests a node, and returns the exit code and all output of the command.
-    fn test(&self, node: &Path, options: &str) -> (Option<i32>, String) {
-        let output = self.glomer(&format!("test {BROADCAST}"), node, options);
-        let printed = text(&output.stdout) + &text(&output.stderr);
-        (output.status.code(), printed)
-    }
-
-    fn kept(&self, file: &str) -> String {
-        let path = self.path("store/latest").join(file);
-        fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-    }
-
-    fn results(&self) -> Value {
-        serde_json::from_str(&self.kept("results.json")).unwrap()
-    }
+/// Tests a node, and returns the exit code and all output of the command.
+fn test(sandbox: &Sandbox, node: &Path, options: &str) -> (Option<i32>, String) {
+    let output = run(sandbox, &format!("test {BROADCAST}"), node, options);
+    (output.status.code(), stdout(&output) + &stderr(&output))
 }
 
 /// Checks that a node passes challenge 3b twice with the same history.
@@ -100,7 +65,7 @@ fn assert_repeats(sandbox: &Sandbox, node: &Path) {
     let files = ["history.edn", "results.edn", "index.html"];
     let mut kept = Vec::new();
     for _ in 0..2 {
-        let (code, printed) = sandbox.test(node, "--seed 7");
+        let (code, printed) = test(sandbox, node, "--seed 7");
         assert_eq!(code, Some(0), "{printed}");
         kept.push(files.map(|file| sandbox.kept(file)));
     }
@@ -120,13 +85,13 @@ fn assert_repeats(sandbox: &Sandbox, node: &Path) {
 fn assert_runs_in_virtual_time(sandbox: &Sandbox, node: &Path) {
     assert_repeats(sandbox, node);
     let history = sandbox.kept("history.edn");
-    let challenge = sandbox.glomer("challenge 3b --clock virtual --seed 7", node, "");
+    let challenge = run(sandbox, "challenge 3b --clock virtual --seed 7", node, "");
     assert!(challenge.status.success(), "{challenge:?}");
     assert_eq!(history, sandbox.kept("history.edn"));
 
     let search =
         format!("{SMALL} --nemesis partition --until-failure --seed 1 --jobs 1 -- --flood");
-    let (code, printed) = sandbox.test(node, &search);
+    let (code, printed) = test(sandbox, node, &search);
     assert_eq!(code, Some(1), "{printed}");
     assert!(printed.contains(" → 1 operation"), "{printed}");
     assert!(printed.contains("is lost"), "{printed}");
@@ -135,18 +100,18 @@ fn assert_runs_in_virtual_time(sandbox: &Sandbox, node: &Path) {
 
 /// Tests the node of a language completely.
 fn language(name: &str) {
-    let sandbox = Sandbox::new();
-    if let Some(node) = sandbox.node(name) {
+    let sandbox = Sandbox::new(GLOMER);
+    if let Some(node) = build(&sandbox, name) {
         assert_runs_in_virtual_time(&sandbox, &node);
     }
 }
 
 /// Tests the node of a language without a search, which takes long where nodes start slowly.
 fn more_language(name: &str) {
-    let sandbox = Sandbox::new();
-    if let Some(node) = sandbox.node(name) {
+    let sandbox = Sandbox::new(GLOMER);
+    if let Some(node) = build(&sandbox, name) {
         assert_repeats(&sandbox, &node);
-        let (code, printed) = sandbox.test(&node, &format!("{SMALL} --seed 7 -- --flood"));
+        let (code, printed) = test(&sandbox, &node, &format!("{SMALL} --seed 7 -- --flood"));
         assert_eq!(code, Some(0), "{printed}");
     }
 }
@@ -173,9 +138,9 @@ fn go() {
 #[ignore = "slow"]
 fn go_gets_as_many_runs_of_a_challenge_as_python() {
     let runs = ["Go", "Python"].map(|language| {
-        let sandbox = Sandbox::new();
-        let node = sandbox.node(language)?;
-        let output = sandbox.glomer("challenge 3b --clock virtual --json", &node, "");
+        let sandbox = Sandbox::new(GLOMER);
+        let node = build(&sandbox, language)?;
+        let output = run(&sandbox, "challenge 3b --clock virtual --json", &node, "");
         let outcomes: Value = serde_json::from_slice(&output.stdout).unwrap();
         outcomes[0]["runs"].as_u64()
     });
@@ -189,7 +154,7 @@ fn go_gets_as_many_runs_of_a_challenge_as_python() {
 #[ignore = "slow"]
 fn an_interrupted_run_names_the_node_that_spins() {
     let Some(go) = tool("go") else { return };
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.path("node");
     let mut build = Command::new(go);
     build.args(["build", "-o"]).arg(&node);
@@ -198,8 +163,8 @@ fn an_interrupted_run_names_the_node_that_spins() {
 
     let test =
         "test -w echo --node-count 1 --time-limit 1000 --clock virtual --log-stderr --bin ./node";
-    let mut command = Command::new(COMMAND);
-    command.args(test.split(' ')).current_dir(sandbox.0.path());
+    let mut command = Command::new(GLOMER);
+    command.args(test.split(' ')).current_dir(sandbox.dir());
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
@@ -225,11 +190,11 @@ fn rust_with_tokio() {
 #[test]
 #[ignore = "slow"]
 fn java() {
-    let sandbox = Sandbox::new();
-    if let Some(node) = sandbox.node("Java") {
+    let sandbox = Sandbox::new(GLOMER);
+    if let Some(node) = build(&sandbox, "Java") {
         // A shell that stays as the parent of the node, as many wrapper scripts do.
         let script = fs::read_to_string(&node).unwrap().replace("exec ", "");
-        assert_runs_in_virtual_time(&sandbox, &sandbox.script(&script));
+        assert_runs_in_virtual_time(&sandbox, &sandbox.executable("node", &script));
     }
 }
 
@@ -288,13 +253,13 @@ fn changed(sandbox: &Sandbox, changes: &[(&str, &str)]) -> PathBuf {
         assert!(text.contains(from), "{from}");
         text = text.replace(from, to);
     }
-    sandbox.script(&text)
+    sandbox.executable("node", &text)
 }
 
 #[test]
 #[ignore = "slow"]
 fn faults_disks_and_logs_work_for_any_program() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // This node changes its values on its disk, and logs how many it finds there at each start.
     let changes = [
         ("import json\n", "import json\nimport os\n"),
@@ -316,7 +281,7 @@ fn faults_disks_and_logs_work_for_any_program() {
     ];
     let node = changed(&sandbox, &changes);
     let faults = "--nemesis kill,pause,skew,partition --nemesis-interval 3 --seed 3 --log-stderr";
-    let (code, printed) = sandbox.test(&node, faults);
+    let (code, printed) = test(&sandbox, &node, faults);
     assert_eq!(code, Some(0), "{printed}");
     let logs =
         ["n0", "n1", "n2", "n3", "n4"].map(|node| sandbox.kept(&format!("node-logs/{node}.log")));
@@ -325,13 +290,14 @@ fn faults_disks_and_logs_work_for_any_program() {
     assert!(logs.lines().any(|line| line != "starts with 0"), "{logs}");
     assert!(printed.contains("starts with 0"), "{printed}");
 
-    let (code, printed) = sandbox.test(
+    let (code, printed) = test(
+        &sandbox,
         &node,
         "--swarm --runs 4 --jobs 2 --seed 1 --nemesis pause,skew",
     );
     assert!(printed.contains("4 runs: "), "{printed}");
     assert_ne!(code, Some(255), "{printed}");
-    let challenge = sandbox.glomer("challenge 3c --clock virtual --seed 1", &node, "");
+    let challenge = run(&sandbox, "challenge 3c --clock virtual --seed 1", &node, "");
     assert!(challenge.status.success(), "{challenge:?}");
 }
 
@@ -340,16 +306,16 @@ fn faults_disks_and_logs_work_for_any_program() {
 #[test]
 #[ignore = "slow"]
 fn a_program_finds_the_same_machine_in_every_command() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let seen = "import os\nprint(len(os.sched_getaffinity(0)), len(os.environ['GLOMER_DISK']), file=sys.stderr)\n";
     let node = changed(&sandbox, &[("flood = ", &format!("{seen}flood = "))]);
     let kept = || ["node-logs/n0.log", "history.edn"].map(|file| sandbox.kept(file));
-    let challenge = sandbox.glomer("challenge 3a --clock virtual --seed 5", &node, "");
+    let challenge = run(&sandbox, "challenge 3a --clock virtual --seed 5", &node, "");
     assert!(challenge.status.success(), "{challenge:?}");
     let first = kept();
     assert!(first[0].starts_with("2 "), "{}", first[0]);
 
-    let (code, printed) = sandbox.test(&node, "--node-count 1 --seed 5");
+    let (code, printed) = test(&sandbox, &node, "--node-count 1 --seed 5");
     assert_eq!(code, Some(0), "{printed}");
     assert_eq!(first, kept());
 }
@@ -359,13 +325,13 @@ fn echo(sandbox: &Sandbox, print: &str) -> PathBuf {
     let text = fs::read_to_string(format!("{LANGUAGES}/echo.py")).unwrap();
     let replaced = "print(json.dumps(message), flush=True)";
     assert!(text.contains(replaced));
-    sandbox.script(&text.replace(replaced, print))
+    sandbox.executable("node", &text.replace(replaced, print))
 }
 
 #[test]
 #[ignore = "slow"]
 fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (print, warning) in [
         (
             "print(json.dumps(message), 'sent', flush=True)",
@@ -383,8 +349,8 @@ fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
         let node = echo(&sandbox, print);
         for clock in ["virtual", "real"] {
             let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
-            let output = sandbox.glomer("test -w echo", &node, &options);
-            let printed = text(&output.stderr);
+            let output = run(&sandbox, "test -w echo", &node, &options);
+            let printed = stderr(&output);
             assert_eq!(output.status.code(), Some(0), "{clock}: {printed}");
             assert!(printed.contains(warning), "{clock}: {printed}");
         }
@@ -394,7 +360,7 @@ fn odd_messages_are_read_in_virtual_time_as_in_real_time() {
 #[test]
 #[ignore = "slow"]
 fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (print, problem) in [
         (
             "print('starting', flush=True)",
@@ -408,19 +374,24 @@ fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time
         let node = echo(&sandbox, print);
         for clock in ["virtual", "real"] {
             let options = format!("--node-count 1 --time-limit 1 --seed 1 --clock {clock}");
-            let output = sandbox.glomer("test -w echo", &node, &options);
+            let output = run(&sandbox, "test -w echo", &node, &options);
             // *Why* goes to standard error only if the run could not be completed.
             let printed = match output.status.code() {
-                Some(255) => text(&output.stderr),
-                _ => text(&output.stdout),
+                Some(255) => stderr(&output),
+                _ => stdout(&output),
             };
             assert!(printed.contains(problem), "{clock}: {printed}");
         }
     }
     // In real time, the timeout of `init` takes too long for a test.
     let node = echo(&sandbox, "print(json.dumps(message), end='', flush=True)");
-    let output = sandbox.glomer("test -w echo", &node, "--node-count 1 --clock virtual");
-    let printed = text(&output.stderr);
+    let output = run(
+        &sandbox,
+        "test -w echo",
+        &node,
+        "--node-count 1 --clock virtual",
+    );
+    let printed = stderr(&output);
     let problem = "n0 did not reply to `init` within 10s; it wrote ";
     assert!(printed.contains(problem), "{printed}");
     assert!(printed.contains("bytes without a line break"), "{printed}");
@@ -429,16 +400,16 @@ fn mistakes_before_the_first_reply_are_explained_in_virtual_time_as_in_real_time
 #[test]
 #[ignore = "slow"]
 fn replies_that_match_no_request_explain_the_failure() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = echo(
         &sandbox,
         "if body['type'] == 'echo_ok': body['in_reply_to'] = str(body['in_reply_to'])
     print(json.dumps(message), flush=True)",
     );
     let options = "--node-count 1 --time-limit 3 --clock virtual --seed 1 --no-shrink";
-    let output = sandbox.glomer("test -w echo", &node, options);
-    let printed = text(&output.stdout);
-    let warned = text(&output.stderr);
+    let output = run(&sandbox, "test -w echo", &node, options);
+    let printed = stdout(&output);
+    let warned = stderr(&output);
     assert_eq!(output.status.code(), Some(1), "{printed}");
     let explained = "n0 did not reply to `echo` within 5s: it wrote `echo_ok`, whose in_reply_to is \
                      \"1\"; write the number 1, the msg_id of the request";
@@ -451,23 +422,24 @@ fn replies_that_match_no_request_explain_the_failure() {
 #[test]
 #[ignore = "slow"]
 fn a_stored_run_can_be_shrunk_later_and_replayed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = changed(&sandbox, &[("\"--flood\" in sys.argv", "True")]);
-    let (code, printed) = sandbox.test(
+    let (code, printed) = test(
+        &sandbox,
         &node,
         &format!("{SMALL} --nemesis partition --seed 2 --no-shrink"),
     );
     assert_eq!(code, Some(1), "{printed}");
-    let shrunk = Command::new(COMMAND)
-        .args(["shrink", "store/latest"])
-        .current_dir(sandbox.0.path())
-        .output()
-        .unwrap();
-    let printed = text(&shrunk.stdout);
+    let shrunk = sandbox.output("shrink store/latest");
+    let printed = stdout(&shrunk);
     assert_eq!(shrunk.status.code(), Some(1), "{printed}");
     assert!(printed.contains(" → 1 operation"), "{printed}");
     let schedule = sandbox.path("store/latest/smallest/schedule.json");
-    let (code, printed) = sandbox.test(&node, &format!("--schedule {}", schedule.display()));
+    let (code, printed) = test(
+        &sandbox,
+        &node,
+        &format!("--schedule {}", schedule.display()),
+    );
     assert_eq!(code, Some(1), "{printed}");
     assert!(printed.contains("Why: value "), "{printed}");
 }
@@ -475,7 +447,7 @@ fn a_stored_run_can_be_shrunk_later_and_replayed() {
 #[test]
 #[ignore = "slow"]
 fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // The numbers of child processes differ from run to run. This node loses values, unless that of
     // its child is a multiple of 8.
     let node = changed(
@@ -493,14 +465,14 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
             ),
         ],
     );
-    let (code, printed) = sandbox.test(&node, "--seed 1");
+    let (code, printed) = test(&sandbox, &node, "--seed 1");
     assert_eq!(code, Some(1), "{printed}");
     assert!(
         printed.contains("the nodes are not deterministic"),
         "{printed}"
     );
     // The terminal omits that sentence if each run failed.
-    let page = fs::read_to_string(sandbox.path("store/latest/index.html")).unwrap();
+    let page = sandbox.read("store/latest/index.html");
     assert!(
         page.contains("Runs with this schedule differ: "),
         "{printed}"
@@ -510,7 +482,7 @@ fn shrinking_a_nondeterministic_run_reports_how_often_it_fails() {
 #[test]
 #[ignore = "slow"]
 fn endless_work_is_reported_with_its_node() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = changed(
         &sandbox,
         &[(
@@ -518,7 +490,7 @@ fn endless_work_is_reported_with_its_node() {
             "        elif kind == \"read\":\n            if me == \"n1\": sum(range(10**18))\n",
         )],
     );
-    let (code, printed) = sandbox.test(&node, "--seed 1");
+    let (code, printed) = test(&sandbox, &node, "--seed 1");
     assert_eq!(code, Some(255), "{printed}");
     assert!(
         printed.contains("n1 did not complete a turn within 10s"),
@@ -529,7 +501,7 @@ fn endless_work_is_reported_with_its_node() {
 #[test]
 #[ignore = "slow"]
 fn a_node_that_ignores_the_clock_protocol_still_runs_in_virtual_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = changed(
         &sandbox,
         &[(
@@ -537,7 +509,7 @@ fn a_node_that_ignores_the_clock_protocol_still_runs_in_virtual_time() {
             "    kind, reply = body[\"type\"], {}\n    if kind == \"clock\": continue\n",
         )],
     );
-    let (code, printed) = sandbox.test(&node, "--seed 1");
+    let (code, printed) = test(&sandbox, &node, "--seed 1");
     assert_eq!(code, Some(0), "{printed}");
 }
 
@@ -556,34 +528,30 @@ fn the_commands_of_the_page_find_the_smallest_run() {
     assert_eq!(commands.len(), 5);
     assert!(commands[0].starts_with("cargo install --locked --path"));
 
-    let sandbox = Sandbox::new();
-    std::os::unix::fs::symlink(COMMAND, sandbox.path("glomer")).unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    std::os::unix::fs::symlink(GLOMER, sandbox.path("glomer")).unwrap();
     let tools = env::split_paths(&env::var_os("PATH").unwrap()).collect::<Vec<_>>();
-    let path = env::join_paths([vec![sandbox.0.path().to_owned()], tools].concat()).unwrap();
+    let path = env::join_paths([vec![sandbox.dir().to_owned()], tools].concat()).unwrap();
     let run = |command: &str| {
         let output = Command::new("sh")
             .args(["-c", command])
             .env("PATH", &path)
-            .current_dir(sandbox.0.path())
+            .current_dir(sandbox.dir())
             .output()
             .unwrap();
-        let printed = text(&output.stdout) + &text(&output.stderr);
+        let printed = stdout(&output) + &stderr(&output);
         (output.status.code(), printed)
     };
     let source = fs::read_to_string(format!("{LANGUAGES}/broadcast.go")).unwrap();
-    fs::write(sandbox.path("go.mod"), "module node\n").unwrap();
-    fs::write(sandbox.path("main.go"), &source).unwrap();
+    sandbox.write("go.mod", "module node\n");
+    sandbox.write("main.go", &source);
     for command in &commands[1..3] {
         let (code, printed) = run(command);
         assert_eq!(code, Some(0), "{command}: {printed}");
     }
     let flood = "len(os.Args) > 1 && os.Args[1] == \"--flood\"";
     assert!(source.contains(flood));
-    fs::write(
-        sandbox.path("main.go"),
-        source.replace(flood, "len(os.Args) > 0"),
-    )
-    .unwrap();
+    sandbox.write("main.go", source.replace(flood, "len(os.Args) > 0"));
     assert_eq!(run(commands[1]).0, Some(0));
     let (code, printed) = run(commands[3]);
     assert_eq!(code, Some(1), "{printed}");
@@ -606,20 +574,16 @@ fn the_python_node_of_the_page_solves_challenge_1() {
     let code = format!("```python\n{}```", fs::read_to_string(&node).unwrap());
     assert!(fs::read_to_string(page).unwrap().contains(&code));
 
-    let sandbox = Sandbox::new();
-    let output = Command::new(COMMAND)
-        .args(["challenge", "1", "--clock", "virtual", "--bin", &node])
-        .current_dir(sandbox.0.path())
-        .output()
-        .unwrap();
-    let printed = text(&output.stdout) + &text(&output.stderr);
+    let sandbox = Sandbox::new(GLOMER);
+    let output = sandbox.output(&["challenge", "1", "--clock", "virtual", "--bin", &node]);
+    let printed = stdout(&output) + &stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let node = changed(
         &sandbox,
         &[(
@@ -627,7 +591,7 @@ fn the_stderr_of_a_program_that_fails_at_init_is_printed() {
             "        if kind == \"init\":\n            raise Exception('no config')\n",
         )],
     );
-    let (code, printed) = sandbox.test(&node, "--seed 1");
+    let (code, printed) = test(&sandbox, &node, "--seed 1");
     assert_eq!(code, Some(255), "{printed}");
     assert!(
         printed.contains(" ended at its start: exit code 1"),

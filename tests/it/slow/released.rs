@@ -233,7 +233,7 @@ fn run_cargo(release: &Release, args: &[&str]) {
         let missing = format!(
             "commit {commit} is not in the history of this folder. `git fetch --unshallow` gets it."
         );
-        return glomer_test_machine::skip_unless_ci(&missing);
+        return glomer_test_support::skip_unless_ci(&missing);
     }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let workspace = target.join("tmp/released");
@@ -243,7 +243,7 @@ fn run_cargo(release: &Release, args: &[&str]) {
     let mut fetch = Command::new(env!("CARGO"));
     fetch.args(["fetch", "--quiet", "--target", "host-tuple"]);
     succeeds(fetch.current_dir(&workspace));
-    let output = glomer_test_machine::cargo()
+    let output = glomer_test_support::cargo()
         .args(args)
         .current_dir(&workspace)
         // Today's programs of the same names stay as they are.

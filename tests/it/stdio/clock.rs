@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::io::{Read, Write as _};
 use std::thread;
 
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use serde_json::{Value, json};
 
 use crate::bin;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use glomer_tests::{Process, Wire};
+use glomer_test_support::{Process, Wire};
 use serde_json::json;
 
 #[test]

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use glomer_runtime::Rng;
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use serde_json::{Value, json};
 
 use crate::bin;

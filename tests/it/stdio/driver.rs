@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::thread;
 
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use serde_json::json;
 
 use crate::bin;
@@ -320,7 +320,7 @@ fn a_node_continues_with_a_broken_stderr() {
     if let Ok(full) = File::options().write(true).open("/dev/full") {
         broken.push(full.into());
     } else {
-        glomer_test_machine::skip("its second case needs /dev/full");
+        glomer_test_support::skip("its second case needs /dev/full");
     }
     for stderr in broken {
         let node = Process::start_with(bin("probe"), &[], stderr);

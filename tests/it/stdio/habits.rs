@@ -7,12 +7,11 @@ use std::time::Duration;
 use glomer_runtime::sim::{Program, secs};
 use glomer_test::workloads::Echo;
 use glomer_test::{Test, Tests};
-use glomer_tests::Process;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Process, Sandbox, in_one_line};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 const VIRTUAL: &str = "--clock virtual --runs 2";
 const SELF_WAKING: &str = "a task keeps waking itself: handler `echo` at ";
@@ -30,11 +29,8 @@ fn command(options: &str, args: &[&str]) -> (i32, String) {
     let mut words: Vec<_> = common.split(' ').chain(options.split(' ')).collect();
     words.extend(["--bin", bin("habits"), "--"]);
     words.extend(args);
-    let (code, text) = Sandbox::new().glomer(&words);
-    (
-        code.unwrap(),
-        Vec::from_iter(text.split_whitespace()).join(" "),
-    )
+    let (code, text) = Sandbox::new(GLOMER).glomer(&words);
+    (code.unwrap(), in_one_line(&text))
 }
 
 #[test]
@@ -102,12 +98,11 @@ fn a_handler_that_stalls_under_tokio_main_is_named_with_the_remedy() {
 
 #[test]
 fn a_stalled_handler_is_named_during_a_run_in_real_time() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options = "test -w echo --node-count 1 --clock real --time-limit 300 --seed 1";
-    let mut run = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .args(options.split(' '))
+    let mut run = sandbox
+        .command(options)
         .args(["--bin", bin("habits"), "--", "Mutex", "main"])
-        .current_dir(sandbox.0.path())
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()

@@ -9,7 +9,7 @@ use std::io::BufRead;
 use std::path::Path;
 use std::thread;
 
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use serde_json::Value;
 
 #[test]

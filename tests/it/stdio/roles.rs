@@ -2,11 +2,10 @@
 
 use std::process::Command;
 
-use glomer_tests::Process;
-use glomer_tests::sandbox::{Sandbox, stderr};
+use glomer_test_support::{Process, Sandbox, stderr};
 use serde_json::{Value, json};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Starts the node n1 as Maelstrom does, without any variable. Returns it with its reply to `init`.
 fn start(node_ids: &[&str]) -> (Process, Value) {
@@ -62,7 +61,7 @@ fn a_node_without_a_program_says_why() {
 
 #[test]
 fn a_node_without_clients_is_not_stuck() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let test = |further: &str| {
         let options = "test -w lin-kv --node-count 3 --time-limit 5 --rate 40 --clock virtual --seed 1 --require-progress --no-shrink";
         let words = options.split(' ').chain(further.split_whitespace());

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::sandbox::Sandbox;
+use super::stores::unpack;
 
 const STORE: &str = "events-2/runs";
 
@@ -21,7 +21,7 @@ fn lines(text: &str) -> Vec<Value> {
 
 #[test]
 fn events_have_their_causes() {
-    let sandbox = Sandbox::with(STORE);
+    let sandbox = unpack(STORE);
     sandbox.expect(TEST, 1, "");
     let file = sandbox.path("store/latest/events.jsonl.gz");
     let text = Command::new("gzip")
@@ -49,7 +49,7 @@ fn events_have_their_causes() {
 
 #[test]
 fn the_words_of_the_nemesis_in_a_history_decide_nothing() {
-    let sandbox = Sandbox::with(STORE);
+    let sandbox = unpack(STORE);
     let explain = || sandbox.glomer("explain store/tcp --all").1;
     let before: String = explain();
     for part in [

@@ -2,11 +2,11 @@
 
 use std::process::Command;
 
-use super::sandbox::{Sandbox, WHOLE};
+use super::stores::{WHOLE, unpack};
 
 #[test]
 fn a_store_without_links_takes_new_runs_and_lists_each_run_once() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let test = |store: &str| {
         let test = format!(
             "test -w broadcast --clock virtual --bin planted --node-count 2 --time-limit 1 --seed 1 \

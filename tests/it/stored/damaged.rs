@@ -2,7 +2,8 @@
 
 use std::fs;
 
-use super::sandbox::{Sandbox, WHOLE};
+use super::stores::{WHOLE, unpack};
+use crate::GLOMER;
 
 const RUN: &str = "store/broadcast/lost";
 
@@ -19,7 +20,7 @@ fn a_missing_or_cut_file_is_an_error_that_names_it() {
         ],
     ];
     for (store, files) in WHOLE.into_iter().zip(files) {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         fs::remove_file(sandbox.path(RUN).join("history.jsonl")).unwrap();
         for file in files {
             let path = sandbox.path(RUN).join(file);
@@ -46,7 +47,7 @@ fn a_missing_or_cut_file_is_an_error_that_names_it() {
 #[test]
 fn check_refuses_a_cut_history() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         let file = format!("{RUN}/history.edn");
         let start: String = sandbox.read(&file).split_inclusive('\n').take(8).collect();
         fs::write(sandbox.path(&file), start).unwrap();
@@ -62,12 +63,12 @@ fn check_refuses_a_cut_history() {
 
 #[test]
 fn a_half_written_run_is_called_that() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     // The limit on the size of files stands for a disk that fills up.
     let test = "trap '' XFSZ; ulimit -f 8; exec \"$0\" test -w broadcast --clock virtual --node-count 1 \
         --time-limit 9 --rate 20 --seed 1 --store own --bin planted -- broadcast-does-not-retry";
     let mut shell = std::process::Command::new("sh");
-    shell.args(["-c", test, env!("CARGO_BIN_EXE_workbench")]);
+    shell.args(["-c", test, GLOMER]);
     shell.env("GLOMER_HOME", sandbox.path("home"));
     let output = shell.current_dir(sandbox.path("")).output().unwrap();
     assert_eq!(output.status.code(), Some(255), "{output:?}");
@@ -88,7 +89,7 @@ fn a_half_written_run_is_called_that() {
 #[test]
 fn a_file_of_a_newer_version_is_an_error_that_names_it() {
     for file in ["run.json", "results.json"] {
-        let sandbox = Sandbox::with(WHOLE[1]);
+        let sandbox = unpack(WHOLE[1]);
         sandbox.edit(
             &format!("{RUN}/{file}"),
             r#""version": 1"#,
@@ -97,7 +98,7 @@ fn a_file_of_a_newer_version_is_an_error_that_names_it() {
         let newer = format!("{file}: written by a newer version");
         sandbox.expect(&format!("explain {RUN}"), 255, &newer);
     }
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let gzip = r#"echo '{"version":3}' | gzip > events.jsonl.gz"#;
     let mut shell = std::process::Command::new("sh");
     assert!(
@@ -115,7 +116,7 @@ fn a_file_of_a_newer_version_is_an_error_that_names_it() {
 #[test]
 fn explain_says_if_the_verdict_has_changed() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         let run = "store/broadcast/changed/original";
         sandbox.edit(&format!("{run}/run.json"), r#""valid""#, r#""invalid""#);
         let changed = "was invalid when it was stored, and is valid by today's checkers";

@@ -5,7 +5,9 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::process::Command;
 
-use super::sandbox::{Sandbox, WHOLE, between};
+use glomer_test_support::{Sandbox, stdout};
+
+use super::stores::{WHOLE, between, unpack};
 
 const RUN: &str = "store/broadcast/lost";
 const NOTES: &str = "<main>my notes";
@@ -18,14 +20,14 @@ const MARK: &str = "data-foreign=\"ran\"";
 
 /// Returns a store whose run names the program `theirs`, which creates the file `started`.
 fn with_their_program(store: &str) -> Sandbox {
-    let sandbox = Sandbox::with(store);
+    let sandbox = unpack(store);
     let started = sandbox.path("started");
     let planted = sandbox.path("planted");
     let program = format!("#!/bin/sh\ntouch {started:?}\nexec {planted:?} \"$@\"\n");
-    fs::write(sandbox.path("theirs"), program).unwrap();
+    sandbox.write("theirs", program);
     fs::set_permissions(sandbox.path("theirs"), fs::Permissions::from_mode(0o755)).unwrap();
     sandbox.edit(&settings(store), "\"planted\"", "\"theirs\"");
-    fs::write(sandbox.path("notes"), NOTES).unwrap();
+    sandbox.write("notes", NOTES);
     sandbox
 }
 
@@ -110,7 +112,7 @@ fn open(browser: &Path, address: &str) -> String {
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
-    String::from_utf8(output.stdout).unwrap()
+    stdout(&output)
 }
 
 #[track_caller]
@@ -121,7 +123,7 @@ fn assert_unharmed(sandbox: &Sandbox) {
 
 #[test]
 fn no_script_of_a_folder_runs_in_a_browser() {
-    let Some(browser) = glomer_test_machine::browser() else {
+    let Some(browser) = glomer_test_support::browser() else {
         return;
     };
     for store in WHOLE {
@@ -177,7 +179,7 @@ fn serve_sends_no_stored_page_or_script() {
 
 #[test]
 fn a_script_among_the_data_of_an_earlier_version_is_an_error() {
-    let sandbox = Sandbox::with(WHOLE[0]);
+    let sandbox = unpack(WHOLE[0]);
     let file = "store/test/node-logs/n0.states.js";
     fs::write(
         sandbox.path(file),

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use super::sandbox::{Sandbox, WHOLE};
+use glomer_test_support::Sandbox;
+
+use super::stores::{WHOLE, unpack};
 
 const RUN: &str = "store/txn-rw-register/20260101T000000.000Z";
 
@@ -18,7 +20,7 @@ const STALE: &str = "\
 
 /// Returns a store with a run of Maelstrom that had these options and this verdict.
 fn maelstrom_store(options: &str, is_valid: bool) -> Sandbox {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let dir = sandbox.path(RUN);
     fs::create_dir_all(&dir).unwrap();
     let log = format!(

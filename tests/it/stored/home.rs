@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::sandbox::{Sandbox, WHOLE};
+use super::stores::{WHOLE, unpack};
 
 const TEST: &str =
     "test -w broadcast --clock virtual --node-count 1 --seed 1 --store own --bin planted";
@@ -10,7 +10,7 @@ const NODE: &str = "-- broadcast-does-not-retry";
 
 #[test]
 fn the_list_keeps_the_thousand_programs_that_the_user_named_last() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let list = "state/glomer/programs";
     let test = format!("{TEST} --time-limit 2 {NODE}");
     sandbox.expect(&test, 0, "looks good");
@@ -30,7 +30,7 @@ fn tests_do_not_use_the_home_of_the_user() {
         option_env!("GLOMER_HOME").is_some(),
         "`.cargo/config.toml` sets it"
     );
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let mut test = sandbox.command(&format!("{TEST} --time-limit 2 {NODE}"));
     test.env("GLOMER_HOME", sandbox.path("home"))
         .output()
@@ -40,7 +40,7 @@ fn tests_do_not_use_the_home_of_the_user() {
 
 #[test]
 fn serve_has_the_page_of_a_large_run_of_the_user_until_its_data_changes() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let large = "--time-limit 4 --rate 500 --turn-latency 0";
     sandbox.expect(&format!("{TEST} {large} {NODE}"), 0, "looks good");
     let mut pages = fs::read_dir(sandbox.path("cache/glomer/pages")).unwrap();
@@ -48,7 +48,7 @@ fn serve_has_the_page_of_a_large_run_of_the_user_until_its_data_changes() {
     sandbox.edit(cached.to_str().unwrap(), "<main>", "<main>from the cache");
     sandbox.edit("own/latest/index.html", "<main>", "<main>from the store");
     let part = sandbox.read("own/latest/messages/1.js");
-    fs::write(sandbox.path("own/latest/messages/1.js"), "from the store").unwrap();
+    sandbox.write("own/latest/messages/1.js", "from the store");
 
     let server = sandbox.serve("own");
     let page = server.get("/latest/index.html");
@@ -57,7 +57,7 @@ fn serve_has_the_page_of_a_large_run_of_the_user_until_its_data_changes() {
 
     // The same content, as from an archive.
     let summary = sandbox.read("own/latest/run.json");
-    fs::write(sandbox.path("copy"), summary).unwrap();
+    sandbox.write("copy", summary);
     fs::rename(sandbox.path("copy"), sandbox.path("own/latest/run.json")).unwrap();
     let page = server.get("/latest/index.html");
     assert!(page.contains("broadcast: valid") && !page.contains("<main>from the"));

@@ -12,6 +12,6 @@ mod nodes;
 mod order;
 mod round_trip;
 mod runs;
-mod sandbox;
+mod stores;
 mod support;
 mod whole;

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use glomer_tests::sandbox::{Sandbox, stderr};
+use glomer_test_support::{Sandbox, stderr};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// The options with which the schedules were recorded. The first two runs differ only in their order. The
 /// third also has tail latency, and shuffles its links after each pause.
@@ -15,10 +15,10 @@ const OPTIONS: &str = "--latency 100 --recovery-time 1 --schedule schedule.json"
 fn a_schedule_of_each_version_gives_its_stored_history() {
     let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("stored/order");
     let histories = ["schedule-1", "schedule-4", "schedule-11"].map(|name| {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let stored = stored.join(name);
         let file = "schedule.json";
-        fs::copy(stored.join(file), sandbox.0.path().join(file)).unwrap();
+        fs::copy(stored.join(file), sandbox.dir().join(file)).unwrap();
         let output = sandbox.test(Path::new(bin("flood")), OPTIONS);
         assert!(output.status.success(), "{}", stderr(&output));
         let history = fs::read_to_string(stored.join("history.edn")).unwrap();

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use super::sandbox::{Sandbox, WHOLE};
+use super::stores::{WHOLE, unpack};
 use super::support::stored;
 
 const VALID: &str = "store/broadcast/20261218T021628.669+0000";
@@ -11,7 +11,7 @@ const INVALID: &str = "store/broadcast/20261218T021628.736+0000";
 
 #[test]
 fn serve_lists_the_runs_and_shows_them() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let server = sandbox.serve("store");
     let get = |path: &str| server.get(path);
 
@@ -39,7 +39,7 @@ fn serve_lists_the_runs_and_shows_them() {
 
 #[test]
 fn check_returns_the_same_verdict() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     for (run, code) in [(VALID, 0), (INVALID, 1)] {
         for file in ["history.edn", "history.jsonl"] {
             let (found, text) = sandbox.glomer(&format!("check -w broadcast {run}/{file}"));
@@ -51,7 +51,7 @@ fn check_returns_the_same_verdict() {
 /// `explain` needs only the files of a run, not the program of its nodes.
 #[test]
 fn explain_shows_runs_of_earlier_versions_on_todays_page() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     fs::remove_file(sandbox.path("planted")).unwrap();
     for (run, code, why) in [
         (VALID, 0, "looks good"),
@@ -78,7 +78,7 @@ fn explain_shows_runs_of_earlier_versions_on_todays_page() {
 /// A run that another tool recorded: its history, and its messages.
 #[test]
 fn explain_reads_the_messages_of_other_tools() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let dir = sandbox.path("run");
     fs::create_dir(&dir).unwrap();
     let history = r#"{"type":"invoke","process":0,"f":"broadcast","value":7,"time":1000000}
@@ -123,7 +123,7 @@ fn explain_reads_the_messages_of_other_tools() {
 
 #[test]
 fn a_stored_schedule_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     for (run, code, args) in [(VALID, 0, "mended"), (INVALID, 1, "")] {
         let (found, text) = sandbox.glomer(&format!(
             "test -w broadcast --clock virtual --schedule {run}/schedule.json --no-shrink \
@@ -145,7 +145,7 @@ fn a_stored_schedule_can_be_replayed() {
 
 #[test]
 fn shrink_finds_the_smallest_run() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let (code, text) = sandbox.glomer(&format!("shrink {INVALID} --yes"));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains(" → 1 operation, 1 fault, on "), "{text}");
@@ -156,7 +156,7 @@ fn shrink_finds_the_smallest_run() {
 /// `glomer` names a file of a newer version in its error, and does not change the run.
 #[test]
 fn files_of_a_newer_version_are_refused() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let schedule = Path::new(INVALID).join("schedule.json");
     let text = fs::read_to_string(sandbox.path("").join(&schedule)).unwrap();
     let newer = text.replacen('{', "{\"version\": 13, \"new\": [],", 1);
@@ -182,14 +182,14 @@ fn files_of_a_newer_version_are_refused() {
 /// Version 5 of a schedule can end with a power loss. Without that entry, this node loses nothing.
 #[test]
 fn a_schedule_of_version_5_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-5/schedule.json")).unwrap();
     let without: String = text
         .lines()
         .filter(|line| !line.contains("power-loss"))
         .collect();
     for (schedule, expected) in [(text, 1), (without, 0)] {
-        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        sandbox.write("replay.json", schedule);
         let (code, text) = sandbox
             .glomer("test --schedule replay.json --no-shrink --bin planted -- broadcast-forgets");
         assert_eq!(code, Some(expected), "{text}");
@@ -201,14 +201,14 @@ fn a_schedule_of_version_5_can_be_replayed() {
 /// Version 6 of a schedule can have triggers. With a slow node, the write's message misses a partition of fixed length.
 #[test]
 fn a_schedule_of_version_6_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-6/schedule.json")).unwrap();
     let fixed = text.replace(
         "\"begin\":1.712104683,\"end\":1.7134384200000001",
         "\"begin\":0,\"end\":0",
     );
     for (schedule, expected) in [(text, 1), (fixed, 0)] {
-        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --turn-latency 900 --no-shrink --bin planted -- broadcast-does-not-retry",
         );
@@ -219,11 +219,11 @@ fn a_schedule_of_version_6_can_be_replayed() {
 /// Version 7 of a schedule can kill a node inside a turn. This node then forgets a value before it acknowledges it.
 #[test]
 fn a_schedule_of_version_7_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-7/schedule.json")).unwrap();
     let after_turn = text.replace(":after-steps 1", ":after-steps 30");
     for (schedule, expected) in [(text, 0), (after_turn, 1)] {
-        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
         );
@@ -234,11 +234,11 @@ fn a_schedule_of_version_7_can_be_replayed() {
 /// Version 8 of a schedule can name the step of a kill.
 #[test]
 fn a_schedule_of_version_8_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-8/schedule.json")).unwrap();
     let after_turn = text.replace(":send", ":receive");
     for (schedule, expected) in [(text, 0), (after_turn, 1)] {
-        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
         );
@@ -249,11 +249,11 @@ fn a_schedule_of_version_8_can_be_replayed() {
 /// Version 9 of a schedule can let a kill wait until its end.
 #[test]
 fn a_schedule_of_version_9_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let text = fs::read_to_string(stored("").join("../version-9/schedule.json")).unwrap();
     let in_turn = text.replace(":never", r#"[:send \"learn\"]"#);
     for (schedule, expected) in [(text, 1), (in_turn, 0)] {
-        fs::write(sandbox.path("replay.json"), schedule).unwrap();
+        sandbox.write("replay.json", schedule);
         let (code, text) = sandbox.glomer(
             "test --schedule replay.json --no-shrink --bin planted -- broadcast-does-not-retry",
         );
@@ -278,7 +278,7 @@ fn a_schedule_of_version_10_keeps_its_shape() {
 /// Version 2 of a schedule can change single messages. Without its change, this run loses a value.
 #[test]
 fn a_schedule_of_version_2_can_be_replayed() {
-    let sandbox = Sandbox::with("version-1/runs");
+    let sandbox = unpack("version-1/runs");
     let schedule = stored("").join("../version-2/schedule.json");
     let text = fs::read_to_string(schedule).unwrap();
     for (name, text, code) in [
@@ -297,7 +297,7 @@ fn a_schedule_of_version_2_can_be_replayed() {
 /// The replay of a smallest run is not shrunk again, and `latest` still leads to its schedule.
 #[test]
 fn the_schedule_of_a_smallest_run_is_known_in_any_place() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let old = "store/broadcast/lost/smallest/schedule.json";
     let new = stored("").join("../version-4/smallest.json");
     fs::copy(new, sandbox.path("new.json")).unwrap();

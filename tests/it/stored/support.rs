@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
-use glomer_tests::{Process, Wire};
+use glomer_test_support::{Process, Wire};
 use serde_json::Value;
 
 use crate::bin;
@@ -74,7 +74,7 @@ pub(super) fn with(
         ("", "broadcast-node") => (env!("CARGO_BIN_EXE_broadcast-node").into(), args),
         ("", "planted") => (bin("planted").into(), args),
         ("challenges", _) => (bin("solution").into(), &[name]),
-        _ => (glomer_tests::example(package, name), args),
+        _ => (glomer_test_support::example(package, name), args),
     };
     let folder = tempfile::tempdir().unwrap();
     copy(&disks, folder.path());

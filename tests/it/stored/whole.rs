@@ -6,9 +6,11 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
 
+use glomer_test_support::Sandbox;
 use serde_json::Value;
 
-use super::sandbox::{Sandbox, WHOLE, between};
+use super::stores::{WHOLE, between, unpack};
+use crate::GLOMER;
 
 const NOBODY: u32 = 65_534;
 
@@ -24,7 +26,7 @@ const RUNS: [&str; 6] = [
 #[test]
 fn explain_finds_the_stored_verdicts_and_states() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         for run in RUNS.map(|run| format!("store/{run}")) {
             let (_, text) = sandbox.glomer(&format!("explain {run} --json"));
             let today: Value = serde_json::from_str(&text).expect(&text);
@@ -67,7 +69,7 @@ fn explain_finds_the_stored_verdicts_and_states() {
 #[test]
 fn check_agrees_with_the_stored_runs() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         for run in RUNS.map(|run| format!("store/{run}")) {
             let output = sandbox.command(&format!("check {run} --json")).output();
             let today: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
@@ -91,7 +93,7 @@ fn without_space(sandbox: &Sandbox, command: &str) -> (Option<i32>, String) {
             "-c",
             &format!("trap '' XFSZ; ulimit -f 0; exec \"$0\" {command}"),
         ])
-        .arg(env!("CARGO_BIN_EXE_workbench"))
+        .arg(GLOMER)
         .current_dir(sandbox.path(""))
         .output()
         .unwrap();
@@ -102,7 +104,7 @@ fn without_space(sandbox: &Sandbox, command: &str) -> (Option<i32>, String) {
 #[test]
 fn explain_gives_the_verdict_although_it_can_write_nothing() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         for options in ["", "--json"] {
             let (code, text) = without_space(&sandbox, &format!("explain store/test {options}"));
             assert_eq!(code, Some(1), "{store}: {text}");
@@ -117,7 +119,7 @@ fn explain_gives_the_verdict_although_it_can_write_nothing() {
 
 #[test]
 fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     let allow = |path: &str, mode: u32| {
         fs::set_permissions(sandbox.path(path), fs::Permissions::from_mode(mode)).unwrap();
     };
@@ -125,7 +127,7 @@ fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
     // Another user may not reach the folder of the build. With `fs::copy`, the child of another test could inherit the
     // open file, and Linux would refuse to run it.
     let mut copy = Command::new("cp");
-    copy.args(["-p", env!("CARGO_BIN_EXE_workbench")]);
+    copy.args(["-p", GLOMER]);
     assert!(copy.arg(sandbox.path("glomer")).status().unwrap().success());
     for (path, mode) in [("", 0o755), ("tmp", 0o777), ("store/test", 0o555)] {
         allow(path, mode);
@@ -151,7 +153,7 @@ fn explain_puts_the_page_of_a_read_only_run_elsewhere() {
 
 #[test]
 fn events_replace_the_page_and_the_logs() {
-    let [old, new] = [WHOLE[0], WHOLE[1]].map(Sandbox::with);
+    let [old, new] = [WHOLE[0], WHOLE[1]].map(unpack);
     let states = new.read("store/test/node-logs/n0.states.js");
     for run in ["store/broadcast/lost", "store/test"] {
         fs::remove_file(new.path(run).join("index.html")).unwrap();
@@ -174,7 +176,7 @@ fn events_replace_the_page_and_the_logs() {
 #[test]
 fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
     for store in WHOLE {
-        let sandbox = Sandbox::with(store);
+        let sandbox = unpack(store);
         fs::rename(
             sandbox.path("store/broadcast/lost"),
             sandbox.path("store/broadcast/größer #1"),
@@ -219,7 +221,7 @@ fn serve_lists_and_shows_the_runs_of_commands_and_of_tests() {
 
 #[test]
 fn a_run_of_a_workload_that_the_command_lacks_keeps_its_results() {
-    let sandbox = Sandbox::with(WHOLE[1]);
+    let sandbox = unpack(WHOLE[1]);
     for file in ["run.json", "schedule.json"] {
         let file = format!("store/broadcast/lost/{file}");
         sandbox.edit(

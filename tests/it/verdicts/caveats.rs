@@ -1,12 +1,8 @@
 //! Runs that violate no safety property only because they examined too little.
 
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
+use glomer_test_support::{Sandbox, in_one_line, with_clock_protocol};
 
-use glomer_test_machine::with_clock_protocol;
-use glomer_tests::sandbox::Sandbox;
-
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// A node that keeps everything to itself. `MISTAKE` stands for a line of Python.
 const NODE: &str = r#"
@@ -33,19 +29,16 @@ for line in sys.stdin:
 /// Runs `glomer test`, which must end with this code and print this text. `explain` must agree.
 #[track_caller]
 fn assert_ends(mistake: &str, options: &str, code: i32, part: &str) {
-    let sandbox = Sandbox::new();
-    let node = sandbox.0.path().join("node.py");
-    fs::write(
-        &node,
-        with_clock_protocol(&NODE.replace("MISTAKE", mistake)),
-    )
-    .unwrap();
-    fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.executable(
+        "node.py",
+        &with_clock_protocol(&NODE.replace("MISTAKE", mistake)),
+    );
     let test: String =
         format!("test --bin ./node.py --clock virtual --seed 1 --no-shrink {options}");
     for command in [&*test, "explain store/latest"] {
-        let (ended, text) = sandbox.glomer(&Vec::from_iter(command.split_whitespace()));
-        let words: String = Vec::from_iter(text.split_whitespace()).join(" ");
+        let (ended, text) = sandbox.glomer(command);
+        let words: String = in_one_line(&text);
         assert_eq!(ended, Some(code), "{command}\n{text}");
         assert!(words.contains(part), "{command}\n{text}");
     }
@@ -121,6 +114,6 @@ fn a_search_of_runs_that_end_before_the_first_leader_blames_no_node() {
                  --bin";
     let words = words.split_whitespace();
     let words = words.chain([bin("solution"), "--", "lin_kv"]);
-    let (code, text) = Sandbox::new().glomer(&Vec::from_iter(words));
+    let (code, text) = Sandbox::new(GLOMER).glomer(&Vec::from_iter(words));
     assert_eq!(code, Some(2), "{text}");
 }

@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 const SETS: &str = "test -w broadcast --node-count 2 --time-limit 3 --rate 10 --no-shrink";
 const REGISTERS: &str =
@@ -15,7 +15,7 @@ const GOOD: &str = "Everything looks good!";
 /// of `glomer explain`. Returns the folder and the output.
 #[track_caller]
 fn check(command: &str, program: &[&str], code: i32, part: &str) -> (Sandbox, String) {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let mut words: Vec<&str> = command.split(' ').collect();
     words.extend([
         "--clock", "virtual", "--seed", "1", "--bin", program[0], "--",
@@ -114,7 +114,7 @@ fn the_results_end_with_the_main_phase_and_a_run_without_probes_says_so() {
         .split_inclusive('\n')
         .take(2)
         .collect();
-    fs::write(probed.0.path().join("store/latest/probes.edn"), first).unwrap();
+    fs::write(probed.dir().join("store/latest/probes.edn"), first).unwrap();
     let (code, text) = probed.glomer(&["explain", "store/latest"]);
     assert!(
         code == Some(255) && text.contains("probes.edn: the file is truncated"),
@@ -332,7 +332,7 @@ fn a_stored_warning_in_former_words_appears_once() {
     );
 
     let former = results.replace("healed network", "calm network");
-    fs::write(sandbox.0.path().join("store/latest/results.json"), former).unwrap();
+    sandbox.write("store/latest/results.json", former);
     assert_eq!(
         explain().matches("the final read lacked it").count(),
         mentions

@@ -6,11 +6,10 @@ use glomer_test::Test;
 use glomer_test::checker::Availability;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::workloads::Echo as Echoes;
-use glomer_test_machine::has_tracer;
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::{Sandbox, has_tracer, in_one_line};
 use serde_json::{Value, json};
 
-use crate::output::{glomer, in_one_line};
+use crate::GLOMER;
 
 const REPEATED: &str = "this run is a repetition at full speed";
 
@@ -111,11 +110,11 @@ fn heartbeats_that_arrive_just_at_the_timer_are_no_loop() {
 
 /// Tests the poller, and returns the exit code, the output and the stored shortcuts.
 fn poll(options: &str) -> (Option<i32>, String, Value) {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(include_str!("../../nodes/poller.py"));
     let test = "test --bin node.py --clock virtual --node-count 2 --time-limit 1 --rate 8 --seed 1 --no-shrink";
-    let (code, text) = glomer(&sandbox, &format!("{test} {options}"));
-    assert_eq!(glomer(&sandbox, "explain store/latest").0, code, "{text}");
+    let (code, text) = sandbox.glomer(&format!("{test} {options}"));
+    assert_eq!(sandbox.glomer("explain store/latest").0, code, "{text}");
     let run: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
     (
         code,
@@ -170,14 +169,14 @@ fn a_repetition_does_not_erase_a_lost_write() {
         "operations": [{"thread": 0, "at": 0, "f": "add", "value": "1"}],
         "faults": [{"fault": "partition", "value": ":one", "begin": 1, "effects": [{"partition": {"n0": ["n1"], "n1": ["n0"]}}]}]
     });
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(include_str!("../../nodes/poller.py"));
-    std::fs::write(sandbox.0.path().join("run.json"), schedule.to_string()).unwrap();
+    sandbox.write("run.json", schedule.to_string());
     for probes in [true, false] {
         let test = format!(
             "test --schedule run.json --bin node.py --clock virtual --no-shrink --probes {probes} -- select add 400"
         );
-        let (code, text) = glomer(&sandbox, &test);
+        let (code, text) = sandbox.glomer(&test);
         assert_eq!(code, Some(1), "{text}");
         assert!(
             text.contains("is lost") && text.contains("at full speed"),
@@ -192,12 +191,12 @@ fn an_error_in_the_repetition_keeps_the_first_verdict() {
         return;
     }
     // The node occupies the folder to which the first logs would move.
-    let sandbox = Sandbox::new();
-    let taken = sandbox.0.path().join("store/latest/node-logs.first/taken");
+    let sandbox = Sandbox::new(GLOMER);
+    let taken = sandbox.path("store/latest/node-logs.first/taken");
     let start = format!("import sys\nos.makedirs({taken:?}, exist_ok=True)");
     sandbox.script(&include_str!("../../nodes/poller.py").replace("import sys", &start));
     let test = "test -w echo --bin node.py --clock virtual --node-count 1 --time-limit 1 --seed 1 --no-shrink";
-    let (code, text) = glomer(&sandbox, &format!("{test} -- select echo 200 mute"));
+    let (code, text) = sandbox.glomer(&format!("{test} -- select echo 200 mute"));
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("not be repeated at full speed"), "{text}");
 }
@@ -207,10 +206,10 @@ fn a_challenge_repeats_one_run_at_full_speed_and_says_so_first() {
     if !has_tracer() {
         return;
     }
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(include_str!("../../nodes/poller.py"));
     let challenge = "challenge 1 --bin node.py --clock virtual --seed 1 --no-shrink";
-    let (code, text) = glomer(&sandbox, &format!("{challenge} -- select echo 200 mute"));
+    let (code, text) = sandbox.glomer(&format!("{challenge} -- select echo 200 mute"));
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(text.matches("Repeating it").count(), 1, "{text}");
 

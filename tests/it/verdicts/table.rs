@@ -1,7 +1,6 @@
 //! All ways to run a test give the verdicts of the table in `verdicts.md`.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::panic::catch_unwind;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
@@ -11,11 +10,10 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{Partition, Pause};
 use glomer_test::internal::case::Case;
 use glomer_test::{Test, Tests, workloads};
-use glomer_test_machine::with_clock_protocol;
-use glomer_tests::sandbox::{Sandbox, stdout};
+use glomer_test_support::{Sandbox, stdout, with_clock_protocol};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 const REFERENCE: &str = include_str!("table.md");
 const FORGETFUL: &str = env!("CARGO_BIN_EXE_stateless");
@@ -37,12 +35,6 @@ while read -r line; do case $line in *' 3'*) echo 'it has 3' ;; *) echo ;; esac;
 fn glomer(sandbox: &Sandbox, options: &str, name: &str) -> (Option<i32>, String) {
     let node = ["--bin", bin("scenario"), "--", name];
     sandbox.glomer(&options.split_whitespace().chain(node).collect::<Vec<_>>())
-}
-
-fn script(sandbox: &Sandbox, name: &str, text: &str) {
-    let file = sandbox.0.path().join(name);
-    fs::write(&file, text).unwrap();
-    fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
 }
 
 fn verdict((code, text): (Option<i32>, String)) -> String {
@@ -96,7 +88,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let name = cells[0];
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let cluster = || {
             let run = catch_unwind(|| {
                 let cluster = Cluster::with(1, move |_| Scenario::new(name));
@@ -127,7 +119,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         } else {
             "broadcast"
         };
-        script(&sandbox, "check.sh", LACKS_THREE);
+        sandbox.executable("check.sh", LACKS_THREE);
         let more = match name {
             BREAKS => "--always check.sh",
             IDLE => "--nemesis partition",
@@ -175,7 +167,7 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
 
 #[test]
 fn check_blames_no_node_for_a_run_that_ended_early() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // The nodes would gossip after 9 s, but one of them ends the run after 5 s.
     let node = sandbox.node(&[
         ("GOSSIP = 200_000_000", "GOSSIP = 9_000_000_000"),
@@ -186,7 +178,7 @@ fn check_blames_no_node_for_a_run_that_ended_early() {
     ]);
     let ended = sandbox.test(&node, "--seed 1 --time-limit 20 --rate 20");
     assert_eq!(ended.status.code(), Some(255), "{ended:?}");
-    let history = sandbox.0.path().join("copy.edn");
+    let history = sandbox.path("copy.edn");
     fs::write(history, sandbox.kept("history.edn")).unwrap();
     for (what, expected, part) in [
         ("store/latest", 255, "Why: n"),
@@ -213,7 +205,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 #[test]
 fn a_challenge_quotes_once_what_the_node_reported() {
     let options = "challenge 3a --clock virtual --seed 1 --quiet";
-    let (_, text) = glomer(&Sandbox::new(), options, "panics once");
+    let (_, text) = glomer(&Sandbox::new(GLOMER), options, "panics once");
     assert_eq!(text.matches("3 is too much").count(), 1, "{text}");
     assert_has(
         &text,
@@ -230,7 +222,7 @@ fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
     let options = format!(
         "test -w unique-ids {OPTIONS} --seed 0 --runs 3 --topology line --nemesis partition"
     );
-    let (_, text) = glomer(&Sandbox::new(), &options, STOPS);
+    let (_, text) = glomer(&Sandbox::new(GLOMER), &options, STOPS);
     let parts = [
         "--topology has no effect on the workload unique-ids",
         "; the nodes sent each other no message, so `partition` had no effect",
@@ -253,7 +245,7 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
         ),
     ] {
         let (code, text) = glomer(
-            &Sandbox::new(),
+            &Sandbox::new(GLOMER),
             &format!("{options}{more}"),
             "fails all reads",
         );
@@ -264,7 +256,7 @@ fn a_search_without_a_limit_ends_if_a_function_never_succeeds() {
 
 #[test]
 fn the_printed_command_repeats_a_run_of_a_search() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let options =
         "test -w broadcast --node-count 1 --time-limit 5 --clock virtual --runs 1 --seed 5";
     let (_, text) = glomer(&sandbox, options, "is correct");
@@ -274,7 +266,7 @@ fn the_printed_command_repeats_a_run_of_a_search() {
     shell.args(["-c", command.lines().next().unwrap()]);
     assert!(
         shell
-            .current_dir(&sandbox.0)
+            .current_dir(sandbox.dir())
             .output()
             .unwrap()
             .status
@@ -295,7 +287,7 @@ fn functions_without_a_state_are_named_with_the_remedy() {
     let options =
         "test -w echo --node-count 1 --rate 0 --time-limit 1 --probes false --clock virtual --bin";
     let (_, text) =
-        Sandbox::new().glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
+        Sandbox::new(GLOMER).glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
     assert_has(&text, &parts);
     assert_has(&text, &["\nValid, but `read` at "]);
     assert_has(
@@ -351,7 +343,7 @@ fn no_option_that_adds_a_fault_or_a_check_is_silent_without_an_effect() {
         ),
     ];
     let others = others.map(|(options, part)| (options.to_owned(), part.to_owned()));
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     for (options, part) in faults.into_iter().chain(always).chain(others) {
         let (_, text) = glomer(&sandbox, &format!("{SHORT} {options}"), "is correct");
         assert_has(&text, &[&part]);
@@ -368,7 +360,7 @@ fn latency_of(schedule: &Schedule) -> u128 {
 
 #[test]
 fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let run = |options: &str| glomer(&sandbox, options, "is correct").1;
     run(&format!("{SHORT} --runs 1 --availability 0.5"));
     let kept = || Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
@@ -405,7 +397,7 @@ fn a_replay_takes_the_drawn_latency_and_warns_of_other_options() {
 
 #[test]
 fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let in_test = Arc::new(Mutex::new(Vec::new()));
     let seen = Arc::clone(&in_test);
     let test = Test::new(workloads::Echo).nodes(3).time_limit(secs(3));
@@ -445,7 +437,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
              --nemesis-interval 1 --clock virtual --no-shrink --seed 1 --runs 2"
         );
         let arguments: Vec<&str> = options.split_whitespace().chain(["--bin", node]).collect();
-        let (_, text) = Sandbox::new().glomer(&arguments);
+        let (_, text) = Sandbox::new(GLOMER).glomer(&arguments);
         let (_, line) = text.split_once("Fault effects: ").expect(&text);
         let (count, rest) = line.split_once(' ').unwrap();
         assert!(count.parse::<u64>().unwrap() > 1, "{text}");
@@ -456,7 +448,7 @@ fn a_search_names_the_faults_that_copy_or_delay_messages() {
 #[test]
 fn late_replies_do_not_count_as_faults() {
     let options = "test -w echo --node-count 1 --time-limit 20 --clock virtual --seed 1 --runs 2";
-    let (_, text) = glomer(&Sandbox::new(), options, "replies late");
+    let (_, text) = glomer(&Sandbox::new(GLOMER), options, "replies late");
     assert_has(&text, &["Fault effects: nothing"]);
 }
 
@@ -484,11 +476,11 @@ for line in sys.stdin:
 
 #[test]
 fn a_challenge_is_not_done_with_dead_nodes() {
-    let sandbox = Sandbox::new();
-    script(&sandbox, "node.py", &with_clock_protocol(ONLY_N0));
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.executable("node.py", &with_clock_protocol(ONLY_N0));
     let run = |options: &str| {
         let options = format!("{options} --clock virtual --seed 7 --bin node.py");
-        sandbox.glomer(&options.split(' ').collect::<Vec<_>>())
+        sandbox.glomer(&options)
     };
     let (code, text) = run("challenge 4");
     assert_eq!(code, Some(1), "{text}");
@@ -514,13 +506,12 @@ fn a_challenge_is_not_done_with_dead_nodes() {
     if kind == 'read': more = {{'messages': list(logs)}}
     more.update("
         );
-        script(
-            &sandbox,
+        sandbox.executable(
             "one.py",
             &with_clock_protocol(ONLY_N0).replace("    more.update(", &more),
         );
         let options = format!("challenge {challenge} --clock virtual --seed 1 --bin one.py");
-        let (code, text) = sandbox.glomer(&options.split(' ').collect::<Vec<_>>());
+        let (code, text) = sandbox.glomer(&options);
         assert_eq!(code, Some(1), "{text}");
         assert_has(&text, &[reason]);
     }
@@ -533,14 +524,14 @@ fn a_challenge_is_not_done_with_dead_nodes() {
 
 #[test]
 fn only_a_smallest_run_may_show_too_little() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let short =
         "test -w broadcast --node-count 1 --time-limit 5 --rate 10 --clock virtual --seed 1";
     let (code, text) = glomer(&sandbox, &format!("{short} --store old"), "loses a value");
     assert_eq!(code, Some(1), "{text}");
     let one = r#"{"workload": "lin-kv", "seed": 1, "nodes": ["n0"], "concurrency": 2, "time-limit": 1.0,
         "operations": [{"thread": 0, "at": 0.1, "f": "read", "value": "[0 nil]"}], "faults": []}"#;
-    fs::write(sandbox.0.path().join("one.json"), one).unwrap();
+    sandbox.write("one.json", one);
     let replay = |options: &str| {
         let options = format!("test --clock virtual --schedule {options}");
         glomer(&sandbox, &options, "refuses all requests")
@@ -556,14 +547,14 @@ fn only_a_smallest_run_may_show_too_little() {
 
 #[test]
 fn a_failure_is_printed_and_stored_before_it_is_shrunk() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     // Notes whether any node starts after the run was stored.
     let blocker = "#!/bin/sh
 for run in \"$1\"/store/broadcast/2*; do [ -e \"$run/run.json\" ] && touch \"$1/was-stored\"; done
 exec \"$2\" 'loses a value'";
-    script(&sandbox, "node.sh", blocker);
+    sandbox.executable("node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 --bin node.sh --";
-    let folder: &str = sandbox.0.path().to_str().unwrap();
+    let folder: &str = sandbox.dir().to_str().unwrap();
     let (code, text) = sandbox.glomer(
         &options
             .split(' ')
@@ -571,7 +562,7 @@ exec \"$2\" 'loses a value'";
             .collect::<Vec<_>>(),
     );
     assert_eq!(code, Some(1), "{text}");
-    assert!(sandbox.0.path().join("was-stored").exists(), "{text}");
+    assert!(sandbox.path("was-stored").exists(), "{text}");
     assert_has(&text, &["The run with seed 1 is invalid. Shrinking it."]);
 }
 
@@ -581,10 +572,10 @@ fn the_verdict_is_printed_if_the_run_cannot_be_stored() {
     let blocker = "#!/bin/sh
 for run in \"$1\"/store/broadcast/2*; do mkdir -p \"$run/history.edn/in\"; done
 exec \"$2\" 'loses a value'";
-    let sandbox = Sandbox::new();
-    script(&sandbox, "node.sh", blocker);
+    let sandbox = Sandbox::new(GLOMER);
+    sandbox.executable("node.sh", blocker);
     let options = "test -w broadcast --node-count 1 --time-limit 2 --rate 10 --clock virtual --seed 1 -q --bin node.sh --";
-    let folder: &str = sandbox.0.path().to_str().unwrap();
+    let folder: &str = sandbox.dir().to_str().unwrap();
     let (code, text) = sandbox.glomer(
         &options
             .split(' ')

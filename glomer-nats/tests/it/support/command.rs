@@ -47,12 +47,12 @@ pub fn glomer_nats(args: &[&str]) -> Command {
 
 /// Returns the path of an example of `glomer-nats`.
 pub fn example(name: &str) -> PathBuf {
-    glomer_test_machine::example("glomer-nats", name)
+    glomer_test_support::example("glomer-nats", name)
 }
 
 /// Returns the path of a program of the package `challenges`.
 pub fn solution(name: &str) -> PathBuf {
-    glomer_test_machine::example("challenges", name)
+    glomer_test_support::example("challenges", name)
 }
 
 impl Output {

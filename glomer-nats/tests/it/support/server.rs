@@ -199,7 +199,7 @@ impl Server {
 fn available() -> bool {
     let found = Command::new(program()).arg("--version").output().is_ok();
     if !found {
-        glomer_test_machine::skip_unless_ci(&format!(
+        glomer_test_support::skip_unless_ci(&format!(
             "{} does not start; install nats-server, or set NATS_SERVER",
             program().display()
         ));

@@ -65,7 +65,7 @@ fn note(notes: &mut Notes, cx: &Context, value: u64) {
 
 /// Runs the child with these changes.
 fn with_changes(changes: &str) -> (Output, String) {
-    let output = glomer_test_machine::child("the_second_note_arrives")
+    let output = glomer_test_support::child("the_second_note_arrives")
         .arg("--nocapture")
         .env("GLOMER_WHAT_IF", changes)
         .output()

@@ -55,7 +55,7 @@ fn a_test_that_is_not_deterministic_is_reported() {
 
 /// Runs the failing child with this seed, if any.
 fn run_failing_test(seed: Option<&str>) -> (Output, String) {
-    let mut command = glomer_test_machine::child("fails_on_purpose");
+    let mut command = glomer_test_support::child("fails_on_purpose");
     command.env_remove("GLOMER_SEED").env("RUST_BACKTRACE", "0");
     if let Some(seed) = seed {
         command.env("GLOMER_SEED", seed);
@@ -119,7 +119,7 @@ fn relay(_: &Relay, cx: &Context) {
 
 /// Runs a child, which must pass, and returns its warnings.
 fn warnings_of(test: &str) -> String {
-    let output = glomer_test_machine::child(test).output().unwrap();
+    let output = glomer_test_support::child(test).output().unwrap();
     let warnings = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{warnings}");
     warnings

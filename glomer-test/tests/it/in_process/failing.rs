@@ -171,7 +171,7 @@ fn a_higher_limit_shrinks_again_although_the_test_has_an_earlier_result() {
 
 /// Returns a command that runs a child, with backtraces.
 fn command(test: &str) -> Command {
-    let mut command = glomer_test_machine::child(test);
+    let mut command = glomer_test_support::child(test);
     command.env("RUST_BACKTRACE", "1");
     command
 }

@@ -78,7 +78,7 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
 #[test]
 fn the_line_of_a_seed_that_is_inconclusive_fails_only_with_the_wrong_node() {
     let run = |variables: &[(&str, &str)]| {
-        let output = glomer_test_machine::child("a_short_search")
+        let output = glomer_test_support::child("a_short_search")
             .arg("--nocapture")
             .envs(variables.iter().copied())
             .output()

@@ -23,7 +23,7 @@ fn generate(counter: &mut Counter) -> u64 {
 
 /// Returns the path for the run of a test of this program.
 fn folder_of(test: &str) -> PathBuf {
-    let reports = glomer_test_machine::built().join("glomer-reports");
+    let reports = glomer_test_support::built().join("glomer-reports");
     let folder = reports.join(format!("it.reports.{test}"));
     let _ = fs::remove_dir_all(&folder);
     let _ = fs::remove_file(&folder);

@@ -102,7 +102,7 @@ fn the_recorded_run_comes_first_and_has_the_settings_of_its_file() {
 #[test]
 fn a_chosen_seed_that_replaces_the_recorded_run_gets_a_warning() {
     for (seed, warns) in [("0", true), ("7", false)] {
-        let output = glomer_test_machine::child("with_a_chosen_seed")
+        let output = glomer_test_support::child("with_a_chosen_seed")
             .arg("--nocapture")
             .env("GLOMER_SEED", seed)
             .output()

@@ -190,7 +190,7 @@ fn a_passing_test_names_the_setting_past_the_captured_output() {
     }
 
     for is_set in [false, true] {
-        let output = glomer_test_machine::again()
+        let output = glomer_test_support::again()
             .env(CHILD, is_set.to_string())
             .output()
             .unwrap();

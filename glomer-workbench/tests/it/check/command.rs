@@ -6,13 +6,15 @@ use std::process::{Command, Output, Stdio};
 use glomer_test::edn::Edn;
 use glomer_test::history::History;
 
+use crate::GLOMER;
+
 fn recorded(name: &str) -> String {
     let file = format!("../glomer-checkers/tests/histories/{name}/history.edn");
     format!("{}/{file}", env!("CARGO_MANIFEST_DIR"))
 }
 
 pub(crate) fn check(args: &[&str], input: &str) -> Output {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let mut child = Command::new(GLOMER)
         .arg("check")
         .args(args)
         .stdin(Stdio::piped())

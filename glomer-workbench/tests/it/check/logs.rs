@@ -4,6 +4,7 @@
 use std::fs;
 use std::process::Command;
 
+use crate::GLOMER;
 use crate::check::command::check;
 use crate::check::command::text;
 use crate::terminal::TERMINAL;
@@ -278,7 +279,7 @@ fn the_filter_of_a_refusal_leads_to_the_verdict() {
         let file = tempfile::NamedTempFile::new().unwrap();
         // The filter fails on the last line.
         fs::write(&file, log + "7\n").unwrap();
-        let Some(jq) = glomer_test_machine::tool("jq") else {
+        let Some(jq) = glomer_test_support::tool("jq") else {
             return;
         };
         let strict = Command::new(jq)
@@ -299,13 +300,7 @@ fn a_terminal_gets_sentences_in_the_terms_of_the_file() {
     let shown = |log: &str| {
         fs::write(dir.path().join("log.jsonl"), log).unwrap();
         let mut command = Command::new("python3");
-        command.args([
-            "-c",
-            TERMINAL,
-            env!("CARGO_BIN_EXE_glomer"),
-            "check",
-            "log.jsonl",
-        ]);
+        command.args(["-c", TERMINAL, GLOMER, "check", "log.jsonl"]);
         let output = command
             .env("NO_COLOR", "1")
             .current_dir(&dir)
@@ -377,7 +372,7 @@ fn a_log_gets_a_page_on_request() {
     assert!(!page().contains("<b>anna"));
 
     let explain = |dir| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_glomer"));
+        let mut command = Command::new(GLOMER);
         command.arg("explain").arg(dir).output().unwrap()
     };
     let output = explain(report.as_path());

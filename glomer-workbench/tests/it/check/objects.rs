@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use crate::GLOMER;
 use crate::check::command::{check, text};
 use crate::check::logs::{INVALID, REFUSED, VALID, expect};
 
@@ -163,7 +164,7 @@ fn a_maelstrom_run_with_a_crashed_node_is_not_completed() {
         ("explain", "", REFUSED),
         ("check", "history.edn", VALID),
     ] {
-        let mut glomer = Command::new(env!("CARGO_BIN_EXE_glomer"));
+        let mut glomer = Command::new(GLOMER);
         let output = glomer
             .arg(command)
             .arg(run.path().join(file))

@@ -4,13 +4,14 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use crate::GLOMER;
 use crate::check::command::text;
 use crate::check::logs::{INVALID, UNKNOWN, VALID};
 
 #[track_caller]
 fn expect(dir: &Path, code: i32, part: &str) {
     for command in ["check", "explain"] {
-        let mut glomer = Command::new(env!("CARGO_BIN_EXE_glomer"));
+        let mut glomer = Command::new(GLOMER);
         let output = glomer.arg(command).arg(dir).output().unwrap();
         let said = [text(&output.stderr), text(&output.stdout)].concat();
         assert_eq!(output.status.code(), Some(code), "{command}: {said}");

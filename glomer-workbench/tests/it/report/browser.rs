@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-pub(crate) use glomer_test_machine::browser;
+pub(crate) use glomer_test_support::browser;
 use scraper::{Html, Selector};
 use serde_json::{Value, json};
 use tempfile::TempDir;

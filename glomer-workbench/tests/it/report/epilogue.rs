@@ -13,6 +13,7 @@ use tempfile::TempDir;
 use super::page::{page, texts};
 use super::sample::Report;
 use super::screen::{failing_run, look};
+use crate::GLOMER;
 
 const CUT: &str = "n0 drops messages from n1 and n2";
 
@@ -24,7 +25,7 @@ fn a_failed_failover_is_in_every_pane() {
     );
     let smallest = Report(TempDir::new().unwrap());
     fs::rename(whole.0.path().join("smallest"), smallest.0.path()).unwrap();
-    let explain = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let explain = Command::new(GLOMER)
         .arg("explain")
         .arg(smallest.0.path())
         .output();

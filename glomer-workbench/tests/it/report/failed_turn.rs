@@ -1,6 +1,5 @@
 //! Timers, broken invariants and panics on the first screen, in a real browser.
 
-use std::os::unix::fs::PermissionsExt;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::process::Command;
 use std::{fs, thread};
@@ -9,11 +8,13 @@ use glomer_engine::internal::engine::journal::TimerEvent;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
 use glomer_test::{Test, workloads};
+use glomer_test_support::write_executable;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::sample::Report;
 use super::screen::{failing, look};
+use crate::GLOMER;
 
 /// A node whose lamp is lit only between two timers of the same moment, a second after each request.
 #[derive(Debug, Default)]
@@ -53,7 +54,7 @@ fn echo_test() -> Test {
 /// Runs code that fails, and returns the folder that it writes for the current test.
 fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
     catch_unwind(fail).unwrap_err();
-    let reports = glomer_test_machine::built().join("glomer-reports");
+    let reports = glomer_test_support::built().join("glomer-reports");
     let test = thread::current().name().unwrap().replace("::", ".");
     let name = env!("CARGO_CRATE_NAME");
     let run = TempDir::new_in(&reports).unwrap();
@@ -63,7 +64,7 @@ fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
 
 /// Returns the page that `glomer explain` builds from the data of a run.
 fn explained(Report(run): &Report) -> Report {
-    let mut explain = Command::new(env!("CARGO_BIN_EXE_glomer"));
+    let mut explain = Command::new(GLOMER);
     let output = explain.arg("explain").arg(run.path()).output().unwrap();
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let page = TempDir::new_in(run.path().parent().unwrap()).unwrap();
@@ -131,8 +132,7 @@ fn the_invariant_of_a_program_fits_one_screen_and_the_last_messages_are_not_lost
     let program = folder.path().join("few");
     let script = "#!/bin/sh\nwhile read -r line; do\n\
                   case $line in *'['*,*,*']'*) echo three values;; *) echo;; esac\ndone\n";
-    fs::write(&program, script).unwrap();
-    fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+    write_executable(&program, script);
     let options = "-w broadcast --node-count 3 --time-limit 3 --latency 20 --seed 1 --always";
     let report = failing(&format!("{options} {}", program.display()));
     let script = "await until(() => find('.state-now mark'));

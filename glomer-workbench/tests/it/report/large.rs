@@ -15,6 +15,7 @@ use tempfile::TempDir;
 
 use super::browser::{browser, run_scripts};
 use super::sample::{Net, Report};
+use crate::GLOMER;
 
 /// Number of added values. A read of all values follows each of them.
 const VALUES: i64 = 1_200;
@@ -94,7 +95,7 @@ fn the_report_of_a_long_run_is_small_and_its_search_is_complete() {
 fn ten_minutes(store: &Path) -> PathBuf {
     let options = "test -w broadcast --package broadcast --node-count 5 --time-limit 600 --rate 10 \
                    --clock virtual --quiet --store";
-    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = Command::new(GLOMER)
         .args(options.split_whitespace())
         .arg(store)
         .current_dir("..")

@@ -15,6 +15,7 @@ use tempfile::TempDir;
 
 use super::browser::{fits, run_scripts};
 use super::sample::{Net, Report};
+use crate::GLOMER;
 
 /// Defines `isSeen(element)`, `texts(selector)`, and `unseen(...selectors)`. The last one returns the
 /// selectors whose first element is missing, outside the window, or scrolled out of its pane.
@@ -57,7 +58,7 @@ pub(super) fn failing(options: &str) -> Report {
 pub(super) fn failing_run(options: &str) -> Report {
     let store = TempDir::new().unwrap();
     let run = TempDir::new().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = Command::new(GLOMER)
         .args("test --clock virtual --store".split(' '))
         .arg(store.path())
         .args(options.split_whitespace())

@@ -1,67 +1,27 @@
 //! `glomer serve` over real connections.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use glomer_test_support::{Server, stderr, write_executable};
 use scraper::{ElementRef, Html, Selector};
 use tempfile::TempDir;
 
+use crate::GLOMER;
+
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A server that stops at the end of the test.
-struct Server {
-    child: Child,
-    address: String,
-}
-
-impl Server {
-    fn start(store: &Path) -> Server {
-        Server::with(store, &[])
-    }
-
-    fn with(store: &Path, options: &[&str]) -> Server {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_glomer"))
-            .args(["serve", "--port", "0", "--store"])
+fn serve(store: &Path, options: &[&str]) -> Server {
+    Server::start(
+        Command::new(GLOMER)
+            .args(["serve", "--store"])
             .arg(store)
-            .args(options)
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut line = String::new();
-        BufReader::new(child.stdout.take().unwrap())
-            .read_line(&mut line)
-            .unwrap();
-        let address = line.strip_prefix("http://").unwrap();
-        let address = address.split('/').next().unwrap().to_owned();
-        Server { child, address }
-    }
-
-    fn get(&self, path: &str) -> String {
-        self.ask(&format!("GET {path}"), "")
-    }
-
-    /// Sends a request with these headers, and returns the response.
-    fn ask(&self, request: &str, headers: &str) -> String {
-        let mut stream = TcpStream::connect(&self.address).unwrap();
-        // A server that does not answer must not stop the tests.
-        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
-        write!(stream, "{request} HTTP/1.0\r\n{headers}\r\n").unwrap();
-        let mut response = String::new();
-        stream.read_to_string(&mut response).unwrap();
-        response
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        self.child.kill().unwrap();
-        self.child.wait().unwrap();
-    }
+            .args(options),
+    )
 }
 
 fn keep(store: &Path, run: &str, (file, contents): (&str, &str)) {
@@ -98,7 +58,7 @@ fn the_server_lists_runs_and_serves_only_their_files() {
         ("results.json", r#"{"valid?": false}"#),
     );
     fs::write(home.path().join("secret"), "not for you").unwrap();
-    let server = Server::start(&store);
+    let server = serve(&store, &[]);
 
     let list = server.get("/");
     assert!(list.contains("text/html"), "{list}");
@@ -140,7 +100,7 @@ fn the_server_lists_runs_and_serves_only_their_files() {
 #[test]
 fn only_requests_that_name_the_server_are_answered() {
     let store = three_runs();
-    let server = Server::with(store.path(), &["--host", "runs.example"]);
+    let server = serve(store.path(), &["--host", "runs.example"]);
     let port = server.address.rsplit(':').next().unwrap();
     for (host, is_own) in [
         ("localhost", true),
@@ -162,7 +122,7 @@ fn only_requests_that_name_the_server_are_answered() {
             format!("{host}:80"),
         ] {
             for request in ["GET /", "HEAD /", "GET /favicon.ico", "POST /what-if"] {
-                let answer = server.ask(request, &format!("Host: {host}\r\n"));
+                let answer = server.ask(request, &format!("Host: {host}\r\n"), "");
                 let is_refused = answer.contains(" 403 ");
                 // Without a secret, no request starts a run.
                 let is_foreign = answer.contains("another site");
@@ -175,9 +135,9 @@ fn only_requests_that_name_the_server_are_answered() {
             }
         }
     }
-    let answer = server.ask("GET /", "Host: localhost\r\nHost: evil.example\r\n");
+    let answer = server.ask("GET /", "Host: localhost\r\nHost: evil.example\r\n", "");
     assert!(answer.contains(" 403 "), "{answer}");
-    let answer = server.ask("GET /", "Host: evil.example:80\r\n");
+    let answer = server.ask("GET /", "Host: evil.example:80\r\n", "");
     assert!(
         answer.contains("start it with --host evil.example"),
         "{answer}"
@@ -192,7 +152,7 @@ fn a_slow_download_does_not_block_other_requests() {
         .join("broadcast/20260102T000000.000+0100/history.edn");
     // No buffer of the system holds as much.
     fs::File::create(large).unwrap().set_len(1 << 30).unwrap();
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let slow: Vec<TcpStream> = (0..8)
         .map(|_| {
             let mut stream = TcpStream::connect(&server.address).unwrap();
@@ -211,10 +171,10 @@ fn a_slow_download_does_not_block_other_requests() {
 #[test]
 fn a_request_beyond_the_limits_is_refused_and_the_server_continues() {
     let store = three_runs();
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     for request in ["GET /", "POST /what-if"] {
         for length in ["65537", "99999999999999"] {
-            let answer = server.ask(request, &format!("Content-Length: {length}\r\n"));
+            let answer = server.ask(request, &format!("Content-Length: {length}\r\n"), "");
             assert!(answer.starts_with("HTTP/1.0 413 "), "{answer}");
             assert!(answer.contains("at most 64 KiB"), "{answer}");
         }
@@ -227,19 +187,19 @@ fn a_request_beyond_the_limits_is_refused_and_the_server_continues() {
     let _ = stream.read_to_string(&mut answer);
     assert!(answer.is_empty() || answer.contains(" 431 "), "{answer}");
 
-    assert_eq!(runs(&server.ask("GET /", &cookie(60_000))).len(), 3);
+    assert_eq!(runs(&server.ask("GET /", &cookie(60_000), "")).len(), 3);
     for request in ["DELETE /", "POST /"] {
-        let answer = server.ask(request, "");
+        let answer = server.ask(request, "", "");
         assert!(answer.starts_with("HTTP/1.0 405 "), "{answer}");
     }
-    let answer = server.ask("GET /", "Host: évil.example\r\n");
+    let answer = server.ask("GET /", "Host: évil.example\r\n", "");
     assert!(answer.contains(" 403 "), "{answer}");
 }
 
 #[test]
 fn stalled_requests_block_no_others_and_are_ended() {
     let store = three_runs();
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let stall = |request: &str| {
         let mut stream = TcpStream::connect(&server.address).unwrap();
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -264,7 +224,7 @@ fn files_with_encoded_names_are_served() {
     let store = three_runs();
     let run = "broadcast/20260102T000000.000+0100";
     keep(store.path(), run, ("münchen #1%.log", "started"));
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let log = server.get(&format!("/{run}/m%C3%BCnchen%20%231%25.log"));
     assert!(log.ends_with("started"), "{log}");
     for path in ["/%2e%2e/secret", "/%2E%2E%2Fsecret", "/%", "/%zz", "/%f"] {
@@ -297,7 +257,7 @@ fn three_runs() -> TempDir {
 #[test]
 fn a_run_is_listed_with_its_options_and_its_problem() {
     let store = three_runs();
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let list = server.get("/");
     assert_eq!(
         runs(&list),
@@ -333,7 +293,7 @@ fn runs_that_fail_in_the_same_way_have_one_card() {
         let run = format!("{broadcast}{number}.000+0100");
         keep(store.path(), &run, ("run.json", &listed));
     }
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let list = runs(&server.get("/?verdict=invalid"));
     assert_eq!(list.len(), 2, "{list:?}");
     assert!(list[0].contains("another thing is lost"), "{list:?}");
@@ -355,7 +315,7 @@ fn a_file_of_a_newer_version_is_reported() {
     keep(store.path(), run, ("results.json", r#"{"valid?": false}"#));
     let run = "kafka/20260102T000000.000+0100";
     keep(store.path(), run, ("results.json", newer));
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let said = "written by a newer version of Glomer, in version 2 of its format; this Glomer reads \
                 version 1. Use that Glomer or a later one";
     assert_eq!(
@@ -370,7 +330,7 @@ fn a_file_of_a_newer_version_is_reported() {
 #[test]
 fn links_filter_the_runs_by_workload_and_verdict() {
     let store = three_runs();
-    let server = Server::start(store.path());
+    let server = serve(store.path(), &[]);
     let links = |list: &str| {
         let page = Html::parse_document(list);
         let links = Selector::parse(".choices a").unwrap();
@@ -410,7 +370,7 @@ fn links_filter_the_runs_by_workload_and_verdict() {
 #[test]
 fn the_list_fits_a_phone_and_a_desktop() {
     let store = three_runs();
-    let list = Server::start(store.path()).get("/");
+    let list = serve(store.path(), &[]).get("/");
     let (_, page) = list.split_once("\r\n\r\n").unwrap();
     let file = store.path().join("list.html");
     fs::write(&file, page).unwrap();
@@ -419,12 +379,12 @@ fn the_list_fits_a_phone_and_a_desktop() {
 
 #[test]
 fn a_missing_store_is_an_error_with_its_path() {
-    let output = Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = Command::new(GLOMER)
         .args(["serve", "--store", "no-such-store"])
         .output()
         .unwrap();
     assert_eq!(output.status.code(), Some(255));
-    let text = String::from_utf8(output.stderr).unwrap();
+    let text = stderr(&output);
     assert!(
         text.contains("no-such-store") && text.contains("glomer test"),
         "{text}"
@@ -438,10 +398,9 @@ fn a_run_has_a_page_before_it_ends() {
     let store = home.path().join("store");
     let node = home.path().join("node.sh");
     fs::create_dir(&store).unwrap();
-    fs::write(&node, crate::cli::NODE).unwrap();
-    fs::set_permissions(&node, fs::Permissions::from_mode(0o755)).unwrap();
-    let server = Server::start(&store);
-    let mut glomer = Command::new(env!("CARGO_BIN_EXE_glomer"));
+    write_executable(&node, crate::cli::NODE);
+    let server = serve(&store, &[]);
+    let mut glomer = Command::new(GLOMER);
     let options = "test -w echo --node-count 1 --time-limit 3600 --rate 50 --quiet --bin ./node.sh";
     let glomer = glomer.args(options.split(' ')).current_dir(home.path());
     let run = glomer.stdout(Stdio::null()).stderr(Stdio::null()).spawn();

@@ -6,6 +6,7 @@ use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_workbench::internal::command::stored::upgrade;
 
 use super::sample::{HOSTILE, Net, Report};
+use crate::GLOMER;
 
 /// Returns the events of a journal without `init`, which a page leaves out.
 fn events(journal: &Journal) -> Vec<NetEvent> {
@@ -98,7 +99,7 @@ fn the_name_of_a_run_has_the_offset_of_a_named_time_zone() {
     let store = home.path().join("runs");
     let options =
         "test -w broadcast --clock virtual --bin tests/nodes/one_try.py --time-limit 1 --store";
-    let output = std::process::Command::new(env!("CARGO_BIN_EXE_glomer"))
+    let output = std::process::Command::new(GLOMER)
         .args(options.split(' '))
         .arg(&store)
         .env("TZDIR", home.path())

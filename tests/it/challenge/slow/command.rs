@@ -1,14 +1,13 @@
 //! `glomer challenge`: official options, targets, and the list of completed challenges.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use glomer_test_machine::with_clock_protocol;
+use glomer_test_support::{in_one_line, stderr, stdout, with_clock_protocol, write_executable};
 use serde_json::Value;
 
-const GLOMER: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::GLOMER;
 
 fn glomer(dir: &Path, args: &[&str]) -> Output {
     Command::new(GLOMER)
@@ -19,21 +18,12 @@ fn glomer(dir: &Path, args: &[&str]) -> Output {
         .unwrap()
 }
 
-fn stdout(output: &Output) -> String {
-    String::from_utf8(output.stdout.clone()).unwrap()
-}
-
-fn stderr(output: &Output) -> String {
-    String::from_utf8(output.stderr.clone()).unwrap()
-}
-
 /// Writes a broadcast node that speaks the clock protocol and sends new values once a second,
 /// except those that the Python expression `keep_back` selects.
 fn node(dir: &Path, keep_back: &str) -> PathBuf {
     let path = dir.join("node.py");
     let text = include_str!("../../../nodes/batch.py").replace("KEEP_BACK", keep_back);
-    fs::write(&path, text).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    write_executable(&path, text);
     path
 }
 
@@ -133,11 +123,11 @@ SECOND ="#;
 #[test]
 #[ignore = "slow"]
 fn later_runs_are_parallel_and_print_what_a_single_core_prints() {
-    let Some(taskset) = glomer_test_machine::find("taskset") else {
-        return glomer_test_machine::skip("taskset is not on the PATH");
+    let Some(taskset) = glomer_test_support::find("taskset") else {
+        return glomer_test_support::skip("taskset is not on the PATH");
     };
     if std::thread::available_parallelism().unwrap().get() < 2 {
-        return glomer_test_machine::skip("the machine has one core");
+        return glomer_test_support::skip("the machine has one core");
     }
     let dir = tempfile::tempdir().unwrap();
     let node = node(dir.path(), "False");
@@ -403,8 +393,7 @@ fn step(name: &str) -> String {
 fn the_workflow_installs_the_version_of_glomer_in_the_lock_file() {
     let dir = tempfile::tempdir().unwrap();
     let cargo = dir.path().join("cargo");
-    fs::write(&cargo, "#!/bin/sh\necho cargo \"$@\"\n").unwrap();
-    fs::set_permissions(&cargo, fs::Permissions::from_mode(0o755)).unwrap();
+    write_executable(&cargo, "#!/bin/sh\necho cargo \"$@\"\n");
     let path = std::env::var("PATH").unwrap();
     let install = |glomer: &str| {
         let output = Command::new("bash")
@@ -494,8 +483,7 @@ for line in sys.stdin:
 "
     );
     let path = dir.join("node.py");
-    fs::write(&path, with_clock_protocol(&text)).unwrap();
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o755)).unwrap();
+    write_executable(&path, with_clock_protocol(&text));
     path.to_str().unwrap().to_owned()
 }
 
@@ -565,7 +553,7 @@ fn a_crash_after_init_names_the_message() {
             dir.path(),
             &["3a", "--clock", clock, "--bin", &node],
         ));
-        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let text = in_one_line(&text);
         assert!(
             text.contains("exit code 3, after the `topology` message"),
             "{text}"

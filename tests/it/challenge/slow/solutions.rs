@@ -3,22 +3,22 @@
 
 use std::process::{Command, Stdio};
 
-use crate::bin;
+use glomer_test_support::{Sandbox, stdout};
 
-const COMMAND: &str = env!("CARGO_BIN_EXE_workbench");
+use crate::{GLOMER, bin};
+
 const BROADCAST: &str = env!("CARGO_BIN_EXE_broadcast-node");
 
 /// `program` is the path of a node, and what follows it on the command line.
 fn assert_passes(challenge: &str, program: &[&str]) {
-    let dir = tempfile::tempdir().unwrap();
-    let output = Command::new(COMMAND)
-        .args(["challenge", challenge, "--clock", "virtual", "--seed", "1"])
+    let sandbox = Sandbox::new(GLOMER);
+    let output = sandbox
+        .command(&["challenge", challenge, "--clock", "virtual", "--seed", "1"])
         .arg("--bin")
         .args(program)
-        .current_dir(dir.path())
         .output()
         .unwrap();
-    let printed = String::from_utf8(output.stdout).unwrap();
+    let printed = stdout(&output);
     let done = format!("Challenge {challenge} is done.\n");
     assert!(
         output.status.success() && printed.ends_with(&done),
@@ -30,7 +30,7 @@ fn assert_passes(challenge: &str, program: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn a_solution_does_not_warn_of_the_other_nodes_of_its_library() {
-    let mut node = glomer_tests::Process::spawn(
+    let mut node = glomer_test_support::Process::spawn(
         Command::new(bin("solution"))
             .arg("unique_ids")
             .stderr(Stdio::piped()),
@@ -122,12 +122,11 @@ fn default_searches_end_without_a_caveat() {
         ("lin_kv", "lin-kv"),
         ("txn_list_append", "txn-list-append"),
     ] {
-        let dir = tempfile::tempdir().unwrap();
+        let sandbox = Sandbox::new(GLOMER);
         let search = format!("test -w {workload} --clock virtual --seed 100 --runs 5");
-        let output = Command::new(COMMAND)
-            .args(search.split(' '))
+        let output = sandbox
+            .command(&search)
             .args(["--bin", bin("solution"), "--", solution])
-            .current_dir(dir.path())
             .output()
             .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();

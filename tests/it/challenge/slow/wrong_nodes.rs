@@ -1,7 +1,9 @@
 //! A bug that a challenge once found stays found. Each of its extra runs and probes has a node that needs it.
 
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 use serde_json::Value;
+
+use crate::GLOMER;
 
 const CHALLENGER: &str = include_str!("../../../nodes/challenger.py");
 const CONTRACT: &str = include_str!("../../../nodes/contract.py");
@@ -64,12 +66,12 @@ const PROBES: &[Row] = &[
 
 /// Returns the result of the challenge, unless it is the expected one.
 fn wrong_result((_, challenge, node, variant, keeps): Row, seed: u64) -> Option<Value> {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     sandbox.script(node);
     let command = format!(
         "challenge {challenge} --bin node.py --clock virtual --no-shrink --json --seed {seed} -- {variant}"
     );
-    let (code, text) = sandbox.glomer(&command.split(' ').collect::<Vec<_>>());
+    let (code, text) = sandbox.glomer(&command);
     let result = serde_json::from_str::<Value>(&text).expect(&text)[0].take();
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
 

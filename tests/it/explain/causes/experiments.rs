@@ -5,6 +5,7 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms};
 use glomer_test::{Test, workloads};
+use glomer_test_support::in_one_line;
 use serde_json::{Value, json};
 
 use super::{Failure, replay};
@@ -92,7 +93,7 @@ fn failure(bug: Bug, fault: &Value) -> Failure {
 fn assert_named_only_as_a_cause(bug: Bug, fault: &Value, sentence: &str) {
     failure(bug, fault).assert_shows(&[], &[sentence]);
     let Failure(text) = failure(Bug::ReadsTooMuch, fault);
-    let text = Vec::from_iter(text.split_whitespace()).join(" ");
+    let text = in_one_line(&text);
     assert!(
         text.contains("too high") && !text.contains(sentence),
         "{text}"

@@ -19,8 +19,10 @@ use std::time::Duration;
 
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::{Test, Tests};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 use serde_json::{Value, json};
+
+use crate::GLOMER;
 
 /// The output of a test that failed.
 struct Failure(String);
@@ -53,7 +55,7 @@ impl Failure {
 
     /// Returns what `glomer explain` prints for the stored run.
     fn explained(&self) -> String {
-        Sandbox::new()
+        Sandbox::new(GLOMER)
             .glomer(&["explain", self.folder().to_str().unwrap()])
             .1
     }

@@ -1,9 +1,9 @@
 //! The output and the page of the command.
 
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 
 use super::assert_in_order;
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Tests the Python node with these changes, and returns the output.
 fn test(sandbox: &Sandbox, changes: &[(&str, &str)], options: &str) -> String {
@@ -20,7 +20,7 @@ fn test(sandbox: &Sandbox, changes: &[(&str, &str)], options: &str) -> String {
 
 #[test]
 fn the_saving_message_stands_below_the_reason_that_it_removes() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let words = "test -w broadcast --node-count 2 --time-limit 2 --nemesis partition --clock virtual --seed 1 --bin /bin/sh -- -c";
     let node = [
         "echo 'glomer error: no settings file' >&2; exec \"$0\"",
@@ -36,7 +36,7 @@ fn the_saving_message_stands_below_the_reason_that_it_removes() {
 
 #[test]
 fn the_page_of_a_crash_opens_at_the_traceback() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     test(
         &sandbox,
         &[("        peers = [", "        1 / 0\n        peers = [")],
@@ -57,7 +57,7 @@ fn the_page_of_a_crash_opens_at_the_traceback() {
 
 #[test]
 fn the_page_of_a_valid_run_shows_the_evidence() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     test(&sandbox, &[], "--rate 10");
     assert_in_order(
         &sandbox.kept("index.html"),

@@ -3,11 +3,11 @@
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_test::{Test, workloads};
-use glomer_tests::sandbox::Sandbox;
+use glomer_test_support::Sandbox;
 use serde_json::{Value, json};
 
 use super::{Failure, assert_in_order, replay};
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// A counter that adds the negative numbers of its peers twice.
 #[derive(Debug, Default)]
@@ -100,7 +100,7 @@ fn test_flood(sandbox: &Sandbox, options: &str) -> String {
 
 #[test]
 fn explain_closes_with_the_caveat_of_the_run() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let closing = ["Valid, but no node offered the option `bach`."];
     assert_in_order(
         &test_flood(&sandbox, "-w broadcast --choose bach=3"),
@@ -110,11 +110,7 @@ fn explain_closes_with_the_caveat_of_the_run() {
     // Without the workload, the command shows the stored results.
     let mut summary: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
     summary["own_workload"] = true.into();
-    std::fs::write(
-        sandbox.0.path().join("store/latest/run.json"),
-        summary.to_string(),
-    )
-    .unwrap();
+    sandbox.write("store/latest/run.json", summary.to_string());
     assert_in_order(
         &sandbox.glomer(&["explain"]).1,
         &["lacks the workload", closing[0]],
@@ -123,7 +119,7 @@ fn explain_closes_with_the_caveat_of_the_run() {
 
 #[test]
 fn the_table_of_a_search_names_the_reason_of_why() {
-    let text = test_flood(&Sandbox::new(), "-w g-set --runs 2");
+    let text = test_flood(&Sandbox::new(GLOMER), "-w g-set --runs 2");
     let (_, table) = text.split_once("kind of failure").expect(&text);
     assert_in_order(
         table.lines().nth(1).unwrap(),
@@ -133,7 +129,7 @@ fn the_table_of_a_search_names_the_reason_of_why() {
 
 #[test]
 fn a_process_reports_its_timeouts_as_data() {
-    let sandbox = Sandbox::new();
+    let sandbox = Sandbox::new(GLOMER);
     let words = "test -w txn-list-append --node-count 2 --time-limit 2 --latency 800 --clock virtual --seed 1 --no-shrink --bin";
     let node = [bin("planted"), "--", "two-phase-takes-silence-for-consent"];
     sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));

@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::{Test, Tests, workloads};
+use glomer_test_support::Sandbox;
 use glomer_tests::mirror::Mirror;
-use glomer_tests::sandbox::Sandbox;
 use serde_json::{Value, json};
 
 use super::{Failure, assert_in_order, panic_of, replay};
-use crate::bin;
+use crate::{GLOMER, bin};
 
 const TRIMMED: [&str; 5] = [
     "n0 changed write",
@@ -163,7 +163,7 @@ fn a_process_has_the_trail_of_a_test_even_with_a_large_state() {
         let failure = failure(write_and_read(&[]), habits);
         assert_eq!(rows(&trail(&failure)), TRIMMED, "{habits}");
 
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         let schedule = failure.folder().join("schedule.json");
         let words = "test -w lin-kv --clock virtual --no-shrink --schedule".split(' ');
         let rest = [
@@ -447,7 +447,7 @@ fn another_language_gets_the_changes_of_its_states_or_else_its_messages() {
         "    print(json.dumps({\"state\": {\"held\": sorted(held)}}), file=sys.stderr)\n    send(\"clock\", done)",
     );
     let trail = |changes: &[(&str, &str)]| {
-        let sandbox = Sandbox::new();
+        let sandbox = Sandbox::new(GLOMER);
         sandbox.test(&sandbox.node(changes), "--time-limit 2 --seed 1");
         first_trail(&sandbox.kept("run.json"))
     };
@@ -474,7 +474,7 @@ fn an_error_that_a_passing_run_has_too_is_not_shown() {
     let failure = failure(write_and_read(&[kill("n1", 1.5)]), "skips-disk,complains");
     let folder = failure.folder();
     let explain = |options: &[&str]| {
-        Sandbox::new()
+        Sandbox::new(GLOMER)
             .glomer(&[&["explain", folder.to_str().unwrap()], options].concat())
             .1
     };

@@ -4,7 +4,8 @@ use glomer_engine::internal::Workloads;
 use glomer_workbench::cli::grammar;
 
 use super::Trial;
-use crate::laws::sandbox::{GLOMER, Outcome};
+use crate::GLOMER;
+use crate::laws::folder::Outcome;
 use crate::laws::tally::{Check, Tally};
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
@@ -95,10 +96,10 @@ fn a_challenge_takes_the_options_that_it_advises_for_awkward_nodes() {
         (ignores_init, "--init-timeout"),
         (reads_its_id, "not deterministic"),
     ] {
-        let sandbox = glomer_tests::sandbox::Sandbox::new();
+        let sandbox = glomer_test_support::Sandbox::new(crate::GLOMER);
         sandbox.node(&[change]);
         let command = "challenge 3a --bin node.py --clock virtual --seed 1 --no-shrink";
-        let (_, text) = sandbox.glomer(&Vec::from_iter(command.split(' ')));
+        let (_, text) = sandbox.glomer(command);
         let refused = refused_options(&text, &[Some("challenge".to_owned())]);
         assert!(
             text.contains(advice) && refused.is_empty(),

@@ -8,7 +8,7 @@ use super::Trial;
 use super::printed::NO_SHRINKING;
 use crate::laws::case::Way;
 use crate::laws::child;
-use crate::laws::sandbox::quoted;
+use crate::laws::folder::quoted;
 use crate::laws::stored::{Operation, Stored};
 use crate::laws::tally::{Check, Tally};
 use crate::laws::terminal::closing_line;

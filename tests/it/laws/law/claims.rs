@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::Trial;
 use super::printed::{NO_SHRINKING, without_shrinking};
 use crate::laws::child;
-use crate::laws::sandbox::quoted;
+use crate::laws::folder::quoted;
 use crate::laws::stored::{Message, Stored, list, number, time};
 use crate::laws::tally::{Check, Tally};
 use crate::laws::terminal::{self, Claim, ROUNDING};

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Trial, claims};
 use crate::laws::case::Way;
 use crate::laws::catalogue::Behaviour;
-use crate::laws::sandbox::Outcome;
+use crate::laws::folder::Outcome;
 use crate::laws::stored::{Stored, list};
 use crate::laws::tally::{Check, Tally};
 use crate::laws::terminal;

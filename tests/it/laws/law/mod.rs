@@ -18,7 +18,7 @@ mod words;
 use glomer_runtime::Rng;
 
 use crate::laws::case::{Case, Way};
-use crate::laws::sandbox::{Outcome, Sandbox};
+use crate::laws::folder::{CaseFolder, Outcome};
 use crate::laws::stored::Stored;
 use crate::laws::tally::Tally;
 use crate::laws::terminal::{self, Diagram};
@@ -26,7 +26,7 @@ use crate::laws::terminal::{self, Diagram};
 /// A case that has run.
 struct Trial<'a> {
     case: &'a Case,
-    sandbox: &'a Sandbox,
+    sandbox: &'a CaseFolder,
     outcome: &'a Outcome,
 }
 
@@ -60,7 +60,7 @@ impl Trial<'_> {
 }
 
 /// Runs a case, and checks each law that applies to it.
-pub(crate) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
+pub(crate) fn check(case: &Case, sandbox: &CaseFolder, tally: &mut Tally) {
     if case.way == Way::Nats {
         return nats::check(case, sandbox, tally);
     }

@@ -2,12 +2,12 @@
 
 use super::{Trial, agreement, correct, idle};
 use crate::laws::case::Case;
-use crate::laws::sandbox::Sandbox;
+use crate::laws::folder::CaseFolder;
 use crate::laws::stored::Stored;
 use crate::laws::tally::{Check, Tally};
 
 /// Runs a case over NATS, and checks the laws that need no virtual time.
-pub(super) fn check(case: &Case, sandbox: &Sandbox, tally: &mut Tally) {
+pub(super) fn check(case: &Case, sandbox: &CaseFolder, tally: &mut Tally) {
     let outcome = &crate::laws::nats::run(case, sandbox);
     let trial = &Trial {
         case,

@@ -4,7 +4,7 @@ use super::Trial;
 use super::correct::blames;
 use crate::laws::case::Way;
 use crate::laws::catalogue::{Behaviour, Source};
-use crate::laws::sandbox::{Outcome, quoted};
+use crate::laws::folder::{Outcome, quoted};
 use crate::laws::tally::{Check, Tally};
 use crate::laws::{SEARCH, child, terminal};
 use glomer_tests::planted as nodes;

@@ -7,7 +7,7 @@ use super::Trial;
 use crate::bin;
 use crate::laws::case::{Case, Way, pick};
 use crate::laws::catalogue::{Behaviour, Source};
-use crate::laws::sandbox::Outcome;
+use crate::laws::folder::Outcome;
 use crate::laws::stored::Stored;
 use crate::laws::tally::{Check, Tally};
 use crate::laws::terminal;

@@ -10,7 +10,7 @@ use super::printed::NO_SHRINKING;
 use crate::bin;
 use crate::laws::case::{Case, Way, pick};
 use crate::laws::catalogue::{Behaviour, Source};
-use crate::laws::sandbox::Outcome;
+use crate::laws::folder::Outcome;
 use crate::laws::stored::Stored;
 use crate::laws::tally::{Check, Tally};
 use crate::laws::{child, terminal};

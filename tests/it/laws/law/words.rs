@@ -4,7 +4,7 @@
 use super::Trial;
 use crate::laws::case::Way;
 use crate::laws::catalogue::{Behaviour, Source};
-use crate::laws::sandbox::Outcome;
+use crate::laws::folder::Outcome;
 use crate::laws::tally::{Check, Tally};
 
 pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {

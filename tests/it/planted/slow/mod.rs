@@ -3,24 +3,24 @@
 mod small;
 
 use super::*;
-use crate::bin;
+use crate::{GLOMER, bin};
+use glomer_test_support::Sandbox;
 
 /// Searches 1000 seeds for a mistake with `glomer test`.
 fn command_finds(name: &str, options: &str) {
-    let dir = tempfile::tempdir().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let common = "--clock virtual --until-failure --runs 1000 --seed 0 --jobs 1 --quiet --bin";
-    let output = Command::new(env!("CARGO_BIN_EXE_workbench"))
-        .arg("test")
+    let output = sandbox
+        .command("test")
         .args(options.split_whitespace())
         .args(common.split(' '))
         .args([bin("planted"), "--", name])
-        .current_dir(dir.path())
         .output()
         .unwrap();
     let printed = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{name}: {printed}");
     let [found, smallest] = ["schedule.json", "smallest/schedule.json"].map(|file| {
-        let text = fs::read_to_string(dir.path().join("store/latest").join(file));
+        let text = fs::read_to_string(sandbox.path("store/latest").join(file));
         Schedule::from_json(&text.unwrap()).unwrap()
     });
     let seeds = found.seed + 1;

@@ -9,6 +9,8 @@ use std::{env, fs, thread};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
+use crate::GLOMER;
+
 pub(crate) const CLONE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 pub(crate) struct Reader {
@@ -32,7 +34,7 @@ impl Reader {
                 symlink(entry.path(), clone.join(entry.file_name())).unwrap();
             }
         }
-        symlink(env!("CARGO_BIN_EXE_workbench"), bin.join("glomer")).unwrap();
+        symlink(GLOMER, bin.join("glomer")).unwrap();
         Reader {
             home,
             folder,

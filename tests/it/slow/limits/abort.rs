@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use serde_json::json;
 
 #[test]

@@ -17,12 +17,12 @@ use glomer_test::faults::plan::{HistoryLimits, JournalLimits, Plan};
 use glomer_test::history::History;
 use glomer_test::internal::results::{Ending, Expectations, check_run};
 use glomer_test::workloads::{Broadcast, Setting};
-use glomer_tests::Process;
+use glomer_test_support::Process;
 use glomer_workbench::internal::drivers::process::Launch;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use serde_json::{Value, json};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 const MIB: u64 = 1024 * 1024;
 /// Data of a run of 100,000 operations, in MiB, and of a check of its history.
@@ -375,7 +375,7 @@ fn messages_that_exceed_memory_are_read_from_a_file() {
 
 /// Runs a command of the workbench that may have so many MiB of data.
 fn within(mib: u64, arguments: &str, dir: &Path) {
-    let command = env!("CARGO_BIN_EXE_workbench");
+    let command = GLOMER;
     let script = format!(r#"ulimit -d {} && exec "$0" {arguments}"#, 1024 * mib);
     let mut shell = Command::new("sh");
     let output = shell
@@ -410,7 +410,7 @@ fn a_run_that_is_too_large_causes_a_warning_at_its_start() {
         ("broadcast", 100, "The run ends at 16 GB"),
         ("echo", 10_000, "36000000 operations take at least 27 GB"),
     ] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_workbench"));
+        let mut command = Command::new(GLOMER);
         // The node ends at once, and the run with it.
         let options = ["--bin", "/bin/false", "--clock", "virtual"];
         let command = command.args(["test", "-w", workload]).args(options);

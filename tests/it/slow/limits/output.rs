@@ -10,8 +10,10 @@ use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use glomer_test_machine::deny_holes;
+use glomer_test_support::deny_holes;
 use tempfile::TempDir;
+
+use crate::GLOMER;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/nodes/hungry.py");
 
@@ -68,7 +70,7 @@ fn run(way: &str, (clock, argument): Driver, options: &str, code: i32, said: &st
     let script =
         format!(r#"{CAPS} && exec "$0" test -w echo --seed 1 --bin "$1" {case} >printed 2>&1"#);
     let mut shell = Command::new("sh");
-    shell.args(["-c", &script, env!("CARGO_BIN_EXE_workbench"), NODE]);
+    shell.args(["-c", &script, GLOMER, NODE]);
     let mut child = shell
         .current_dir(&dir)
         .env("TMPDIR", dir.path())

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::bin;
+use crate::{GLOMER, bin};
 
 /// Runs its arguments, and prints the peak of their memory in KiB.
 const MEASURE: &str = "import resource, subprocess, sys
@@ -23,7 +23,7 @@ fn peak(arguments: &str, dir: &Path) -> u64 {
 /// Returns how a command ended, and the peak of its memory in MiB.
 fn measure(arguments: &str, dir: &Path) -> (Output, u64) {
     let output = Command::new("python3")
-        .args(["-c", MEASURE, env!("CARGO_BIN_EXE_workbench")])
+        .args(["-c", MEASURE, GLOMER])
         .args(arguments.split_whitespace())
         .env("GLOMER_HOME", dir)
         .current_dir(dir)

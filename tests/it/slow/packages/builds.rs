@@ -5,9 +5,10 @@ use std::path::Path;
 use std::process::Command;
 
 use super::{
-    CLONE, GLOMER, TARGET, Workspace, cargo, cargo_into, create_without_alias, glomer, read,
-    stderr, try_cargo,
+    CLONE, TARGET, Workspace, cargo, cargo_into, create_without_alias, glomer, read, stderr,
+    try_cargo,
 };
+use crate::GLOMER;
 
 /// Returns how often Cargo has built a library into this target folder.
 fn builds_of(library: &str, target: &Path) -> usize {

@@ -12,10 +12,12 @@ use std::process::{Command, Output};
 use std::sync::LazyLock;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use glomer_test_support::{stderr, stdout};
 use tempfile::TempDir;
 
+use crate::GLOMER;
+
 const CARGO: &str = env!("CARGO");
-const GLOMER: &str = env!("CARGO_BIN_EXE_workbench");
 const CLONE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 const WORKLOADS: [&str; 12] = [
     "echo",
@@ -134,10 +136,6 @@ fn advised_page(printed: &str) -> String {
         .lines()
         .find_map(|line| line.strip_prefix("Full report: "));
     read(page.expect(&text).into())
-}
-
-fn stderr(output: &Output) -> String {
-    String::from_utf8(output.stderr.clone()).unwrap()
 }
 
 fn read(path: PathBuf) -> String {
@@ -288,7 +286,7 @@ fn a_new_crate_comes_with_the_command_to_run_it() {
         &["new", "lock-server", "-w", "own", "--path", CLONE],
     );
     assert!(created.status.success(), "{}", stderr(&created));
-    let printed = String::from_utf8(created.stdout).unwrap();
+    let printed = stdout(&created);
     let run =
         "cargo glomer test -w tickets --node-count 3 --time-limit 10 --rate 50 --clock virtual\n";
     assert!(
@@ -317,7 +315,7 @@ fn create_without_alias(dir: &Path, workload: &str) -> String {
         .output()
         .unwrap();
     assert!(created.status.success(), "{}", stderr(&created));
-    String::from_utf8(created.stdout).unwrap()
+    stdout(&created)
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use glomer_test_support::stdout;
 use serde_json::Value;
 
 use super::{CLONE, cargo_into};
@@ -90,7 +91,7 @@ fn every_package_has_licences_readme_and_changelog_and_no_tests() {
 fn no_dependency_needs_a_newer_rust_than_rust_version() {
     // Dependencies of other platforms are not downloaded.
     let rustc = Command::new("rustc").arg("-vV").output().unwrap();
-    let rustc = String::from_utf8(rustc.stdout).unwrap();
+    let rustc = stdout(&rustc);
     let host = rustc.lines().find_map(|line| line.strip_prefix("host: "));
     let output = Command::new(super::CARGO)
         .args(["metadata", "--format-version=1", "--locked"])

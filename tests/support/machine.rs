@@ -1,7 +1,5 @@
 //! Finds what tests need on this machine, and shows which tests are skipped.
 
-mod child;
-
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::Command;
@@ -9,8 +7,6 @@ use std::sync::{Mutex, PoisonError};
 use std::{env, thread};
 
 use glomer_clock::{Error, Program};
-
-pub use self::child::{again, child};
 
 /// Returns the folder of the programs that Cargo has built for the running test, such as `target/debug`.
 pub fn built() -> PathBuf {
@@ -43,13 +39,23 @@ pub fn skip_unless_ci(reason: &str) {
 }
 
 /// Returns the path of an example, which it first builds with the profile of the test.
-///
-/// # Panics
-/// If the program cannot be built.
 pub fn example(package: &str, name: &str) -> PathBuf {
+    build(
+        package,
+        "--example",
+        name,
+        built().join("examples").join(name),
+    )
+}
+
+/// The same for the program of another package, which has the name of that package.
+pub fn program_of(package: &str) -> PathBuf {
+    build(package, "--bin", package, built().join(package))
+}
+
+fn build(package: &str, kind: &str, name: &str, program: PathBuf) -> PathBuf {
     static BUILT: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
     let folder = built();
-    let program = folder.join("examples").join(name);
     let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
     if built.contains(&program) {
         return program;
@@ -64,7 +70,7 @@ pub fn example(package: &str, name: &str) -> PathBuf {
         "build",
         "--package",
         package,
-        "--example",
+        kind,
         name,
         "--profile",
         profile,

@@ -9,12 +9,10 @@ use std::{env, fs};
 
 use tempfile::TempDir;
 
+use crate::GLOMER;
 use crate::laws::case::{Case, NODES_FILE, SEEDS_FILE, Way};
 use crate::laws::stored::Stored;
 use crate::laws::{SEARCH, child};
-
-/// The path of the command.
-pub(crate) const GLOMER: &str = env!("CARGO_BIN_EXE_workbench");
 
 /// Time after which a command counts as hung. No command needs more than some seconds.
 const HUNG: &str = "300s";
@@ -52,16 +50,16 @@ impl Outcome {
     }
 }
 
-pub(crate) struct Sandbox {
+pub(crate) struct CaseFolder {
     folder: TempDir,
     seed: u64,
     known_runs: RefCell<BTreeSet<PathBuf>>,
     outcomes: RefCell<Vec<Rc<Outcome>>>,
 }
 
-impl Sandbox {
+impl CaseFolder {
     /// Creates the folder with the files that options name. With `stays`, the folder outlasts the value.
-    pub(crate) fn new(case: &Case, stays: bool) -> Sandbox {
+    pub(crate) fn new(case: &Case, stays: bool) -> CaseFolder {
         // A hard link to this program needs its file system.
         let parent = env!("CARGO_TARGET_TMPDIR");
         fs::create_dir_all(parent).unwrap();
@@ -76,7 +74,7 @@ impl Sandbox {
             format!("{}\n", u64::from(u32::MAX) + 7),
         )
         .unwrap();
-        Sandbox {
+        CaseFolder {
             folder,
             seed: case.seed,
             known_runs: RefCell::default(),

@@ -9,6 +9,6 @@ fn main() -> io::Result<()> {
     let program = words
         .next()
         .expect("usage: without-tracer PROGRAM [ARGUMENT]...");
-    glomer_test_machine::deny_tracer();
+    glomer_test_support::deny_tracer();
     Err(Command::new(program).args(words).exec())
 }

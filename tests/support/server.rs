@@ -1,0 +1,65 @@
+//! `glomer serve` over real connections.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+/// A server that ends with the test.
+#[derive(Debug)]
+pub struct Server {
+    /// The process.
+    pub child: Child,
+    /// The host and the port.
+    pub address: String,
+}
+
+impl Server {
+    /// Starts a command `glomer serve` on a free port.
+    pub fn start(serve: &mut Command) -> Server {
+        let serve = serve.args(["--port", "0"]).stdout(Stdio::piped());
+        let mut child = serve.spawn().unwrap();
+        let mut line = String::new();
+        let output = child.stdout.take().unwrap();
+        BufReader::new(output).read_line(&mut line).unwrap();
+        let url = line.strip_prefix("http://").unwrap();
+        let address = url.split('/').next().unwrap().to_owned();
+        Server { child, address }
+    }
+
+    /// Returns the response for a page.
+    pub fn get(&self, path: &str) -> String {
+        self.ask(&format!("GET {path}"), "", "")
+    }
+
+    /// Sends a form as a page of the server does.
+    pub fn post(&self, path: &str, form: &str) -> String {
+        let headers = format!("Host: {0}\r\nOrigin: http://{0}\r\n", self.address);
+        self.ask(&format!("POST {path}"), &headers, form)
+    }
+
+    /// Sends a request with these lines of headers, and returns the response.
+    pub fn ask(&self, request: &str, headers: &str, body: &str) -> String {
+        let mut stream = TcpStream::connect(&self.address).unwrap();
+        // A server that does not answer must not stop the tests.
+        stream
+            .set_read_timeout(Some(Duration::from_secs(60)))
+            .unwrap();
+        let mut head = format!("{request} HTTP/1.0\r\n{headers}");
+        if !body.is_empty() {
+            head += &format!("Content-Length: {}\r\n", body.len());
+        }
+        write!(stream, "{head}\r\n{body}").unwrap();
+
+        let mut response = Vec::new();
+        stream.read_to_end(&mut response).unwrap();
+        String::from_utf8_lossy(&response).into_owned()
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+    }
+}
