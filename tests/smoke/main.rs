@@ -1,14 +1,12 @@
 //! The `glomer` command and the crates behind it, once from end to end. `cargo test-all` tests them in depth.
 
 use std::fs;
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
-use std::path::Path;
+use std::io::Write;
 use std::process::{Command, Stdio};
 
 use glomer_engine::internal::IS_OPTIMISED;
+use glomer_test_support::{Sandbox, has_tracer, printed, stderr};
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 const GLOMER: &str = env!("CARGO_BIN_EXE_glomer-dev");
 const BROADCAST: &str = env!("CARGO_BIN_EXE_smoke-broadcast");
@@ -17,38 +15,13 @@ const PYTHON_NODES: &str = concat!(
     "/../../glomer-workbench/tests/nodes"
 );
 
-/// Runs the command in `dir`, asserts its exit code, and returns its output.
+/// Runs the command, asserts its exit code, and returns its output.
 #[track_caller]
-fn glomer(dir: &Path, arguments: &str, more: &[&str], code: i32) -> String {
-    let mut command = Command::new(GLOMER);
-    command.args(arguments.split(' ')).args(more);
-    let output = command.current_dir(dir).output().unwrap();
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+fn glomer(sandbox: &Sandbox, arguments: &str, more: &[&str], code: i32) -> String {
+    let output = sandbox.command(arguments).args(more).output().unwrap();
+    let text = printed(&output);
     assert_eq!(output.status.code(), Some(code), "{arguments}: {text}");
     text
-}
-
-/// Returns the response of `glomer serve` to a request.
-fn served(dir: &Path, path: &str) -> String {
-    let mut server = Command::new(GLOMER)
-        .args(["serve", "--port", "0"])
-        .current_dir(dir)
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut output = BufReader::new(server.stdout.take().unwrap());
-    let mut get = || {
-        let mut line = String::new();
-        output.read_line(&mut line)?;
-        let mut stream = TcpStream::connect(line.split('/').nth(2).unwrap_or_default())?;
-        write!(stream, "GET {path} HTTP/1.0\r\n\r\n")?;
-        let mut response = String::new();
-        stream.read_to_string(&mut response).map(|_| response)
-    };
-    let response = get();
-    server.kill().unwrap();
-    server.wait().unwrap();
-    response.unwrap()
 }
 
 /// Unlike `glomer test`, Maelstrom gives a node no disk, and sets none of Glomer's environment variables.
@@ -90,27 +63,27 @@ fn the_broadcast_node_runs_as_maelstrom_starts_it() {
 
 #[test]
 fn the_broadcast_node_passes_in_real_time() {
-    let dir = TempDir::new().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let test =
         "test -w broadcast --node-count 1 --time-limit 2 --rate 50 --recovery-time 0.1 --seed 1";
-    let text = glomer(dir.path(), test, &["--bin", BROADCAST], 0);
+    let text = glomer(&sandbox, test, &["--bin", BROADCAST], 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }
 
 #[test]
 fn the_broadcast_node_survives_partitions_and_kills() {
-    let dir = TempDir::new().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let test = "test -w broadcast --node-count 5 --time-limit 20 --rate 10 --clock virtual \
                 --nemesis partition,kill --seed 1";
-    let text = glomer(dir.path(), test, &["--bin", BROADCAST], 0);
+    let text = glomer(&sandbox, test, &["--bin", BROADCAST], 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }
 
 #[test]
 fn an_unoptimised_command_names_the_fast_one_once_before_long_work() {
-    let dir = TempDir::new().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let notes = |arguments: &str, more: &[&str]| {
-        let text = glomer(dir.path(), arguments, more, 0);
+        let text = glomer(&sandbox, arguments, more, 0);
         let (before_totals, _) = text.split_once("2 runs: ").unwrap_or((&text, ""));
         let notes = text.matches("is not optimised").count();
         assert_eq!(before_totals.matches("`cargo glomer`").count(), notes);
@@ -134,77 +107,73 @@ fn an_unoptimised_command_names_the_fast_one_once_before_long_work() {
     let value = "x".repeat(1 << 20);
     let [invoke, ok] = ["invoke", "ok"]
         .map(|kind| json!({"type": kind, "process": 0, "f": "generate", "value": value}));
-    fs::write(dir.path().join("long.jsonl"), format!("{invoke}\n{ok}\n")).unwrap();
+    sandbox.write("long.jsonl", format!("{invoke}\n{ok}\n"));
     assert_eq!(notes("check -w unique-ids long.jsonl", &[]), expected);
 }
 
 #[test]
 fn a_printed_command_begins_with_the_alias_that_ran() {
-    let dir = TempDir::new().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let test = "test -w broadcast --node-count 1 --time-limit 2 --clock virtual --seed 1 --bin";
-    let mut command = Command::new(GLOMER);
-    command.args(test.split(' ')).arg(BROADCAST);
-    command.env("GLOMER_ALIAS", "glomer-dev");
-    let output = command.current_dir(dir.path()).output().unwrap();
-    let text = String::from_utf8(output.stderr).unwrap();
+    let mut command = sandbox.command(test);
+    command.arg(BROADCAST).env("GLOMER_ALIAS", "glomer-dev");
+    let text = stderr(&command.output().unwrap());
     assert!(text.contains("\n  cargo glomer-dev test "), "{text}");
 }
 
 #[test]
 fn the_printed_command_of_a_challenge_builds_the_node_again() {
-    let dir = TempDir::new().unwrap();
-    let dir = dir.path();
+    let sandbox = Sandbox::new(GLOMER);
     let manifest = "[package]\nname = \"node\"\nedition = \"2024\"\n[workspace]";
-    fs::write(dir.join("Cargo.toml"), manifest).unwrap();
-    fs::create_dir_all(dir.join("src/bin")).unwrap();
-    let source = dir.join("src/bin/broadcast.rs");
+    sandbox.write("Cargo.toml", manifest);
+    fs::create_dir_all(sandbox.path("src/bin")).unwrap();
+    let source = sandbox.path("src/bin/broadcast.rs");
     let starts = format!("std::process::Command::new({BROADCAST:?}).status().unwrap();");
 
     for program in ["", " --bin broadcast", " -p node"] {
         fs::write(&source, format!("fn main() {{ {starts} }}")).unwrap();
         let challenge = format!("challenge 3a --clock virtual --seed 1{program}");
-        let text = glomer(dir, &challenge, &[], 0);
+        let text = glomer(&sandbox, &challenge, &[], 0);
         let command = text
             .lines()
             .find_map(|line| line.trim().strip_prefix(GLOMER));
 
         fs::write(&source, r#"compile_error!("the edit");"#).unwrap();
-        let text = glomer(dir, command.expect(&text).trim(), &[], 255);
+        let text = glomer(&sandbox, command.expect(&text).trim(), &[], 255);
         assert!(text.contains("the edit"), "{text}");
     }
 }
 
 #[test]
 fn a_lost_value_is_found_shrunk_checked_again_and_shown() {
-    let dir = TempDir::new().unwrap();
-    let dir = dir.path();
+    let sandbox = Sandbox::new(GLOMER);
     let node = format!("{PYTHON_NODES}/one_try.py");
     let test = "test -w broadcast --node-count 2 --time-limit 2 --rate 5 --clock virtual \
                 --what-if drop:n0:n1:1 --seed 1";
-    let text = glomer(dir, test, &["--bin", &node], 1);
+    let text = glomer(&sandbox, test, &["--bin", &node], 1);
     assert!(text.contains(" is lost."), "{text}");
-    assert!(dir.join("store/latest/smallest/index.html").exists());
+    assert!(sandbox.path("store/latest/smallest/index.html").exists());
 
     let check = "check -w broadcast store/latest/history.jsonl";
-    let text = glomer(dir, check, &[], 1);
+    let text = glomer(&sandbox, check, &[], 1);
     assert!(text.contains(" is lost."), "{text}");
 
-    let page = served(dir, "/latest/index.html");
+    let page = sandbox.serve("store").get("/latest/index.html");
     assert!(page.starts_with("HTTP/1.0 200"), "{page}");
     assert!(page.contains(" is lost."), "{page}");
 }
 
 #[test]
 fn a_node_without_glomer_runs_in_virtual_time() {
-    if !glomer_test_support::has_tracer() {
+    if !has_tracer() {
         return;
     }
-    let dir = TempDir::new().unwrap();
+    let sandbox = Sandbox::new(GLOMER);
     let node = format!("{PYTHON_NODES}/echo.py");
     // In real time, the test would not end.
     let test =
         "test -w echo --node-count 1 --time-limit 36000 --rate 0.001 --clock virtual --seed 1";
     let python = ["--bin", "/usr/bin/env", "--", "python3", &node];
-    let text = glomer(dir.path(), test, &python, 0);
+    let text = glomer(&sandbox, test, &python, 0);
     assert!(text.contains("Everything looks good!"), "{text}");
 }

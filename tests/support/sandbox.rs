@@ -140,6 +140,11 @@ impl Sandbox {
         self.command(args).output().unwrap()
     }
 
+    /// Runs the command with a path as its last argument.
+    pub fn output_with(&self, args: &str, path: impl AsRef<Path>) -> Output {
+        self.command(args).arg(path.as_ref()).output().unwrap()
+    }
+
     /// Runs the command, and returns its exit code and all that it [`printed`].
     pub fn glomer(&self, args: &(impl Words + ?Sized)) -> (Option<i32>, String) {
         let output = self.output(args);

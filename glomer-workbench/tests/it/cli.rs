@@ -633,13 +633,8 @@ fn the_error_of_a_node_without_its_file_names_the_working_directory() {
     sandbox.write("node.sh", node);
     fs::create_dir(sandbox.path("tmp")).unwrap();
     let in_tmp = || {
-        Command::new(GLOMER)
-            .args(["test", "-w", "echo", "--bin", "node.sh"])
-            .args(["--time-limit", "1"])
-            .current_dir(sandbox.dir())
-            .env("TMPDIR", sandbox.path("tmp"))
-            .output()
-            .unwrap()
+        let mut glomer = sandbox.command("test -w echo --bin node.sh --time-limit 1");
+        glomer.env("TMPDIR", sandbox.path("tmp")).output().unwrap()
     };
     let output = in_tmp();
     assert_eq!(output.status.code(), Some(255));

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use glomer_test_support::{stderr, stdout};
+use glomer_test_support::{Sandbox, stderr, stdout};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -103,18 +103,14 @@ fn cargo_reads_the_path_of_a_clone_with_any_characters() {
 
 #[test]
 fn the_printed_cd_works_for_a_folder_with_a_space() {
-    let dir = TempDir::new().unwrap();
-    let output = Command::new(GLOMER)
-        .args(["new", "--git", "file:///glomer", "my nodes/node"])
-        .current_dir(&dir)
-        .output()
-        .unwrap();
+    let sandbox = Sandbox::new(GLOMER);
+    let output = sandbox.output(&["new", "--git", "file:///glomer", "my nodes/node"]);
     let text = stdout(&output);
     let cd = text.lines().find(|line| line.starts_with("  cd ")).unwrap();
     let script = format!("{cd} && test -f Cargo.toml");
     let shell = Command::new("sh")
         .args(["-c", &script])
-        .current_dir(&dir)
+        .current_dir(sandbox.dir())
         .status();
     assert!(shell.unwrap().success(), "{text}");
 }

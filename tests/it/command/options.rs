@@ -60,9 +60,8 @@ fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
     test(&sandbox, &["--bin=node", "--p-loss=1"]);
     let run = sandbox.path("store/latest").canonicalize().unwrap();
     let shrink = |options: &[&str]| {
-        let mut command = Command::new(GLOMER);
-        command.args(["shrink", ".", "--yes"]).args(options);
-        let output = command.current_dir(&run).output().unwrap();
+        let mut command = sandbox.command("shrink . --yes");
+        let output = command.args(options).current_dir(&run).output().unwrap();
         let text = stderr(&output);
         (output.status.code(), text)
     };

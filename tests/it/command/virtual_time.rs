@@ -191,12 +191,7 @@ fn recording_states_does_not_change_a_run() {
     let options = "-w broadcast --node-count 5 --time-limit 10 --rate 2 --latency 50 \
                    --nemesis partition --nemesis-interval 3 --concurrency 5 --clock virtual --seed 2";
     let test = |more: &str| {
-        let mut glomer = Command::new(GLOMER);
-        glomer
-            .args(["test", "--bin", bin("flood")])
-            .current_dir(sandbox.dir());
-        glomer.args(options.split_whitespace().chain(more.split_whitespace()));
-        let output = glomer.output().unwrap();
+        let output = sandbox.output_with(&format!("test {options} {more} --bin"), bin("flood"));
         assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));
         let kept = ["history.edn", "results.json"].map(|file| sandbox.kept(file));
         let has_states = |folder: &str| {

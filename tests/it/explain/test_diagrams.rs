@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::panic::{self, AssertUnwindSafe};
-use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -15,7 +14,7 @@ use glomer_test::edn::Edn;
 use glomer_test::faults::{Kill, LateCopy, Partition};
 use glomer_test::workloads::{GSet, TxnListAppend};
 use glomer_test::{Test, Tests};
-use glomer_test_support::stderr;
+use glomer_test_support::{Sandbox, stderr};
 use serde_json::Value;
 
 use crate::GLOMER;
@@ -176,10 +175,8 @@ fn the_page_of_a_run_without_operations_does_not_open_zoomed() {
     let run = text
         .split_whitespace()
         .find(|word| word.contains("glomer-reports"));
-    let output = Command::new(GLOMER)
-        .args(["explain", run.expect(&text).trim_end_matches("index.html")])
-        .output()
-        .unwrap();
+    let run = run.expect(&text).trim_end_matches("index.html");
+    let output = Sandbox::new(GLOMER).output_with("explain", run);
     let errors = stderr(&output);
     let (_, page) = errors.split_once("Full report: ").expect(&errors);
     let page = fs::read_to_string(page.trim()).unwrap();

@@ -1,9 +1,7 @@
 //! `--what-if`: repeats a run with one message changed, and the explanation of a failing run names
 //! the message whose delivery would have saved it.
 
-use std::process::Command;
-
-use glomer_test_support::{Sandbox, Words};
+use glomer_test_support::{Sandbox, Words, stdout};
 
 use crate::{GLOMER, bin};
 
@@ -71,11 +69,7 @@ fn the_explanation_names_the_message_that_would_have_saved_the_run() {
         schedule.exists().then_some(schedule)
     });
     let schedule = kept.expect("the smallest run is stored");
-    let explained = Command::new(GLOMER)
-        .arg("explain")
-        .arg(schedule.parent().unwrap())
-        .output();
-    let text = String::from_utf8(explained.unwrap().stdout).unwrap();
+    let text = stdout(&sandbox.output_with("explain", schedule.parent().unwrap()));
     let saving = text.split(" --what-if ").nth(1).expect(&text);
     let change = saving.split(' ').next().unwrap();
     assert!(change.starts_with("deliver:n"), "{text}");

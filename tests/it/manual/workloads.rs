@@ -1,10 +1,9 @@
 //! The page of workloads shows the messages that each built-in workload really exchanges.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 
 use glomer_engine::internal::Workloads;
-use glomer_test_support::stderr;
+use glomer_test_support::{Sandbox, stderr};
 use serde_json::Value;
 
 use super::readme::read;
@@ -29,13 +28,11 @@ fn shapes(bodies: impl Iterator<Item = Value>) -> BTreeSet<String> {
 
 /// Runs a workload on its solution, and returns the shapes of the clients' requests and replies.
 fn exchanged(workload: &str) -> BTreeSet<String> {
-    let store = tempfile::tempdir().unwrap();
-    let mut command = Command::new(GLOMER);
-    command
-        .args(["test", "-w", workload, "--clock", "virtual", "--seed", "1"])
-        .args(["--node-count", "1", "--time-limit", "3", "--rate", "100"])
-        .args(["--log-net-send", "--bin"])
-        .current_dir(store.path());
+    let sandbox = Sandbox::new(GLOMER);
+    let options = "--clock virtual --seed 1 --node-count 1 --time-limit 3 --rate 100";
+    let mut command = sandbox.command(&format!(
+        "test -w {workload} {options} --log-net-send --bin"
+    ));
     if workload == "broadcast" {
         command.arg(env!("CARGO_BIN_EXE_broadcast-node"));
     } else {

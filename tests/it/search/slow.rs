@@ -270,11 +270,8 @@ fn a_stored_run_can_be_shrunk_later_and_replayed_in_real_time() {
     assert!(!smallest_folder(&sandbox).exists());
     let scratch = tempfile::tempdir().unwrap();
     let shrink = || {
-        let mut glomer = Command::new(GLOMER);
-        glomer
-            .args(["shrink", "store/latest"])
-            .env("TMPDIR", scratch.path());
-        glomer.current_dir(sandbox.dir()).output().unwrap()
+        let mut glomer = sandbox.command("shrink store/latest");
+        glomer.env("TMPDIR", scratch.path()).output().unwrap()
     };
     let output = shrink();
     let code = output.status.code();

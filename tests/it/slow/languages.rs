@@ -163,8 +163,7 @@ fn an_interrupted_run_names_the_node_that_spins() {
 
     let test =
         "test -w echo --node-count 1 --time-limit 1000 --clock virtual --log-stderr --bin ./node";
-    let mut command = Command::new(GLOMER);
-    command.args(test.split(' ')).current_dir(sandbox.dir());
+    let mut command = sandbox.command(test);
     command.stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();

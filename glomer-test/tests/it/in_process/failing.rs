@@ -2,8 +2,6 @@
 //! The other tests run them in a separate process and check the output.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::thread;
@@ -212,8 +210,7 @@ fn a_failure_ends_with_its_explanation_and_a_command_that_repeats_it() {
         "#!/bin/sh\n[ \"$1 $2 $3 $5\" = \"test -p glomer-test --\" ] && exec {:?} \"$4\" \"$6\"\n",
         program.display()
     );
-    fs::write(&cargo, script).unwrap();
-    fs::set_permissions(&cargo, fs::Permissions::from_mode(0o755)).unwrap();
+    glomer_test_support::write_executable(&cargo, script);
     let again = |shrink: &str| {
         let path = std::env::var("PATH").unwrap();
         let output = Command::new("sh")

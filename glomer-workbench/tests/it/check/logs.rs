@@ -4,6 +4,8 @@
 use std::fs;
 use std::process::Command;
 
+use glomer_test_support::Sandbox;
+
 use crate::GLOMER;
 use crate::check::command::check;
 use crate::check::command::text;
@@ -371,10 +373,7 @@ fn a_log_gets_a_page_on_request() {
     }
     assert!(!page().contains("<b>anna"));
 
-    let explain = |dir| {
-        let mut command = Command::new(GLOMER);
-        command.arg("explain").arg(dir).output().unwrap()
-    };
+    let explain = |dir| Sandbox::new(GLOMER).output_with("explain", dir);
     let output = explain(report.as_path());
     assert_eq!(output.status.code(), Some(INVALID), "{output:?}");
     assert!(text(&output.stdout).contains("line 3"), "{output:?}");

@@ -1,10 +1,11 @@
 //! What `glomer check` says about counters, queues, initial values and crashed runs.
 
 use std::fs;
-use std::process::Command;
+
+use glomer_test_support::{Sandbox, printed};
 
 use crate::GLOMER;
-use crate::check::command::{check, text};
+use crate::check::command::check;
 use crate::check::logs::{INVALID, REFUSED, VALID, expect};
 
 /// Returns a history in Jepsen's notation. Each operation, such as `ok add 5`, ends before the next begins.
@@ -164,13 +165,8 @@ fn a_maelstrom_run_with_a_crashed_node_is_not_completed() {
         ("explain", "", REFUSED),
         ("check", "history.edn", VALID),
     ] {
-        let mut glomer = Command::new(GLOMER);
-        let output = glomer
-            .arg(command)
-            .arg(run.path().join(file))
-            .output()
-            .unwrap();
-        let said = [text(&output.stdout), text(&output.stderr)].concat();
+        let output = Sandbox::new(GLOMER).output_with(command, run.path().join(file));
+        let said = printed(&output);
         assert_eq!(output.status.code(), Some(code), "{said}");
         assert!(
             said.contains("n2 ended by itself: exit status 101"),

@@ -2,18 +2,17 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
+
+use glomer_test_support::{Sandbox, printed};
 
 use crate::GLOMER;
-use crate::check::command::text;
 use crate::check::logs::{INVALID, UNKNOWN, VALID};
 
 #[track_caller]
 fn expect(dir: &Path, code: i32, part: &str) {
     for command in ["check", "explain"] {
-        let mut glomer = Command::new(GLOMER);
-        let output = glomer.arg(command).arg(dir).output().unwrap();
-        let said = [text(&output.stderr), text(&output.stdout)].concat();
+        let output = Sandbox::new(GLOMER).output_with(command, dir);
+        let said = printed(&output);
         assert_eq!(output.status.code(), Some(code), "{command}: {said}");
         assert!(said.contains(part), "{command}: {said}");
     }

@@ -1,11 +1,11 @@
 //! The page shows the steps after the main phase.
 
 use std::fs;
-use std::process::Command;
 
 use glomer_test::history::History;
 use glomer_test::internal::explanation::Explanation;
 use glomer_test::verdict::{Reason, Verdict};
+use glomer_test_support::Sandbox;
 use scraper::Html;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -25,11 +25,8 @@ fn a_failed_failover_is_in_every_pane() {
     );
     let smallest = Report(TempDir::new().unwrap());
     fs::rename(whole.0.path().join("smallest"), smallest.0.path()).unwrap();
-    let explain = Command::new(GLOMER)
-        .arg("explain")
-        .arg(smallest.0.path())
-        .output();
-    assert_eq!(explain.unwrap().status.code(), Some(1));
+    let explain = Sandbox::new(GLOMER).output_with("explain", smallest.0.path());
+    assert_eq!(explain.status.code(), Some(1));
 
     let entries = smallest.file("probes.edn");
     for file in ["index.html", "explained/index.html"] {

@@ -1,14 +1,13 @@
 //! Timers, broken invariants and panics on the first screen, in a real browser.
 
 use std::panic::{UnwindSafe, catch_unwind};
-use std::process::Command;
 use std::{fs, thread};
 
 use glomer_engine::internal::engine::journal::TimerEvent;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
 use glomer_test::{Test, workloads};
-use glomer_test_support::write_executable;
+use glomer_test_support::{Sandbox, write_executable};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -64,8 +63,7 @@ fn report_of(fail: impl FnOnce() + UnwindSafe) -> Report {
 
 /// Returns the page that `glomer explain` builds from the data of a run.
 fn explained(Report(run): &Report) -> Report {
-    let mut explain = Command::new(GLOMER);
-    let output = explain.arg("explain").arg(run.path()).output().unwrap();
+    let output = Sandbox::new(GLOMER).output_with("explain", run.path());
     assert_eq!(output.status.code(), Some(1), "{output:?}");
     let page = TempDir::new_in(run.path().parent().unwrap()).unwrap();
     fs::rename(run.path().join("explained"), page.path()).unwrap();

@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use glomer_test_support::{Server, stderr, write_executable};
+use glomer_test_support::{Sandbox, Server, stderr};
 use scraper::{ElementRef, Html, Selector};
 use tempfile::TempDir;
 
@@ -379,10 +379,7 @@ fn the_list_fits_a_phone_and_a_desktop() {
 
 #[test]
 fn a_missing_store_is_an_error_with_its_path() {
-    let output = Command::new(GLOMER)
-        .args(["serve", "--store", "no-such-store"])
-        .output()
-        .unwrap();
+    let output = Sandbox::new(GLOMER).output("serve --store no-such-store");
     assert_eq!(output.status.code(), Some(255));
     let text = stderr(&output);
     assert!(
@@ -394,15 +391,12 @@ fn a_missing_store_is_an_error_with_its_path() {
 /// A run in real time can be watched while it is in progress.
 #[test]
 fn a_run_has_a_page_before_it_ends() {
-    let home = tempfile::tempdir().unwrap();
-    let store = home.path().join("store");
-    let node = home.path().join("node.sh");
-    fs::create_dir(&store).unwrap();
-    write_executable(&node, crate::cli::NODE);
-    let server = serve(&store, &[]);
-    let mut glomer = Command::new(GLOMER);
+    let sandbox = Sandbox::new(GLOMER);
+    fs::create_dir(sandbox.path("store")).unwrap();
+    sandbox.executable("node.sh", crate::cli::NODE);
+    let server = sandbox.serve("store");
     let options = "test -w echo --node-count 1 --time-limit 3600 --rate 50 --quiet --bin ./node.sh";
-    let glomer = glomer.args(options.split(' ')).current_dir(home.path());
+    let mut glomer = sandbox.command(options);
     let run = glomer.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
     // Ends the run if the test fails.
     let mut run = Server {
@@ -442,6 +436,6 @@ fn a_run_has_a_page_before_it_ends() {
     run.child.wait().unwrap();
     assert!(server.get(&live).contains(&format!("Location: {address}")));
     assert!(server.get(&address).contains("interrupted"));
-    let dir = store.join("echo/latest");
+    let dir = sandbox.path("store/echo/latest");
     assert!(!dir.join("live").exists() && !dir.join("running").exists());
 }

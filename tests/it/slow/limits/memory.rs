@@ -17,7 +17,7 @@ use glomer_test::faults::plan::{HistoryLimits, JournalLimits, Plan};
 use glomer_test::history::History;
 use glomer_test::internal::results::{Ending, Expectations, check_run};
 use glomer_test::workloads::{Broadcast, Setting};
-use glomer_test_support::Process;
+use glomer_test_support::{Process, Sandbox};
 use glomer_workbench::internal::drivers::process::Launch;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
 use serde_json::{Value, json};
@@ -405,18 +405,14 @@ fn the_memory_per_operation_of_runs_and_checks_is_bounded() {
 #[test]
 #[ignore = "slow"]
 fn a_run_that_is_too_large_causes_a_warning_at_its_start() {
-    let dir = tempfile::tempdir().unwrap();
     for (workload, rate, said) in [
         ("broadcast", 100, "The run ends at 16 GB"),
         ("echo", 10_000, "36000000 operations take at least 27 GB"),
     ] {
-        let mut command = Command::new(GLOMER);
         // The node ends at once, and the run with it.
-        let options = ["--bin", "/bin/false", "--clock", "virtual"];
-        let command = command.args(["test", "-w", workload]).args(options);
-        let command = command.args(["--time-limit", "3600", "--rate", &rate.to_string()]);
-        let output = command.current_dir(dir.path()).output().unwrap();
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        assert!(stderr.contains(said), "{stderr}");
+        let options = "--bin /bin/false --clock virtual --time-limit 3600";
+        let (_, text) =
+            Sandbox::new(GLOMER).glomer(&format!("test -w {workload} {options} --rate {rate}"));
+        assert!(text.contains(said), "{text}");
     }
 }
