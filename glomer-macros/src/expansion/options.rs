@@ -40,7 +40,15 @@ pub(crate) fn handler(
     owner: Option<&Owner>,
     errors: &mut Errors,
 ) -> Options {
-    let arguments = Arguments::split(arguments);
+    let mut arguments = Arguments::split(arguments);
+    for (option, value) in [
+        ("reply", "\"value\""),
+        ("from", "nodes"),
+        ("message", "Rumor"),
+        ("crate", "glomer"),
+    ] {
+        require_value(&mut arguments, option, value, errors);
+    }
     let example = function.unraw();
     let wire_type = wire_type(&arguments, &example, errors);
     let mut options = Options {
@@ -56,9 +64,9 @@ pub(crate) fn handler(
         if seen.contains(&name) {
             errors.at(&name, format!("`{name}` is given twice: keep one of them"));
         } else if name == "reply" {
-            options.reply = reply_field(&name, &value, errors);
+            options.reply = reply_field(&value, errors);
         } else if name == "message" {
-            options.message = message_option(&name, &value, errors);
+            options.message = message_option(&value, errors);
         } else if name == "from" {
             options.from = senders(&name, &value, &options.wire_type, errors);
         } else if name == "crate" {
@@ -76,6 +84,21 @@ pub(crate) fn handler(
         seen.push(name);
     }
     options
+}
+
+/// Reports an option that is written without its value, and removes it.
+fn require_value(arguments: &mut Arguments, option: &str, example: &str, errors: &mut Errors) {
+    let message = format!("`{option}` needs a value: write `{option} = {example}`");
+    // The first argument is the type of the message or the period, whatever its name.
+    let rest = arguments.positional.len().min(1)..;
+    let is_bare = |word: &mut TokenStream| word.to_string() == option;
+    for word in arguments.positional.extract_if(rest, is_bare) {
+        errors.at(word, &message);
+    }
+    let is_empty = |(name, value): &mut (Ident, TokenStream)| name == option && value.is_empty();
+    for (name, _) in arguments.named.extract_if(.., is_empty) {
+        errors.at(name, &message);
+    }
 }
 
 fn default_runtime(owner: Option<&Owner>) -> TokenStream {
@@ -120,6 +143,8 @@ pub(crate) fn every(
     errors: &mut Errors,
 ) -> Periodic {
     let mut arguments = Arguments::split(arguments);
+    require_value(&mut arguments, "jitter", "\"50ms\"", errors);
+    require_value(&mut arguments, "crate", "glomer", errors);
     let mut path = default_runtime(owner);
     let mut jitter = None;
 
@@ -139,11 +164,8 @@ pub(crate) fn every(
     for (name, value) in std::mem::take(&mut arguments.named) {
         if name == "crate" {
             path = runtime(&name, value, errors);
-        } else if name == "jitter" && (jitter.is_some() || value.is_empty()) {
-            errors.at(
-                &name,
-                "write one `jitter` with a value: `jitter = \"50ms\"`",
-            );
+        } else if name == "jitter" && jitter.is_some() {
+            errors.at(&name, "`jitter` is given twice: keep one of them");
         } else if name == "jitter" {
             jitter = time(&value, errors);
         } else {
@@ -256,13 +278,10 @@ fn string(
     Some(literal)
 }
 
-fn reply_field(name: &Ident, value: &TokenStream, errors: &mut Errors) -> Option<LitStr> {
-    const EXPECTED: &str = "the field of a reply is a string literal: write `reply = \"value\"`";
-    if value.is_empty() {
-        errors.at(name, EXPECTED);
-        return None;
-    }
-    let literal = string(value, errors, || EXPECTED.to_owned())?;
+fn reply_field(value: &TokenStream, errors: &mut Errors) -> Option<LitStr> {
+    let literal = string(value, errors, || {
+        "the field of a reply is a string literal: write `reply = \"value\"`".to_owned()
+    })?;
     let field = literal.value();
     if field.is_empty() {
         errors.at(
@@ -278,13 +297,13 @@ fn reply_field(name: &Ident, value: &TokenStream, errors: &mut Errors) -> Option
     Some(literal)
 }
 
-fn message_option(name: &Ident, value: &TokenStream, errors: &mut Errors) -> Option<Ident> {
-    const EXPECTED: &str = "the name of a message is an identifier: write `message = Rumor`";
+fn message_option(value: &TokenStream, errors: &mut Errors) -> Option<Ident> {
     let ident = syn::parse2(value.clone()).ok();
-    if value.is_empty() {
-        errors.at(name, EXPECTED);
-    } else if ident.is_none() {
-        errors.at(value, EXPECTED);
+    if ident.is_none() {
+        errors.at(
+            value,
+            "the name of a message is an identifier: write `message = Rumor`",
+        );
     }
     ident
 }

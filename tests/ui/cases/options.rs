@@ -30,4 +30,15 @@ fn eight() -> u64 {
     8
 }
 
+#[handler("nine", reply)]
+fn nine() -> u64 {
+    9
+}
+
+#[handler("ten", from, message, crate)]
+fn ten() {}
+
+#[every("1s", jitter)]
+fn eleven() {}
+
 fn main() {}
