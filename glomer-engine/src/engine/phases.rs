@@ -13,7 +13,6 @@ use super::watch::Event;
 use super::watch::phase_length::PhaseLength;
 use super::{Engine, nanos};
 use crate::faults::NemesisOp;
-use crate::workloads::FinalContext;
 use crate::workloads::run::FinalChoice;
 use crate::workloads::threads::Threads;
 
@@ -164,13 +163,11 @@ impl Engine {
                 continue;
             }
             progressed = true;
-            let cx = FinalContext {
-                thread,
-                done: *done,
-                elapsed: now - start,
-                rng: &self.final_rng,
-            };
-            match self.workload.final_step(cx) {
+            let elapsed = now - start;
+            let step =
+                self.workload
+                    .final_step(&self.threads, thread, *done, elapsed, &self.final_rng);
+            match step {
                 Ok(FinalChoice::Op(op)) => {
                     *done += 1;
                     if self.admit_step(now) {
@@ -209,20 +206,18 @@ impl Engine {
         let last = self.history.0.last().map_or(0, |op| op.time);
         let last = self.origin.unwrap_or_default() + Duration::from_nanos(last.unsigned_abs());
         let elapsed = last.saturating_sub(phase.start);
-        self.threads.all_free()
-            && phase
-                .threads
-                .iter()
-                .enumerate()
-                .all(|(thread, (done, next))| {
-                    let cx = FinalContext {
-                        thread,
-                        done: *done,
-                        elapsed,
-                        rng: &self.final_rng,
-                    };
-                    next.is_none() || matches!(self.workload.final_step(cx), Ok(FinalChoice::Done))
-                })
+        let threads = &self.threads;
+        let rng = &self.final_rng;
+        let mut progress = phase.threads.iter().enumerate();
+        threads.all_free()
+            && progress.all(|(thread, (done, next))| {
+                next.is_none()
+                    || matches!(
+                        self.workload
+                            .final_step(threads, thread, *done, elapsed, rng),
+                        Ok(FinalChoice::Done)
+                    )
+            })
     }
 
     /// Ends the loss, duplication and long latencies that otherwise last the whole run. Returns the

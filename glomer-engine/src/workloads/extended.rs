@@ -282,7 +282,8 @@ impl<W: Workload, A: Workload> Workload for Extended<W, A> {
     }
 
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Self::Op> {
-        match self.base.final_step(cx) {
+        let (session, _) = cx.session::<Self>();
+        match self.base.final_step(FinalContext { session, ..cx }) {
             FinalStep::Invoke(op) => FinalStep::Invoke(Either::Base(op)),
             FinalStep::Wait(until) => FinalStep::Wait(until),
             FinalStep::Done => FinalStep::Done,

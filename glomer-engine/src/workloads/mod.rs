@@ -120,6 +120,7 @@ mod txn;
 mod unique_ids;
 mod unique_numbers;
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::future::Future;
@@ -203,6 +204,10 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     }
 
     /// Returns the next operation of a thread, or `None` to skip this turn.
+    ///
+    /// A replay does not call this function, but repeats the recorded operations. So keep a value from
+    /// an earlier reply, such as a token, in the [session](Workload::Session), and not in the operation.
+    /// Otherwise, the operation is wrong once shrinking has removed an earlier one.
     fn next(&mut self, cx: &mut OpContext<'_, Self>) -> Option<Self::Op>;
 
     /// Performs an operation, with one request or several, to one node or several.
@@ -589,9 +594,30 @@ pub struct FinalContext<'a> {
     pub elapsed: Duration,
     /// Random numbers for this choice alone.
     pub rng: &'a Rng,
+    /// A type parameter would break each existing signature of `final_step`.
+    session: &'a dyn Any,
+}
+
+impl<'a> FinalContext<'a> {
+    /// Returns the session of the thread's client. Call it as `cx.session::<Self>()`.
+    ///
+    /// # Panics
+    /// If the running workload has another type of session than `W`.
+    #[track_caller]
+    pub fn session<W: Workload>(&self) -> &'a W::Session {
+        let Some(session) = self.session.downcast_ref() else {
+            panic!(
+                "the running workload does not have the session of {}; call `cx.session::<Self>()` \
+                 in the outermost workload",
+                W::NAME
+            );
+        };
+        session
+    }
 }
 
 /// Former name of [`ReplyForm`].
+#[doc(hidden)]
 #[deprecated(note = "renamed to `ReplyForm`")]
 pub type Reply = ReplyForm;
 

@@ -121,7 +121,14 @@ pub(crate) trait WorkloadRun {
 
     fn has_final_phase(&self) -> bool;
 
-    fn final_step(&mut self, cx: FinalContext<'_>) -> Result<FinalChoice, String>;
+    fn final_step(
+        &mut self,
+        threads: &Threads,
+        thread: usize,
+        done: usize,
+        elapsed: Duration,
+        rng: &Rng,
+    ) -> Result<FinalChoice, String>;
 
     /// Chooses the next probe of a thread, after `done` of them have passed.
     fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String>;
@@ -389,9 +396,23 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         self.workload.has_final_phase()
     }
 
-    fn final_step(&mut self, cx: FinalContext<'_>) -> Result<FinalChoice, String> {
-        let thread = cx.thread;
-        Ok(match self.workload.final_step(cx) {
+    fn final_step(
+        &mut self,
+        threads: &Threads,
+        thread: usize,
+        done: usize,
+        elapsed: Duration,
+        rng: &Rng,
+    ) -> Result<FinalChoice, String> {
+        let session = self.session(thread, threads.process(thread));
+        let step = self.workload.final_step(FinalContext {
+            thread,
+            done,
+            elapsed,
+            rng,
+            session: &*session.borrow(),
+        });
+        Ok(match step {
             FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, Stage::Final)?),
             FinalStep::Wait(until) => {
                 FinalChoice::Wait(up_to_a_year(until).map_err(|error| {
