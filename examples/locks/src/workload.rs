@@ -17,7 +17,7 @@ pub struct Locks;
 /// The number of locks.
 const LOCKS: u64 = 3;
 
-/// An operation of a client.
+/// An operation of a client. It has no token, because a replay without some earlier operations gets other tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Op {
     /// Acquire a lock.
@@ -29,8 +29,6 @@ pub enum Op {
     Write {
         /// The number of the lock.
         lock: u64,
-        /// The token.
-        token: u64,
         /// The value.
         value: u64,
     },
@@ -38,8 +36,6 @@ pub enum Op {
     Release {
         /// The number of the lock.
         lock: u64,
-        /// The token.
-        token: u64,
     },
 }
 
@@ -54,8 +50,16 @@ pub enum Answer {
     Released,
 }
 
-type Done<'h> = &'h Operation<Op, Answer>;
-type Operations<'h> = Vec<Done<'h>>;
+/// An accepted write, with the lock and the token that its client held.
+#[derive(Clone, Copy)]
+struct Fenced<'h> {
+    operation: &'h Operation<Op, Answer>,
+    lock: u64,
+    token: u64,
+}
+
+/// The acquisitions of each lock and token.
+type Grants<'h> = BTreeMap<(u64, u64), Vec<&'h Operation<Op, Answer>>>;
 
 impl Workload for Locks {
     const NAME: &'static str = "locks";
@@ -70,10 +74,9 @@ impl Workload for Locks {
             None => Op::Acquire {
                 lock: cx.rng.below(LOCKS),
             },
-            Some((lock, token)) if cx.rng.chance(0.2) => Op::Release { lock, token },
-            Some((lock, token)) => Op::Write {
+            Some((lock, _)) if cx.rng.chance(0.2) => Op::Release { lock },
+            Some((lock, _)) => Op::Write {
                 lock,
-                token,
                 value: cx.rng.below(1_000),
             },
         })
@@ -90,20 +93,16 @@ impl Workload for Locks {
                 *held = token.map(|token| (lock, token));
                 Ok(Answer::Token(token))
             }
-            // In a replay, the client may not have got the token that the schedule names.
-            Op::Write { lock, token, .. } | Op::Release { lock, token }
-                if *held != Some((lock, token)) =>
-            {
-                Err(Error::precondition_failed("the client lacks this token"))
-            }
-            Op::Write { lock, token, value } => {
+            Op::Write { lock, value } => {
+                let token = token_of(*held, lock)?;
                 let accepted = client.call(Write { lock, token, value }).await?;
                 if !accepted {
                     *held = None;
                 }
                 Ok(Answer::Accepted(accepted))
             }
-            Op::Release { lock, token } => {
+            Op::Release { lock } => {
+                let token = token_of(*held, lock)?;
                 client.call(Release { lock, token }).await?;
                 *held = None;
                 Ok(Answer::Released)
@@ -123,19 +122,31 @@ impl Workload for Locks {
     }
 
     fn check(&self, history: &TypedHistory<Op, Answer>) -> Verdict {
-        let mut granted: BTreeMap<(u64, u64), Operations<'_>> = BTreeMap::new();
-        let mut accepted: BTreeMap<u64, Operations<'_>> = BTreeMap::new();
+        let mut granted = Grants::new();
+        let mut accepted: BTreeMap<u64, Vec<Fenced<'_>>> = BTreeMap::new();
+        // A process has one session, so it writes with the token of its last acquisition.
+        let mut tokens = BTreeMap::new();
         for operation in history {
             match (&operation.op, operation.output()) {
-                (Op::Acquire { lock }, Some(Answer::Token(Some(token)))) => {
-                    granted.entry((*lock, *token)).or_default().push(operation);
+                (&Op::Acquire { lock }, Some(&Answer::Token(Some(token)))) => {
+                    tokens.insert(operation.process, token);
+                    granted.entry((lock, token)).or_default().push(operation);
                 }
-                (Op::Write { lock, .. }, Some(Answer::Accepted(true))) => {
-                    accepted.entry(*lock).or_default().push(operation);
+                (&Op::Write { lock, .. }, Some(Answer::Accepted(true))) => {
+                    let Some(&token) = tokens.get(&operation.process) else {
+                        return Verdict::unknown("a client wrote before it had a token");
+                    };
+                    let write = Fenced {
+                        operation,
+                        lock,
+                        token,
+                    };
+                    accepted.entry(lock).or_default().push(write);
                 }
                 _ => {}
             }
         }
+
         let again: Vec<_> = granted.iter().filter(|(_, them)| them.len() > 1).collect();
         let late: Vec<_> = accepted.values().flat_map(|writes| late(writes)).collect();
         let mut verdict = Verdict::new(again.is_empty() && late.is_empty())
@@ -145,7 +156,7 @@ impl Workload for Locks {
                 accepted.values().map(Vec::len).sum::<usize>(),
             )
             .figure("late-count", late.len());
-        if let Some((earlier, later)) = late.first() {
+        if let Some(&(earlier, later)) = late.first() {
             let others = late.len() - 1;
             verdict = verdict.because(explain(history, &granted, earlier, later, others));
         }
@@ -184,29 +195,30 @@ impl Workload for Locks {
     }
 }
 
-fn token(write: &Operation<Op, Answer>) -> u64 {
-    match write.op {
-        Op::Write { token, .. } | Op::Release { token, .. } => token,
-        Op::Acquire { .. } => 0,
+/// Returns the token with which the client holds a lock. In a replay, it may not have got the lock.
+fn token_of(held: Option<(u64, u64)>, lock: u64) -> Result<u64, Error> {
+    match held {
+        Some((held, token)) if held == lock => Ok(token),
+        _ => Err(Error::precondition_failed("the client lacks this lock")),
     }
 }
 
 /// Returns the accepted writes that began after another one with a greater token had ended, each
 /// with that one.
-fn late<'h>(writes: &Operations<'h>) -> Vec<(Done<'h>, Done<'h>)> {
-    let mut ended = writes.clone();
-    ended.sort_by_key(|write| write.completed);
+fn late<'h>(writes: &[Fenced<'h>]) -> Vec<(Fenced<'h>, Fenced<'h>)> {
+    let mut ended = writes.to_vec();
+    ended.sort_by_key(|write| write.operation.completed);
     let mut ended = ended.into_iter().peekable();
-    let mut greatest: Option<&Operation<Op, Answer>> = None;
+    let mut greatest: Option<Fenced<'h>> = None;
     let mut late = Vec::new();
     // The writes are in the order in which they began.
     for &write in writes {
-        while let Some(before) = ended.next_if(|before| before.precedes(write)) {
-            if greatest.is_none_or(|greatest| token(greatest) < token(before)) {
+        while let Some(before) = ended.next_if(|other| other.operation.precedes(write.operation)) {
+            if greatest.is_none_or(|greatest| greatest.token < before.token) {
                 greatest = Some(before);
             }
         }
-        if let Some(greatest) = greatest.filter(|greatest| token(write) < token(greatest)) {
+        if let Some(greatest) = greatest.filter(|greatest| write.token < greatest.token) {
             late.push((write, greatest));
         }
     }
@@ -227,29 +239,28 @@ fn grant(
 /// Explains why a write should not have been accepted.
 fn explain(
     history: &TypedHistory<Op, Answer>,
-    granted: &BTreeMap<(u64, u64), Operations<'_>>,
-    late: &Operation<Op, Answer>,
-    later: &Operation<Op, Answer>,
+    granted: &Grants<'_>,
+    late: Fenced<'_>,
+    later: Fenced<'_>,
     others: usize,
 ) -> Reason {
-    let (Op::Write { lock, .. } | Op::Release { lock, .. } | Op::Acquire { lock }) = late.op;
+    let lock = late.lock;
     let mut reason = Reason::new(format!(
         "a write of lock {lock} was accepted after one of a later holder"
     ));
-    for write in [late, later] {
-        let token = token(write);
+    for token in [late.token, later.token] {
         for holder in granted.get(&(lock, token)).into_iter().flatten() {
             let text = grant(history, holder, &format!("the holder of token {token}"));
             reason = reason.because(text, [holder.invoked.index]);
         }
     }
-    for (write, when) in [(later, "accepted"), (late, "then accepted")] {
+    for (fenced, when) in [(later, "accepted"), (late, "then accepted")] {
+        let write = fenced.operation;
         let who = history.who(write.process);
         let end = write.completed.unwrap_or(write.invoked);
         let text = format!(
             "{who} {when} a write with token {}, between {} and {end}.",
-            token(write),
-            write.invoked,
+            fenced.token, write.invoked,
         );
         reason = reason.because(text, [write.invoked.index]);
     }
