@@ -4,7 +4,7 @@ mod architecture;
 mod ci;
 mod dependencies;
 mod failure;
-mod final_phase;
+mod guides;
 mod lease;
 mod model;
 mod public_names;

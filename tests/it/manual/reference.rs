@@ -235,8 +235,11 @@ fn links_in_the_docs_have_targets() {
     for (page, text) in documents() {
         let page = root().join(page);
         let prose: String = text.split("```").step_by(2).collect();
-        for rest in prose.split("](").skip(1) {
-            let link = rest.split(')').next().unwrap();
+        let definitions = prose.lines().filter(|line| line.starts_with('['));
+        let definitions = definitions.filter_map(|line| Some(line.split_once("]: ")?.1));
+        let inline = prose.split("](").skip(1);
+        let inline = inline.map(|rest| rest.split(')').next().unwrap());
+        for link in inline.chain(definitions) {
             let (file, part) = link.split_once('#').unwrap_or((link, ""));
             if link.starts_with("http") || link.contains("::") {
                 continue;

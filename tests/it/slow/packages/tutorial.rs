@@ -111,8 +111,6 @@ fn the_last_chapter_shows_the_code_of_its_crate_and_the_failure_of_its_mistake()
     let name = create(&workspace, &chapter);
     let folder = workspace.path().join(&name);
     let (chapter, with_model) = chapter.split_once("## Check against a model").unwrap();
-    // The next section has another workload, which `tests/it/manual` runs.
-    let (with_model, _) = with_model.split_once("## Read at the end").unwrap();
     let files = ["src/lib.rs", WORKLOAD];
     let code = files.map(|file| read(folder.join(file))).concat();
     assert_ne!(blocks(chapter).count(), 0);
