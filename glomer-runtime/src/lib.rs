@@ -41,11 +41,19 @@
 //!   state take such a type as a part. So a crate can ship a protocol.
 //! - [`Context`] gives handlers access to the network, the time and the [disk](Context::disk).
 //! - [`run`] runs the node on standard input and output, under Maelstrom or `glomer test`.
-//! - [`sim`] runs a whole cluster of the same nodes in virtual time, with faults, inside `cargo
-//!   test`.
-//! - [`Node`] is a node without I/O, which both of them drive. [`driver`] is for custom drivers.
-//! - [`guide`] lists the pages of the manual. Start with `docs/how-to/handlers.md`, which has the rules of
-//!   handlers, each with an example.
+//! - [`Node`] is a node without I/O, for custom [drivers](driver).
+//!
+//! **Start with [the guide to handlers](guide::handlers)**, which has their rules, each with an example.
+//!
+//! # Testing
+//!
+//! These three run in `cargo test`, in virtual time:
+//!
+//! | to | use |
+//! | --- | --- |
+//! | test one handler | [`Context::mock`] |
+//! | script a scenario, with partitions and crashes | [`sim::Cluster`]; the module [`sim`] has examples |
+//! | search for bugs, with a workload and random faults | [`Test`] of the crate `glomer-test` |
 //!
 //! # How the runtime handles a line
 //!
@@ -78,6 +86,7 @@
 //! | It ignores unknown acknowledgements. | `dispatch/acks.rs` |
 //!
 //! [Maelstrom]: https://github.com/jepsen-io/maelstrom
+//! [`Test`]: https://docs.rs/glomer-test/latest/glomer_test/struct.Test.html
 
 #![deny(clippy::print_stdout)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
@@ -170,11 +179,9 @@ pub mod __private {
     pub trait WriteOneHandlersImplPerTypeAndFreeFunctionsElsewhere {}
 }
 
-/// Tests the examples in the guide to handlers, and those of `glomer-macros`, which cannot depend on this crate.
+/// Tests the examples of `glomer-macros`, which cannot depend on this crate.
 #[cfg(doctest)]
 mod examples {
-    #[doc = include_str!("../../docs/how-to/handlers.md")]
-    mod guide {}
     #[doc = include_str!("../../glomer-macros/src/handler.md")]
     mod handler {}
     #[doc = include_str!("../../glomer-macros/src/every.md")]

@@ -28,6 +28,7 @@ use crate::services::simulated::{self, Service};
 /// The maximum number of steps before [`Mock::run`] assumes an endless loop.
 const MAX_STEPS: usize = 1_000_000;
 
+/// # Unit tests
 impl Context {
     /// Creates a context for a unit test: that of the node `node_id` in a cluster of `node_ids`.
     ///

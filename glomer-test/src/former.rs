@@ -7,6 +7,7 @@ use crate::judge::{Shortfall, Tally};
 
 impl Verdicts {
     /// Former name of [`by_importance`](Verdicts::by_importance).
+    #[doc(hidden)]
     #[deprecated(note = "renamed to `by_importance`")]
     pub fn most_telling(&self) -> [(&'static str, &Verdict); 4] {
         self.by_importance()

@@ -35,10 +35,22 @@
 //!
 //! A [`Test`] runs a [workload](workloads) on nodes in this process, in virtual time, once for each
 //! seed. It injects [faults](mod@faults), checks what clients saw, and shrinks the first run that
-//! fails to a small counterexample. With deterministic nodes, a seed reproduces its run. For a CRDT
-//! or other replicated data, the module [`replica`] also provides the nodes.
+//! fails to a small counterexample. With deterministic nodes, a seed reproduces its run.
 //!
-//! Add this crate to `[dev-dependencies]`, as `docs/how-to/by-hand.md` in the repository shows.
+//! A [`Test`] has the settings. Running it returns [`Tests`], the results of all seeds, and each [`Tested`] is one run.
+//!
+//! | to | use |
+//! | --- | --- |
+//! | choose a workload, or write one | [`workloads`], [`prelude`] |
+//! | choose faults, write one, or read a schedule | [`faults`](mod@faults) |
+//! | check a history with a model or a known checker | [`checker`], [`objects`] |
+//! | write a checker | [`history`], [`verdict`], [`edn`] |
+//! | see what happened in a run | [`record`] |
+//! | test a CRDT or other replicated data, without writing nodes | [`replica`] |
+//! | test one handler, or script a scenario | [`Context::mock`](glomer_runtime::Context::mock), [`glomer_runtime::sim`] |
+//!
+//! Add this crate to `[dev-dependencies]`. Tests simulate many seeds, so also set `opt-level = 1` under
+//! `[profile.dev]`. `glomer new` does both.
 //!
 //! A failing test stores its run in the target folder, and prints the `glomer explain` command that builds
 //! its report. [`glomer-workbench`](https://docs.rs/glomer-workbench) has that command.

@@ -45,7 +45,8 @@ impl History {
     ///
     /// # Errors
     /// Returns an error if the path has no readable history. The message names the file and says
-    /// what to do.
+    /// what to do. Always returns an error if the program does not use the crate `glomer-checkers`, which has the
+    /// reader: `glomer-test` alone is not enough.
     pub fn open(path: impl AsRef<Path>) -> io::Result<Self> {
         (parsers().map_err(io::Error::other)?.file)(path.as_ref())
     }
@@ -55,6 +56,7 @@ impl History {
     /// # Errors
     /// Returns an error in these cases:
     ///
+    /// - the program does not use the crate `glomer-checkers`, as for [`open`](Self::open)
     /// - the text is not EDN
     /// - an entry is not an operation
     /// - indices repeat or decrease

@@ -36,8 +36,8 @@
 //! For replicas, the operation `named-edit` has the edit as a JSON string, and `edit` has only a seed. A wrong value in
 //! `arguments` is an error.
 //!
-//! `docs/formats.md` in the repository describes the entries for crashes and triggers. Shrinking removes a trigger
-//! together with its write. `schedule/codec.rs` lists the versions of the format.
+//! A fault named `trigger` marks an acknowledged write, from which all later times count. Shrinking removes a
+//! trigger together with its write. The manual's page "Formats of stored data" has the other entries and the versions.
 
 pub(crate) mod check;
 pub(crate) mod codec;

@@ -99,7 +99,10 @@ impl Context {
             request.set(src, msg_id, size);
         }
     }
+}
 
+/// # Nodes, and the current message
+impl Context {
     /// Returns the id of this node, such as `n1`.
     pub fn node_id(&self) -> &str {
         self.core.life.node_id()
@@ -147,27 +150,10 @@ impl Context {
     pub fn msg_id(&self) -> Option<u64> {
         self.request.msg_id()?.parse().ok()
     }
+}
 
-    /// Returns the time since an arbitrary moment before the start of this node. It never goes
-    /// back while the node runs. In the simulator, it is virtual time.
-    ///
-    /// **After a restart, the clock starts over**, even in the simulator. So do not store it on the disk, or
-    /// send it to another node. Store a duration, and start the wait again in `init`.
-    pub fn now(&self) -> Duration {
-        self.core.now()
-    }
-
-    /// Returns the node's random number generator. In the simulator, it is seeded.
-    ///
-    /// ```
-    /// # let cx = glomer_runtime::Context::mock("n1", ["n1"]);
-    /// let delay = cx.rng().below(100);
-    /// assert!(delay < 100);
-    /// ```
-    pub fn rng(&self) -> &Rng {
-        self.core.rng()
-    }
-
+/// # Sending
+impl Context {
     /// Sends a message that expects no reply.
     ///
     /// To send one message to several nodes, pass a reference, which avoids clones:
@@ -197,6 +183,73 @@ impl Context {
         if let Err(error) = self.core.send(&self.request, dest, &kind, &message, None) {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
+    }
+
+    /// Sends a request at once, and returns a future of the reply.
+    ///
+    /// The future returns the reply of `M`'s handler or the [`Error`] that the
+    /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
+    /// [`Rpc::timeout`].
+    ///
+    /// A request to the node itself crosses the network like any other, so it can be delayed or lost.
+    /// To avoid that, call the handler as a function.
+    ///
+    /// If the network duplicates the request, the receiver handles both copies, and the first reply
+    /// to arrive counts. So a definite error may be the refusal of one copy, although the other took
+    /// effect. Let the receiver answer a duplicate as it answered the original.
+    ///
+    /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
+    /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a
+    /// reply with contents (unlike `()`), the node accepts it and logs a warning.
+    ///
+    /// Dropping the future makes the runtime ignore the reply. The request is already sent, so it may
+    /// still take effect.
+    ///
+    /// ```
+    /// use glomer_runtime::prelude::*;
+    ///
+    /// #[handler("read", reply = "value")]
+    /// fn read(state: &u64) -> u64 {
+    ///     *state
+    /// }
+    ///
+    /// #[handler("sum", reply = "value")]
+    /// async fn sum(state: &Shared<u64>, cx: &Context) -> Result<u64, Error> {
+    ///     let mut sum = state.with(|own| *own);
+    ///     let calls: Vec<_> = cx.peers().map(|peer| cx.rpc(peer, Read {})).collect();
+    ///     for call in calls {
+    ///         sum += call.await?;
+    ///     }
+    ///     Ok(sum)
+    /// }
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If the message does not serialize as a struct or a map.
+    #[track_caller]
+    pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
+        let dest = dest.as_ref();
+        let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
+        match self
+            .core
+            .call(&self.request, dest, &kind, &message, DEFAULT_TIMEOUT)
+        {
+            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
+            Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
+        }
+    }
+}
+
+/// # Time and random numbers
+impl Context {
+    /// Returns the time since an arbitrary moment before the start of this node. It never goes
+    /// back while the node runs. In the simulator, it is virtual time.
+    ///
+    /// **After a restart, the clock starts over**, even in the simulator. So do not store it on the disk, or
+    /// send it to another node. Store a duration, and start the wait again in `init`.
+    pub fn now(&self) -> Duration {
+        self.core.now()
     }
 
     /// Delivers `message` to this node itself after `delay`: a timer for handlers that do not wait.
@@ -271,6 +324,72 @@ impl Context {
         }
     }
 
+    /// Returns a future that completes after `duration`, or never for [`Duration::MAX`].
+    ///
+    /// `cx.sleep(Duration::ZERO).await` lets everything else run first that is ready, including
+    /// input. Use it in long loops to keep the node responsive. In virtual time, 10,000 turns at
+    /// one moment end the run, so a longer loop must sleep for more than zero now and then.
+    ///
+    /// Dropping the future cancels its timer.
+    pub fn sleep(&self, duration: Duration) -> Sleep {
+        let deadline = self.now().saturating_add(duration);
+        Sleep::new(self.core.clone(), deadline)
+    }
+
+    /// Waits for a future, but at most for `duration` from this call.
+    ///
+    /// Dropping the returned future drops `future`, and cancels the timer.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use glomer_runtime::prelude::*;
+    ///
+    /// #[handler("take", reply = "job")]
+    /// async fn take(jobs: &Shared<Vec<String>>, cx: &Context) -> Result<String, Error> {
+    ///     cx.timeout(Duration::from_secs(2), jobs.until(Vec::pop)).await
+    /// }
+    ///
+    /// let cx = Context::mock("n1", ["n1"]);
+    /// let error = cx.run(take(&Shared::new(Vec::new()), &cx)).unwrap_err();
+    /// assert_eq!((error.code(), cx.now().as_secs()), (Error::TIMEOUT, 2));
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Returns error 0 timeout when the time is over. Drops the future, which cancels its RPCs.
+    pub fn timeout<F: Future>(
+        &self,
+        duration: Duration,
+        future: F,
+    ) -> impl Future<Output = Result<F::Output, Error>> + use<F> {
+        let mut sleep = self.sleep(duration);
+        async move {
+            let mut future = pin!(future);
+            poll_fn(|cx| {
+                if let Poll::Ready(output) = future.as_mut().poll(cx) {
+                    return Poll::Ready(Ok(output));
+                }
+                let over = Pin::new(&mut sleep).poll(cx);
+                over.map(|()| Err(Error::timeout(format!("no result within {duration:?}"))))
+            })
+            .await
+        }
+    }
+
+    /// Returns the node's random number generator. In the simulator, it is seeded.
+    ///
+    /// ```
+    /// # let cx = glomer_runtime::Context::mock("n1", ["n1"]);
+    /// let delay = cx.rng().below(100);
+    /// assert!(delay < 100);
+    /// ```
+    pub fn rng(&self) -> &Rng {
+        self.core.rng()
+    }
+}
+
+/// # Logs and panics
+impl Context {
     /// Logs text to the node's standard error. In a [simulated cluster](crate::sim), the text
     /// also appears in the log and the trace, with its time.
     ///
@@ -331,112 +450,5 @@ impl Context {
     pub fn end_if_step_panics(&self) {
         let call = std::panic::Location::caller();
         self.core.life.end_if_step_panics(Fatal::Asked(call));
-    }
-
-    /// Sends a request at once, and returns a future of the reply.
-    ///
-    /// The future returns the reply of `M`'s handler or the [`Error`] that the
-    /// receiver sent. Without a reply, it returns error 0 after a timeout. Default: 1 s; see
-    /// [`Rpc::timeout`].
-    ///
-    /// A request to the node itself crosses the network like any other, so it can be delayed or lost.
-    /// To avoid that, call the handler as a function.
-    ///
-    /// If the network duplicates the request, the receiver handles both copies, and the first reply
-    /// to arrive counts. So a definite error may be the refusal of one copy, although the other took
-    /// effect. Let the receiver answer a duplicate as it answered the original.
-    ///
-    /// A malformed reply is error 13. So is a reply whose type is not `<type>_ok`, `error` or one of
-    /// [`Message::REPLY_TYPES`], with one exception: if that list is empty and the body decodes as a
-    /// reply with contents (unlike `()`), the node accepts it and logs a warning.
-    ///
-    /// Dropping the future makes the runtime ignore the reply. The request is already sent, so it may
-    /// still take effect.
-    ///
-    /// ```
-    /// use glomer_runtime::prelude::*;
-    ///
-    /// #[handler("read", reply = "value")]
-    /// fn read(state: &u64) -> u64 {
-    ///     *state
-    /// }
-    ///
-    /// #[handler("sum", reply = "value")]
-    /// async fn sum(state: &Shared<u64>, cx: &Context) -> Result<u64, Error> {
-    ///     let mut sum = state.with(|own| *own);
-    ///     let calls: Vec<_> = cx.peers().map(|peer| cx.rpc(peer, Read {})).collect();
-    ///     for call in calls {
-    ///         sum += call.await?;
-    ///     }
-    ///     Ok(sum)
-    /// }
-    /// ```
-    ///
-    /// # Panics
-    ///
-    /// If the message does not serialize as a struct or a map.
-    #[track_caller]
-    pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
-        let dest = dest.as_ref();
-        let kind = self.core.wire_type(self.actor.scope, dest, M::TYPE);
-        match self
-            .core
-            .call(&self.request, dest, &kind, &message, DEFAULT_TIMEOUT)
-        {
-            Ok(msg_id) => Rpc::new(self.core.clone(), msg_id, kind),
-            Err(error) => panic!("the message `{}` cannot be sent: {error}", M::TYPE),
-        }
-    }
-
-    /// Returns a future that completes after `duration`, or never for [`Duration::MAX`].
-    ///
-    /// `cx.sleep(Duration::ZERO).await` lets everything else run first that is ready, including
-    /// input. Use it in long loops to keep the node responsive. In virtual time, 10,000 turns at
-    /// one moment end the run, so a longer loop must sleep for more than zero now and then.
-    ///
-    /// Dropping the future cancels its timer.
-    pub fn sleep(&self, duration: Duration) -> Sleep {
-        let deadline = self.now().saturating_add(duration);
-        Sleep::new(self.core.clone(), deadline)
-    }
-
-    /// Waits for a future, but at most for `duration` from this call.
-    ///
-    /// Dropping the returned future drops `future`, and cancels the timer.
-    ///
-    /// ```
-    /// use std::time::Duration;
-    /// use glomer_runtime::prelude::*;
-    ///
-    /// #[handler("take", reply = "job")]
-    /// async fn take(jobs: &Shared<Vec<String>>, cx: &Context) -> Result<String, Error> {
-    ///     cx.timeout(Duration::from_secs(2), jobs.until(Vec::pop)).await
-    /// }
-    ///
-    /// let cx = Context::mock("n1", ["n1"]);
-    /// let error = cx.run(take(&Shared::new(Vec::new()), &cx)).unwrap_err();
-    /// assert_eq!((error.code(), cx.now().as_secs()), (Error::TIMEOUT, 2));
-    /// ```
-    ///
-    /// # Errors
-    ///
-    /// Returns error 0 timeout when the time is over. Drops the future, which cancels its RPCs.
-    pub fn timeout<F: Future>(
-        &self,
-        duration: Duration,
-        future: F,
-    ) -> impl Future<Output = Result<F::Output, Error>> + use<F> {
-        let mut sleep = self.sleep(duration);
-        async move {
-            let mut future = pin!(future);
-            poll_fn(|cx| {
-                if let Poll::Ready(output) = future.as_mut().poll(cx) {
-                    return Poll::Ready(Ok(output));
-                }
-                let over = Pin::new(&mut sleep).poll(cx);
-                over.map(|()| Err(Error::timeout(format!("no result within {duration:?}"))))
-            })
-            .await
-        }
     }
 }

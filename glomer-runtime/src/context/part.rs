@@ -5,6 +5,7 @@ use std::any::type_name;
 use super::{Context, Shared};
 use crate::core::Actor;
 
+/// # Parts
 impl Context {
     /// Returns the context of a [part](macro@crate::Parts): its messages and its names on the disk have
     /// the prefix of the part.

@@ -63,6 +63,7 @@ impl Backoff {
     }
 }
 
+/// # Retries
 impl Context {
     /// Calls `attempt` until it succeeds, or fails with an error that a retry cannot fix: a
     /// definite error other than 11 temporarily-unavailable. A [`quorum`](crate::quorum) counts as

@@ -13,6 +13,7 @@ use super::{Context, Shared};
 use crate::core::{Origin, OriginKind, Task};
 use crate::registry::Part;
 
+/// # Background tasks
 impl Context {
     /// Runs a future concurrently with the handlers, until the node ends.
     ///

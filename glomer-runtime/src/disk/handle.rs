@@ -13,6 +13,7 @@ use crate::context::Context;
 use crate::core::{Actor, Contents, Core, NameKind, Write};
 use crate::message::Error;
 
+/// # The disk
 impl Context {
     /// Returns the durable storage of this node, which survives a crash.
     ///

@@ -1,48 +1,47 @@
-//! The pages of the documentation.
+//! Guides for authors of nodes and of node libraries.
 //!
-//! They are in the folder `docs` of the repository. The programs of the tutorial are in
-//! `examples/tutorial`:
-//!
-//! | page | topic |
-//! | --- | --- |
-//! | `docs/tutorial` | from an echo node to Raft and to a custom protocol |
-//! | `docs/how-to` | write handlers, port a Go node, ship a protocol, find a bug, troubleshooting |
-//! | `docs/reference` | options, faults, results |
-//! | [`clock`][] | the clock protocol, for authors of node libraries |
+//! The manual in Glomer's repository has these two, and also a tutorial, guides to tests and workloads,
+//! troubleshooting, and the reference of the `glomer` command.
 
-// The tutorial is in `docs`. These empty modules keep their paths valid.
-
-/// Chapter 1 of the tutorial: `docs/tutorial/1-echo.md`.
-#[doc(hidden)]
-pub mod echo {}
-
-/// Chapter 2 of the tutorial: `docs/tutorial/2-state.md`.
-#[doc(hidden)]
-pub mod state {}
-
-/// Chapter 3 of the tutorial: `docs/tutorial/3-broadcast.md`.
-#[doc(hidden)]
-pub mod broadcast {}
-
-/// Chapter 4 of the tutorial: `docs/tutorial/4-requests.md`.
-#[doc(hidden)]
-pub mod waiting {}
-
-/// Chapter 7 of the tutorial: `docs/tutorial/7-disks.md`.
-#[doc(hidden)]
-pub mod disk {}
-
-/// Chapter 6 of the tutorial: `docs/tutorial/6-transactions.md`.
-#[doc(hidden)]
-pub mod transactions {}
-
-/// Chapter 8 of the tutorial: `docs/tutorial/8-raft.md`.
-#[doc(hidden)]
-pub mod consensus {}
-
-/// Chapter 9 of the tutorial: `docs/tutorial/9-own-protocol.md`.
-#[doc(hidden)]
-pub mod own {}
+/// How to write handlers: messages, state, RPCs, timers and `async`.
+///
+// The first definition of a link counts. Those of the page lead to other pages of the manual.
+/// [built-in workload]: https://docs.rs/glomer-test/latest/glomer_test/workloads/index.html
+/// [carry data]: crate::Error::with_fields
+/// [compiler errors]: super
+/// [error types]: macro@crate::handler#custom-errors
+/// [every]: macro@crate::every
+/// [handler]: macro@crate::handler
+/// [idempotent update]: super
+/// [`quorum`]: crate::quorum()
+/// [several kinds of nodes]: crate::Stdio::run_programs
+/// [ships a protocol]: macro@crate::Parts
+/// [tests]: crate#testing
+/// [the disk]: crate::Disk
+/// [the generated code]: https://docs.rs/glomer-macros/latest/glomer_macros/index.html
+/// [tokio]: super
+///
+#[doc = include_str!("handlers.md")]
+#[cfg(doc)]
+pub mod handlers {}
 
 #[doc = include_str!("clock.md")]
 pub mod clock {}
+
+// These were chapters of the tutorial. The modules keep their paths valid.
+#[doc(hidden)]
+pub mod broadcast {}
+#[doc(hidden)]
+pub mod consensus {}
+#[doc(hidden)]
+pub mod disk {}
+#[doc(hidden)]
+pub mod echo {}
+#[doc(hidden)]
+pub mod own {}
+#[doc(hidden)]
+pub mod state {}
+#[doc(hidden)]
+pub mod transactions {}
+#[doc(hidden)]
+pub mod waiting {}

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::context::Context;
 
+/// # Cases that a search must reach
 impl Context {
     /// Names a case that a search must reach at least once, and says whether this call reaches it.
     ///

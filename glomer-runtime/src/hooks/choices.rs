@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::context::Context;
 use crate::rng::Rng;
 
+/// # Options that a seed draws
 impl Context {
     /// Returns the value of an option that each seed of a search draws. Outside of a search, returns the
     /// first value.

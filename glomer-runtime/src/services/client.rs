@@ -69,6 +69,7 @@ pub struct Kv {
     timeout: Duration,
 }
 
+/// # Maelstrom's services
 impl Context {
     /// Returns a client of Maelstrom's sequentially consistent key-value store.
     pub fn seq_kv(&self) -> Kv {

@@ -169,6 +169,7 @@ impl<S> Builder<S> {
     }
 }
 
+/// # Creating a cluster
 impl<S> Cluster<S> {
     /// Returns the settings of a cluster with this number of nodes: `n0`, `n1` and so on. Call
     /// [`start`](Builder::start) to start it.

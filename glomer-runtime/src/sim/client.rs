@@ -9,6 +9,7 @@ use super::cluster::Cluster;
 use super::history::Pending;
 use crate::message::{Error, Message};
 
+/// # Named clients
 impl<S> Cluster<S> {
     /// Returns the client with this name. Only requests through this client use the name.
     ///

@@ -46,17 +46,11 @@ impl<S> fmt::Debug for Cluster<S> {
     }
 }
 
+/// # Time
 impl<S> Cluster<S> {
-    // Time.
-
     /// Returns the virtual time since the start.
     pub fn now(&self) -> Duration {
         self.simulation.now
-    }
-
-    /// Returns the seed of all randomness in this cluster.
-    pub fn seed(&self) -> u64 {
-        self.simulation.seed
     }
 
     /// Lets time pass.
@@ -90,9 +84,10 @@ impl<S> Cluster<S> {
             }
         }
     }
+}
 
-    // Clients.
-
+/// # Client requests
+impl<S> Cluster<S> {
     /// Sends a request to a node or a service, and lets time pass until the reply comes or the
     /// timeout ends.
     ///
@@ -173,9 +168,10 @@ impl<S> Cluster<S> {
         self.simulation.allow_more();
         self.simulation.receive(index, packet);
     }
+}
 
-    // Observation.
-
+/// # Inspecting a cluster
+impl<S> Cluster<S> {
     /// Returns the names of the nodes.
     pub fn nodes(&self) -> impl ExactSizeIterator<Item = &str> + Clone {
         self.simulation.host.names().iter().map(String::as_str)
@@ -271,5 +267,10 @@ impl<S> Cluster<S> {
     /// Returns the last events as a diagram, as a failing test prints them.
     pub fn trace(&self, last: usize) -> String {
         self.simulation.trace(last)
+    }
+
+    /// Returns the seed of all randomness in this cluster.
+    pub fn seed(&self) -> u64 {
+        self.simulation.seed
     }
 }

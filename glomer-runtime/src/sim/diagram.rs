@@ -15,7 +15,7 @@ const ROOM: usize = 50;
 
 impl Journal<'_> {
     /// Returns the last events as a diagram, with a lane for each participant if there are few: `●`
-    /// sends, `▶` and `◀` receive, `✗` does not receive.
+    /// sends, `►` and `◄` receive, `×` does not receive.
     pub fn trace(&self, last: usize) -> String {
         let events = &self.recorder.events;
         let first = events.len().saturating_sub(last);

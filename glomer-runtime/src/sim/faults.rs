@@ -11,6 +11,7 @@ use super::outages::OutageKind;
 use super::passage::Dropped;
 use super::warning::warn;
 
+/// # Network faults
 impl<S> Cluster<S> {
     /// Partitions two groups: messages between them are dropped when they arrive. All other links
     /// stay intact. Several partitions add up until [`heal`](Cluster::heal).
@@ -125,7 +126,10 @@ impl<S> Cluster<S> {
         self.simulation
             .fault(format!("latency {from} → {to}: {latency}"));
     }
+}
 
+/// # Faults of single messages
+impl<S> Cluster<S> {
     /// Drops the next message of this type on a link, independently of other faults. If no such message
     /// follows, the cluster prints a warning at its end.
     ///
@@ -198,7 +202,10 @@ impl<S> Cluster<S> {
             .fault(format!("the next {kind} from {from} to {to}: {how}"));
         held
     }
+}
 
+/// # Node faults
+impl<S> Cluster<S> {
     /// Pauses a node: it does nothing until [`resume`](Cluster::resume), and its messages wait.
     #[track_caller]
     pub fn pause(&mut self, node: &str) {
@@ -269,7 +276,10 @@ impl<S> Cluster<S> {
         self.simulation.kill(index);
         self.simulation.boot(index);
     }
+}
 
+/// # Disk faults
+impl<S> Cluster<S> {
     /// Sets how long a sync of a node's disk takes, from now on.
     #[track_caller]
     pub fn set_disk_latency(&mut self, node: &str, latency: Latency) {

@@ -24,6 +24,7 @@ use super::{Replica, ReplicaNode, Rng};
 use crate::test::Programs;
 use crate::{Test, Tests};
 
+/// # Replicated data
 impl Test {
     /// Creates a test in which clients edit [replicated data](crate::replica), on 3 nodes for 10 s. Start it
     /// with [`run_replicas_with`](Test::run_replicas_with).

@@ -41,6 +41,7 @@ const CRASH_AFTER: Duration = Duration::from_micros(100);
 /// The time for which a crashed node is down.
 const DOWN: Duration = Duration::from_millis(500);
 
+/// # Exhaustive search
 impl Test {
     /// Tries every run with up to this number of deviations, instead of drawing faults. A deviation is one
     /// of these, while clients send requests:

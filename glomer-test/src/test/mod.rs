@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use glomer_checkers_core::checker::{Availability, ConsistencyModel};
+use glomer_checkers_core::checker::ConsistencyModel;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Faults, LinkKind};
 use glomer_engine::internal::AnyWorkload;
@@ -127,6 +127,7 @@ type NewInvariant = Arc<dyn Fn() -> Invariant + Send + Sync>;
 /// A check of a run beyond that of the workload.
 type RunCheck = Arc<dyn Fn(&Tested) + Send + Sync>;
 
+/// # The cluster
 impl Test {
     /// Creates a test of this workload with 100 seeds, from 0 upwards.
     pub fn new(workload: impl Workload) -> Test {
@@ -172,9 +173,33 @@ impl Test {
         self
     }
 
-    /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
-    pub fn concurrency(mut self, clients: usize) -> Test {
-        self.case.concurrency = Some(Concurrency::Total(clients));
+    /// Sets the arrangement of the nodes, for workloads that send one to them. Default: a grid.
+    pub fn topology(mut self, topology: Topology) -> Test {
+        self.case.topology = Some(topology);
+        self
+    }
+
+    /// Sets the value of an option that nodes ask for with [`choose`](glomer_runtime::Context::choose).
+    /// Default: each seed draws one of the option's values.
+    pub fn choose(mut self, name: &str, value: impl fmt::Debug) -> Test {
+        self.case
+            .choices
+            .insert(name.to_owned(), format!("{value:?}"));
+        self
+    }
+
+    /// Sets the timeout for the reply to `init`. Default: 10 s.
+    pub fn init_timeout(mut self, timeout: Duration) -> Test {
+        self.case.init_timeout = Some(timeout);
+        self
+    }
+}
+
+/// # The load
+impl Test {
+    /// Sets how long clients start operations. Those in flight may end later. Default: 60 s.
+    pub fn time_limit(mut self, time_limit: Duration) -> Test {
+        self.case.time_limit = Some(time_limit);
         self
     }
 
@@ -193,12 +218,54 @@ impl Test {
         self
     }
 
-    /// Sets how long clients start operations. Those in flight may end later. Default: 60 s.
-    pub fn time_limit(mut self, time_limit: Duration) -> Test {
-        self.case.time_limit = Some(time_limit);
+    /// Sets the number of clients. Default: one to four for each node, which follows from the seed.
+    pub fn concurrency(mut self, clients: usize) -> Test {
+        self.case.concurrency = Some(Concurrency::Total(clients));
         self
     }
 
+    /// Sets how long a client waits for a reply in the main phase, unless its call has a timeout of its own.
+    ///
+    /// Default: the [timeout of the workload](crate::workloads::Workload::timeout). For every fifth seed, the
+    /// clients of `lin-kv` wait 2.5 times as long.
+    ///
+    /// # Panics
+    /// If the timeout is shorter than 1 ms.
+    #[track_caller]
+    pub fn client_timeout(mut self, timeout: Duration) -> Test {
+        assert!(
+            timeout.as_millis() > 0,
+            "`client_timeout` must be at least 1 ms, not {timeout:?}"
+        );
+        self.case.client_timeout = Some(timeout);
+        self
+    }
+
+    /// Sets the number of keys that operations choose from, for workloads with keys.
+    pub fn key_count(mut self, count: usize) -> Test {
+        self.case.key_count = Some(count);
+        self
+    }
+
+    /// Sets the maximum number of operations in a transaction. Default: 4.
+    pub fn max_txn_length(mut self, length: usize) -> Test {
+        self.case.max_txn_length = Some(length);
+        self
+    }
+
+    /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16, and in
+    /// some seeds 1 to 4.
+    ///
+    /// Only a number up to 4 applies to `lin-kv`. In `lin-kv` and transactions, clients then read each
+    /// acknowledged write at the other nodes.
+    pub fn max_writes_per_key(mut self, writes: u64) -> Test {
+        self.case.max_writes_per_key = Some(writes);
+        self
+    }
+}
+
+/// # The network, and other delays
+impl Test {
     /// Sets the latency of messages between nodes, and between nodes and services. Default: a mean of
     /// up to 400 ms, which follows from the seed.
     pub fn latency(mut self, latency: Latency) -> Test {
@@ -227,24 +294,6 @@ impl Test {
         self
     }
 
-    /// Sets whether a node that a partition cuts off from a majority also loses the services, such as `lin-kv`.
-    ///
-    /// Default: for half of the seeds if the faults include [`Loss`](crate::faults::Loss), and the test requires
-    /// neither availability nor failover. Otherwise, nodes always reach the services, as under Maelstrom.
-    pub fn partition_services(mut self, is_cut_off: bool) -> Test {
-        self.case.partition_services = Some(is_cut_off);
-        self
-    }
-
-    /// Sets the value of an option that nodes ask for with [`choose`](glomer_runtime::Context::choose).
-    /// Default: each seed draws one of the option's values.
-    pub fn choose(mut self, name: &str, value: impl fmt::Debug) -> Test {
-        self.case
-            .choices
-            .insert(name.to_owned(), format!("{value:?}"));
-        self
-    }
-
     /// Sets the maximum random delay before a node handles a message. Default: 2, 5 or 10 ms, which
     /// follows from the seed. Nodes in virtual time compute in no time, so without this delay,
     /// operations on a single node would never overlap.
@@ -259,7 +308,10 @@ impl Test {
         self.case.disk_latency = Some(latency);
         self
     }
+}
 
+/// # Faults
+impl Test {
     /// Sets the faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
     /// of these. Default: none.
     ///
@@ -267,6 +319,7 @@ impl Test {
     /// [rounds](NemesisTiming::Rounds) that follow the acknowledged writes. If you list single faults and
     /// also set [their interval](Test::nemesis_interval), each run has all of them, and each fault has its
     /// own times.
+    #[doc(alias = "faults")]
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
         let faults: Faults = faults.into();
         let earlier = self.case.faults().map(|fault| fault.name());
@@ -307,61 +360,67 @@ impl Test {
         self
     }
 
-    /// Sets the time that nodes have to recover from faults before the final operations. A value that
-    /// arrives later fails the test. Default: 10 s, and a late value only gets a warning.
-    pub fn recovery_time(mut self, time: Duration) -> Test {
-        self.case.recovery_time = Some(time);
-        self
-    }
-
-    /// Sets how long a client waits for a reply in the main phase, unless its call has a timeout of its own.
+    /// Sets whether a node that a partition cuts off from a majority also loses the services, such as `lin-kv`.
     ///
-    /// Default: the [timeout of the workload](crate::workloads::Workload::timeout). For every fifth seed, the
-    /// clients of `lin-kv` wait 2.5 times as long.
+    /// Default: for half of the seeds if the faults include [`Loss`](crate::faults::Loss), and the test requires
+    /// neither availability nor failover. Otherwise, nodes always reach the services, as under Maelstrom.
+    pub fn partition_services(mut self, is_cut_off: bool) -> Test {
+        self.case.partition_services = Some(is_cut_off);
+        self
+    }
+}
+
+/// # Safety checks
+impl Test {
+    /// Adds an invariant: a safety property that must hold after every message and every timer of a
+    /// node, even where no client looks. `check` panics if it does not. The run then ends at that
+    /// moment and is invalid. If no node has the state type `S`, the test fails.
     ///
-    /// # Panics
-    /// If the timeout is shorter than 1 ms.
-    #[track_caller]
-    pub fn client_timeout(mut self, timeout: Duration) -> Test {
-        assert!(
-            timeout.as_millis() > 0,
-            "`client_timeout` must be at least 1 ms, not {timeout:?}"
-        );
-        self.case.client_timeout = Some(timeout);
-        self
-    }
-
-    /// Sets the timeout for the reply to `init`. Default: 10 s.
-    pub fn init_timeout(mut self, timeout: Duration) -> Test {
-        self.case.init_timeout = Some(timeout);
-        self
-    }
-
-    /// Sets the arrangement of the nodes, for workloads that send one to them. Default: a grid.
-    pub fn topology(mut self, topology: Topology) -> Test {
-        self.case.topology = Some(topology);
-        self
-    }
-
-    /// Sets the number of keys that operations choose from, for workloads with keys.
-    pub fn key_count(mut self, count: usize) -> Test {
-        self.case.key_count = Some(count);
-        self
-    }
-
-    /// Sets the maximum number of operations in a transaction. Default: 4.
-    pub fn max_txn_length(mut self, length: usize) -> Test {
-        self.case.max_txn_length = Some(length);
-        self
-    }
-
-    /// Sets the maximum number of writes to a key, before another key replaces it. Default: 16, and in
-    /// some seeds 1 to 4.
+    /// `check` gets a memory for the whole run, which starts with its default value, and the node
+    /// after its turn. [`Turn::each_state`] returns the states of the other nodes.
     ///
-    /// Only a number up to 4 applies to `lin-kv`. In `lin-kv` and transactions, clients then read each
-    /// acknowledged write at the other nodes.
-    pub fn max_writes_per_key(mut self, writes: u64) -> Test {
-        self.case.max_writes_per_key = Some(writes);
+    /// A failure shows the message of the panic, the last messages to the node, and the states.
+    ///
+    /// ```
+    /// use std::collections::BTreeMap;
+    /// # use glomer_runtime::prelude::*;
+    /// use glomer_runtime::sim::Turn;
+    /// use glomer_test::{Test, workloads};
+    /// # #[derive(Default)]
+    /// # struct Raft { term: u64 }
+    /// # impl Raft { fn leads(&self) -> bool { false } }
+    /// # #[handler("echo", reply = "echo")]
+    /// # fn echo(_: &Raft, echo: String) -> String { echo }
+    ///
+    /// Test::new(workloads::Echo)
+    ///     .always(|leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, Raft>| {
+    ///         if turn.state.leads() {
+    ///             let first = leaders.entry(turn.state.term).or_insert(turn.node.to_owned());
+    ///             assert_eq!(first, turn.node, "two leaders in term {}", turn.state.term);
+    ///         }
+    ///     })
+    ///     .run::<Raft>()
+    ///     .assert_valid();
+    /// ```
+    #[doc(alias = "invariant")]
+    pub fn always<M: Default + 'static, S: 'static>(
+        mut self,
+        check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
+    ) -> Test {
+        self.has_always = true;
+        let check = Arc::new(check);
+        self.invariants.push(Arc::new(move || {
+            let check = Arc::clone(&check);
+            Invariant::new(move |memory: &mut M, turn: &Turn<'_, S>| check(memory, turn))
+        }));
+        self
+    }
+
+    /// Adds a check of each run beyond that of the workload. The check panics if something is
+    /// wrong.
+    #[doc(alias = "check")]
+    pub fn judge(mut self, judge: impl Fn(&Tested) + Send + Sync + 'static) -> Test {
+        self.checks.push(Arc::new(judge));
         self
     }
 
@@ -375,12 +434,33 @@ impl Test {
         self
     }
 
-    /// Sets the fraction of operations that must succeed.
-    pub fn availability(mut self, availability: Availability) -> Test {
-        self.case.availability = Some(availability);
+    /// Accepts runs in which a node reported an error: a handler panicked, or a reply could not be
+    /// written. The node continues in any case, as under Maelstrom, unless it called
+    /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
+    pub fn tolerate_panics(mut self) -> Test {
+        self.case.rules.errors = ErrorRule::Tolerate;
         self
     }
 
+    /// Accepts all runs whose verdict is unknown, even if a checker could not read the history or a
+    /// function never succeeded. At least one run must still be valid. An inconclusive run never
+    /// ends a test, even without this call.
+    pub fn tolerate_unknown(mut self) -> Test {
+        self.case.rules.tolerates_unknown = true;
+        self
+    }
+
+    /// Lets the test pass although no run reaches this case of
+    /// [`sometimes`](glomer_runtime::Context::sometimes), such as one that a library names for a feature
+    /// that the test does not use. The evidence still counts the case.
+    pub fn allow_unreached(mut self, case: impl Into<String>) -> Test {
+        self.optional_cases.push(case.into());
+        self
+    }
+}
+
+/// # Seeds, shrinking and replays
+impl Test {
     /// Sets the seeds, in ascending order. The environment variable `GLOMER_SEED` selects a single
     /// one. Default: 0 to 99.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = u64>) -> Test {
@@ -396,40 +476,15 @@ impl Test {
         self
     }
 
-    /// Replays the operations and faults of a schedule, with its nodes and clients. Each setting that the test
-    /// does not set has its recorded value. Latencies and random numbers
-    /// follow from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
+    /// Limits the search for the smallest run that fails in the same way. Default: 30 s. A limit of
+    /// zero disables the search.
     ///
-    /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
-    /// It fails if a function works neither in the run nor in its probes.
-    pub fn schedule(mut self, schedule: Schedule) -> Test {
-        if self.case.schedule.replace(Arc::new(schedule)).is_some() {
-            let warning = "a later schedule replaced an earlier one; write one test for each";
-            self.replaced.push(warning.to_owned());
-        }
-        self.case.rules.tries_neighbours = false;
-        self.schedule_file = None;
+    /// The test measures work instead of time, so that a seed has the same smallest run on every
+    /// machine. Most nodes take longer for that work than the limit says, above all without optimisation.
+    #[doc(alias = "shrink_limit")]
+    pub fn shrink(mut self, limit: Duration) -> Test {
+        self.shrink_limit = limit;
         self
-    }
-
-    /// Replays the `schedule.json` of a run, as [`schedule`](Test::schedule) does. To keep a failure as a test, use
-    /// [`regression`](Test::regression).
-    ///
-    /// # Panics
-    /// If the file cannot be read or is not a schedule.
-    #[track_caller]
-    pub fn schedule_file(mut self, file: impl AsRef<Path>) -> Test {
-        let file = file.as_ref();
-        match StoredSchedule::open(file) {
-            Ok(stored) => {
-                self.case.rules.is_shrunk = stored.is_shrunk;
-                Test {
-                    schedule_file: Some(file.to_owned()),
-                    ..self.schedule(stored.schedule)
-                }
-            }
-            Err(error) => panic!("{error}"),
-        }
     }
 
     /// Keeps a failure as a test. Replays the `schedule.json` of its run, and then variants of that run.
@@ -463,87 +518,39 @@ impl Test {
         test
     }
 
-    /// Limits the search for the smallest run that fails in the same way. Default: 30 s. A limit of
-    /// zero disables the search.
+    /// Replays the `schedule.json` of a run, as [`schedule`](Test::schedule) does. To keep a failure as a test, use
+    /// [`regression`](Test::regression).
     ///
-    /// The test measures work instead of time, so that a seed has the same smallest run on every
-    /// machine. Most nodes take longer for that work than the limit says, above all without optimisation.
-    pub fn shrink(mut self, limit: Duration) -> Test {
-        self.shrink_limit = limit;
-        self
+    /// # Panics
+    /// If the file cannot be read or is not a schedule.
+    #[track_caller]
+    pub fn schedule_file(mut self, file: impl AsRef<Path>) -> Test {
+        let file = file.as_ref();
+        match StoredSchedule::open(file) {
+            Ok(stored) => {
+                self.case.rules.is_shrunk = stored.is_shrunk;
+                Test {
+                    schedule_file: Some(file.to_owned()),
+                    ..self.schedule(stored.schedule)
+                }
+            }
+            Err(error) => panic!("{error}"),
+        }
     }
 
-    /// Accepts runs in which a node reported an error: a handler panicked, or a reply could not be
-    /// written. The node continues in any case, as under Maelstrom, unless it called
-    /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
-    pub fn tolerate_panics(mut self) -> Test {
-        self.case.rules.errors = ErrorRule::Tolerate;
-        self
-    }
-
-    /// Accepts all runs whose verdict is unknown, even if a checker could not read the history or a
-    /// function never succeeded. At least one run must still be valid. An inconclusive run never
-    /// ends a test, even without this call.
-    pub fn tolerate_unknown(mut self) -> Test {
-        self.case.rules.tolerates_unknown = true;
-        self
-    }
-
-    /// Lets the test pass although no run reaches this case of
-    /// [`sometimes`](glomer_runtime::Context::sometimes), such as one that a library names for a feature
-    /// that the test does not use. The evidence still counts the case.
-    pub fn allow_unreached(mut self, case: impl Into<String>) -> Test {
-        self.optional_cases.push(case.into());
-        self
-    }
-
-    /// Adds a check of each run beyond that of the workload. The check panics if something is
-    /// wrong.
-    pub fn judge(mut self, judge: impl Fn(&Tested) + Send + Sync + 'static) -> Test {
-        self.checks.push(Arc::new(judge));
-        self
-    }
-
-    /// Adds an invariant: a safety property that must hold after every message and every timer of a
-    /// node, even where no client looks. `check` panics if it does not. The run then ends at that
-    /// moment and is invalid. If no node has the state type `S`, the test fails.
+    /// Replays the operations and faults of a schedule, with its nodes and clients. Each setting that the test
+    /// does not set has its recorded value. Latencies and random numbers
+    /// follow from the seed of the schedule, or from each of the [`seeds`](Test::seeds).
     ///
-    /// `check` gets a memory for the whole run, which starts with its default value, and the node
-    /// after its turn. [`Turn::each_state`] returns the states of the other nodes.
-    ///
-    /// A failure shows the message of the panic, the last messages to the node, and the states.
-    ///
-    /// ```
-    /// use std::collections::BTreeMap;
-    /// # use glomer_runtime::prelude::*;
-    /// use glomer_runtime::sim::Turn;
-    /// use glomer_test::{Test, workloads};
-    /// # #[derive(Default)]
-    /// # struct Raft { term: u64 }
-    /// # impl Raft { fn leads(&self) -> bool { false } }
-    /// # #[handler("echo", reply = "echo")]
-    /// # fn echo(_: &Raft, echo: String) -> String { echo }
-    ///
-    /// Test::new(workloads::Echo)
-    ///     .always(|leaders: &mut BTreeMap<u64, String>, turn: &Turn<'_, Raft>| {
-    ///         if turn.state.leads() {
-    ///             let first = leaders.entry(turn.state.term).or_insert(turn.node.to_owned());
-    ///             assert_eq!(first, turn.node, "two leaders in term {}", turn.state.term);
-    ///         }
-    ///     })
-    ///     .run::<Raft>()
-    ///     .assert_valid();
-    /// ```
-    pub fn always<M: Default + 'static, S: 'static>(
-        mut self,
-        check: impl Fn(&mut M, &Turn<'_, S>) + Send + Sync + 'static,
-    ) -> Test {
-        self.has_always = true;
-        let check = Arc::new(check);
-        self.invariants.push(Arc::new(move || {
-            let check = Arc::clone(&check);
-            Invariant::new(move |memory: &mut M, turn: &Turn<'_, S>| check(memory, turn))
-        }));
+    /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
+    /// It fails if a function works neither in the run nor in its probes.
+    pub fn schedule(mut self, schedule: Schedule) -> Test {
+        if self.case.schedule.replace(Arc::new(schedule)).is_some() {
+            let warning = "a later schedule replaced an earlier one; write one test for each";
+            self.replaced.push(warning.to_owned());
+        }
+        self.case.rules.tries_neighbours = false;
+        self.schedule_file = None;
         self
     }
 }

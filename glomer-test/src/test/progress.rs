@@ -2,21 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
+use glomer_checkers_core::checker::Availability;
 use glomer_runtime::sim::Invariant;
 
 use super::Test;
 
+/// # Liveness checks
 impl Test {
-    /// Sets whether each run ends with a liveness check on a healed network: clients retry the
-    /// final reads that lack something, and then perform the
-    /// [probes](crate::workloads::Workload::probe) at each node. Default: `true`, except with
-    /// [`exhaustive`](Test::exhaustive).
-    pub fn probes(mut self, are_on: bool) -> Test {
-        self.case.probes = Some(are_on);
-        self
-    }
-
     /// Fails the test if a node is stuck: it passes no [probe](Test::probes) for 30 s. Default: a warning.
     ///
     /// Invariants and the checks of [`judge`](Test::judge) then also see the probes. If the workload has no
@@ -35,6 +29,15 @@ impl Test {
     /// With a single node, the test fails. A protocol that needs a majority needs at least three.
     pub fn require_failover(mut self) -> Test {
         self.case.require_failover = Some(true);
+        self
+    }
+
+    /// Sets whether each run ends with a liveness check on a healed network: clients retry the
+    /// final reads that lack something, and then perform the
+    /// [probes](crate::workloads::Workload::probe) at each node. Default: `true`, except with
+    /// [`exhaustive`](Test::exhaustive).
+    pub fn probes(mut self, are_on: bool) -> Test {
+        self.case.probes = Some(are_on);
         self
     }
 
@@ -78,6 +81,19 @@ impl Test {
             let check = Arc::clone(&check);
             Invariant::eventually(move |states: &BTreeMap<&str, &S>| check(states))
         }));
+        self
+    }
+
+    /// Sets the time that nodes have to recover from faults before the final operations. A value that
+    /// arrives later fails the test. Default: 10 s, and a late value only gets a warning.
+    pub fn recovery_time(mut self, time: Duration) -> Test {
+        self.case.recovery_time = Some(time);
+        self
+    }
+
+    /// Sets the fraction of operations that must succeed.
+    pub fn availability(mut self, availability: Availability) -> Test {
+        self.case.availability = Some(availability);
         self
     }
 }

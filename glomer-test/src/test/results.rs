@@ -86,6 +86,7 @@ impl Tests {
     }
 
     /// Returns the run with the smallest seed that is not valid.
+    #[doc(alias = "first_failure")]
     pub fn refused(&self) -> Option<&Tested> {
         self.refused.as_deref()
     }

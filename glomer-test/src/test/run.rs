@@ -21,6 +21,7 @@ use crate::search::{Search, Step, Threads, run_seed};
 /// Default number of runs of a search.
 const SEEDS: u64 = 100;
 
+/// # Running
 impl Test {
     /// Runs nodes whose handlers have the state type `S`. The state starts with its default value.
     #[track_caller]
