@@ -1,4 +1,4 @@
-"""Checks the book in target/book: each link has its target, and a browser finds timers with the search."""
+"""Checks the book in target/book: each link has its target, options keep their dashes, and a browser finds timers with the search."""
 
 import functools
 import html
@@ -39,8 +39,13 @@ def search(word: str) -> list[str]:
 
 # The page for missing addresses has absolute links, which need a server.
 pages = [page for page in BOOK.rglob("*.html") if BOOK / "api" not in page.parents and page.name != "404.html"]
+pages += [*BOOK.glob("api/glomer*/index.html"), *BOOK.glob("api/glomer_runtime/guide/**/index.html"), *BOOK.glob("api/glomer_runtime/attr.*.html")]
 links = [(page, link) for page in pages for link in re.findall(r'<(?:a|img) [^>]*?(?:href|src)="([^"]*)"', page.read_text())]
 problems = [f"{page.relative_to(BOOK)}: {link} has no target" for page, link in links if not has_target(page, link)]
+problems += [f"{page.relative_to(BOOK)}: {link} is raw Markdown" for page, link in links if re.search(r"/glomer-(macros|runtime)/src/.*\.md", link)]
+problems += [f"{page.relative_to(BOOK)}: {option} has a dash" for page in pages for option in re.findall(r"\s–[a-z-]+", page.read_text())]
+for page in BOOK.glob("api/glomer*/**/*.html"):
+    problems += [f"{page.relative_to(BOOK)}: {path} is no link" for path in re.findall(r"<code>(docs/[^<]*)", page.read_text())]
 
 found = search("timer")
 if "how-to/handlers.html" not in found:

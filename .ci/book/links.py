@@ -7,7 +7,17 @@ import re
 import sys
 
 FENCE = "```"
-LINK = re.compile(r"\]\((?!\w+:)([^)#]+)")
+# The target of an inline link, or of a link's definition.
+LINK = re.compile(r"(\]\(|^\[.*\]: )(?!\w+:)([^)#\s]+)", re.MULTILINE)
+# Markdown files that rustdoc renders.
+API_PAGES = {
+    "glomer-macros/src/every.md": "glomer_runtime/attr.every.html",
+    "glomer-macros/src/expansion.md": "glomer_macros/index.html",
+    "glomer-macros/src/handler.md": "glomer_runtime/attr.handler.html",
+    "glomer-macros/src/handlers.md": "glomer_runtime/attr.handlers.html",
+    "glomer-macros/src/parts.md": "glomer_runtime/derive.Parts.html",
+    "glomer-runtime/src/guide/clock.md": "glomer_runtime/guide/clock/index.html",
+}
 
 
 def in_book(link: str, page: str) -> str:
@@ -21,6 +31,8 @@ def in_book(link: str, page: str) -> str:
     if path.startswith("docs/"):
         is_folder = os.path.isdir(f"../{path}")
         return f"{link}/index.html" if is_folder else re.sub(r"README\.md$", "index.html", link)
+    if path in API_PAGES:
+        return f"{root}/api/{API_PAGES[path]}"
     if crate := re.fullmatch(r"(glomer-[\w-]+)/src/lib\.rs", path):
         return f"{root}/api/{crate[1].replace('-', '_')}/index.html"
     if repository := os.environ.get("BOOK_REPOSITORY"):
@@ -32,7 +44,7 @@ def in_book(link: str, page: str) -> str:
 def rewrite(items: list[dict]) -> None:
     for chapter in (item["Chapter"] for item in items if "Chapter" in item):
         parts = chapter["content"].split(FENCE)
-        parts[::2] = [LINK.sub(lambda link: "](" + in_book(link[1], chapter["source_path"]), prose) for prose in parts[::2]]
+        parts[::2] = [LINK.sub(lambda link: link[1] + in_book(link[2], chapter["source_path"]), prose) for prose in parts[::2]]
         chapter["content"] = FENCE.join(parts)
         rewrite(chapter["sub_items"])
 
