@@ -1,4 +1,7 @@
-"""Makes the links between Glomer's crates, which are written for docs.rs, lead into the book's API reference."""
+"""Makes the links between Glomer's crates that lead to docs.rs stay in the book's API reference.
+
+rustdoc also writes such links, from `html_root_url`, to each crate whose pages it has not built yet.
+"""
 
 import os
 import re

@@ -15,7 +15,11 @@ BOOK = Path("target/book").resolve()
 
 @functools.cache
 def anchors(page: Path) -> set[str]:
-    return set(re.findall(r' id="([^"]*)"', page.read_text()))
+    text = page.read_text()
+    # rustdoc redirects from the private path of an item.
+    if redirect := re.search(r'http-equiv="refresh" content="0;URL=([^"]*)"', text):
+        return anchors((page.parent / redirect[1]).resolve())
+    return set(re.findall(r' id="([^"]*)"', text))
 
 
 def has_target(page: Path, link: str) -> bool:
@@ -23,7 +27,8 @@ def has_target(page: Path, link: str) -> bool:
     if url.scheme != "file":
         return True
     target = Path(unquote(url.path))
-    has_anchor = url.fragment and target.suffix == ".html"
+    # In a page of source code, the fragment is a range of lines.
+    has_anchor = url.fragment and target.suffix == ".html" and not target.name.endswith(".rs.html")
     return target.exists() and (not has_anchor or unquote(url.fragment) in anchors(target))
 
 

@@ -4,6 +4,8 @@
 //! Tests of nodes read no logs, so they build only this crate. Use `glomer-checkers` or `glomer-test`,
 //! which re-export these modules.
 
+#![doc(html_root_url = "https://docs.rs/glomer-checkers-core/latest")]
+
 pub mod checker;
 pub mod edn;
 pub mod history;

@@ -41,6 +41,8 @@
 //! | [`edn`] | EDN, the notation of Clojure |
 //! | [`input`] | decoding of UTF-16 and gzip files |
 
+#![doc(html_root_url = "https://docs.rs/glomer-checkers/latest")]
+
 pub mod history;
 
 #[doc(hidden)]

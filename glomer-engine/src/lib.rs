@@ -5,6 +5,7 @@
 //! [`faults`](mod@faults). All other public items serve Glomer's own commands and
 //! may change with any version.
 
+#![doc(html_root_url = "https://docs.rs/glomer-engine/latest")]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 mod drivers;

@@ -88,6 +88,7 @@
 //! [Maelstrom]: https://github.com/jepsen-io/maelstrom
 //! [`Test`]: https://docs.rs/glomer-test/latest/glomer_test/struct.Test.html
 
+#![doc(html_root_url = "https://docs.rs/glomer-runtime/latest")]
 #![deny(clippy::print_stdout)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 

@@ -69,6 +69,8 @@
 //! The documented items follow semantic versioning. All other public items serve Glomer's own commands
 //! and may change with any version.
 
+#![doc(html_root_url = "https://docs.rs/glomer-test/latest")]
+
 // Facts flow one way, as data:
 //
 // 1. A `case` gives the plan, which the engine runs and records.
@@ -78,6 +80,9 @@
 // 5. The `results` hold all of that. A `diagram` draws them, and `stored` saves them.
 //
 // A `search` repeats these steps for many seeds, and shrinks the runs that fail.
+
+// First, so that rustdoc lists `Test::new` before the methods for replicas.
+mod test;
 
 mod case;
 mod checks;
@@ -95,7 +100,6 @@ pub mod replica;
 mod results;
 mod search;
 mod stored;
-mod test;
 
 pub use case::NemesisTiming;
 #[doc(inline)]
