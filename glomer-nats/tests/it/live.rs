@@ -348,7 +348,11 @@ mod slow {
             let url = server.url();
             let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
             services.prints("the services of the cluster test run");
-            let node = example(name);
+            let node = if workload == "broadcast" {
+                example(name)
+            } else {
+                solution(name)
+            };
             // Each node gets a disk of its own.
             let disks = TempDir::new().unwrap();
             let start = |id: &&str| {
