@@ -35,9 +35,9 @@ fn a_folder_of_the_engine_imports_only_from_the_rows_below_it() {
                 .split("\nmod tests {")
                 .next()
                 .unwrap()
-                .replace(parent, "crate::manual::engine::");
+                .replace(parent, "crate::engine::");
             for line in source.lines().filter(|line| !line.trim().starts_with("//")) {
-                for path in line.split("crate::manual::engine::").skip(1) {
+                for path in line.split("crate::engine::").skip(1) {
                     let first = path.split("::").next().unwrap();
                     assert!(layers[row..].contains(&first), "{}: {line}", file.display());
                 }
