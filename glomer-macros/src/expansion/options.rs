@@ -86,14 +86,17 @@ pub(crate) fn handler(
     options
 }
 
-/// Reports an option that is written without its value, and removes it.
+/// Reports an option that is written without `= value`, and removes it.
 fn require_value(arguments: &mut Arguments, option: &str, example: &str, errors: &mut Errors) {
     let message = format!("`{option}` needs a value: write `{option} = {example}`");
     // The first argument is the type of the message or the period, whatever its name.
     let rest = arguments.positional.len().min(1)..;
-    let is_bare = |word: &mut TokenStream| word.to_string() == option;
-    for word in arguments.positional.extract_if(rest, is_bare) {
-        errors.at(word, &message);
+    let lacks_equals = |argument: &mut TokenStream| {
+        let first = argument.clone().into_iter().next();
+        matches!(first, Some(TokenTree::Ident(name)) if name == option)
+    };
+    for argument in arguments.positional.extract_if(rest, lacks_equals) {
+        errors.at(argument, &message);
     }
     let is_empty = |(name, value): &mut (Ident, TokenStream)| name == option && value.is_empty();
     for (name, _) in arguments.named.extract_if(.., is_empty) {

@@ -41,4 +41,7 @@ fn ten() {}
 #[every("1s", jitter)]
 fn eleven() {}
 
+#[handler("twelve", reply("value"), from: nodes)]
+fn twelve() {}
+
 fn main() {}
