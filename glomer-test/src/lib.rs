@@ -49,6 +49,8 @@
 //! | test a CRDT or other replicated data, without writing nodes | [`replica`] |
 //! | test one handler, or script a scenario | [`Context::mock`](glomer_runtime::Context::mock), [`glomer_runtime::sim`] |
 //!
+//! The manual in Glomer's repository has the guides "Write a test" and "Write a workload".
+//!
 //! Add this crate to `[dev-dependencies]`. Tests simulate many seeds, so also set `opt-level = 1` under
 //! `[profile.dev]`. `glomer new` does both.
 //!

@@ -251,7 +251,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     ///
     /// Probes check liveness at the end of a run, on a healed network. After a failure, the run
     /// calls this function again. A node is *stuck* if no probe passes for 30 s. So probe each kind
-    /// of operation, in a way that can succeed after any history. A replay does not call
+    /// of operation, in a way that can succeed after any history and with an empty session. A replay does not call
     /// [`next`](Workload::next). A run ends without a verdict after about 10,000 probes in one round.
     ///
     /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the

@@ -1,7 +1,7 @@
 //! The lines of `log` and `tracing` reach the log of their node. Loggers belong to a process, so each test starts one.
 
-use std::path::Path;
 use std::fs;
+use std::path::Path;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;

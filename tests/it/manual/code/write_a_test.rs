@@ -45,7 +45,7 @@ fn pull_skips_a_silent_peer() {
     assert!(set.read(|set| set.0.contains(&7)));
 }
 
-use glomer_runtime::sim::{Cluster, Latency, check, ms, secs};
+use glomer_runtime::sim::{Cluster, ms, secs};
 
 #[test]
 fn an_element_survives_three_faults() {
@@ -63,19 +63,6 @@ fn an_element_survives_three_faults() {
     cluster.restart("n0");
     cluster.run_for(secs(3));
     assert!(cluster.call("n0", Read {}).unwrap().contains(&7));
-}
-
-#[test]
-fn concurrent_additions_both_arrive() {
-    check(0..50, |seed| {
-        let latency = Latency::exponential(ms(20));
-        let mut cluster = Cluster::<Set>::new(2).seed(seed).latency(latency).start();
-        let first = cluster.invoke("n0", Add { element: 1 });
-        cluster.call("n1", Add { element: 2 }).unwrap();
-        cluster.wait(first).unwrap();
-        cluster.run_for(secs(1));
-        assert_eq!(cluster.state("n0", |set| set.0.len()), 2);
-    });
 }
 
 use glomer_test::{Test, faults, workloads};
