@@ -33,6 +33,8 @@ fn counts_older_terms() -> Rare {
 
 /// `options` are the latency and the recovery time of the test, for the command.
 fn search_finds_again((name, test, _): Rare, options: &str) {
+    // The command replays the run with processes, whose disks take no virtual time.
+    let test = test.disk_latency(Latency::default());
     let schedule = search_finds(name, test.clone(), 50_000, 10, 8);
     let options = format!("{options} --latency-dist exponential --delivery on-time");
     printed::assert_replays_of_command_pass(name, &test, &printed::lengthened(&schedule), &options);

@@ -77,6 +77,8 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
     } else {
         (planted.test)()
     };
+    // The command replays the run with processes, whose disks take no virtual time.
+    let test = test.disk_latency(Latency::default());
     let test = test.time_limit(secs(20)).tolerate_unknown();
     let search = test.clone().seeds(0..seeds);
     let tests = search.run_programs(node(planted.name, false));
