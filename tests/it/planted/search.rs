@@ -85,7 +85,6 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
     let Some(smallest) = tests.smallest() else {
         return false;
     };
-    let options = smallest.schedule.arguments.join(" ");
     let longer = printed::lengthened(&smallest.schedule);
     let replay = test.clone().schedule(longer.clone()).shrink(Duration::ZERO);
     // A failure that depends on the time of the final reads needs the whole run.
@@ -96,6 +95,7 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
         0 => &tests.refused().unwrap().run.schedule,
         _ => &longer,
     };
+    let options = schedule.arguments.join(" ");
     printed::assert_replays_of_command_pass(planted.name, &test, schedule, &options);
     true
 }
