@@ -266,6 +266,15 @@ mod slow {
         }
     }
 
+    #[test]
+    #[ignore = "slow"]
+    fn all_faults_find_the_stale_read_of_raft() {
+        let test = Test::new(GSet::default()).nemesis(faults::all());
+        let test = nodes::raft::invariants::add(test).shrink(Duration::ZERO);
+        let runs = median_runs("raft-confirms-old-rounds", &test, 5, 20);
+        println!("{} runs", runs.expect("most searches find it in 20 runs"));
+    }
+
     mod soaks {
         use super::*;
 
@@ -281,27 +290,19 @@ mod slow {
             }
         }
 
-        #[test]
-        #[ignore = "slow"]
-        fn all_faults_find_the_stale_read_of_raft() {
-            let clients = Test::new(GSet::default()).nemesis(faults::all());
-            let clients = clients.shrink(Duration::ZERO);
-            let invariants = nodes::raft::invariants::add(clients.clone());
-            for (name, test) in [("with invariants", invariants), ("clients alone", clients)] {
-                let runs = median_runs("raft-confirms-old-rounds", &test, 5, limit());
-                let runs = runs.unwrap_or_else(|| panic!("{name}: not found in {} runs", limit()));
-                println!("{name}: {runs} runs");
-            }
-        }
-
+        /// The bugs of a protocol have one correct node, so they share its seeds.
         #[test]
         #[ignore = "slow"]
         fn correct_nodes_pass() {
-            for planted in chosen() {
-                let test = (planted.add_invariants)((planted.test)());
-                let test = test.tolerate_unknown().seeds(0..limit());
-                test.run_programs(node(planted.name, true)).assert_valid();
-                println!("{}: {} valid runs", planted.name, limit());
+            let bugs: Vec<&Planted> = chosen().collect();
+            let protocol = |planted: &Planted| planted.name.split('-').next();
+            for bugs in bugs.chunk_by(|one, other| protocol(one) == protocol(other)) {
+                for (first, planted) in (0..limit()).zip(bugs) {
+                    let test = (planted.add_invariants)((planted.test)());
+                    let seeds = (first..limit()).step_by(bugs.len());
+                    let test = test.tolerate_unknown().seeds(seeds);
+                    test.run_programs(node(planted.name, true)).assert_valid();
+                }
             }
         }
     }

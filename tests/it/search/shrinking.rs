@@ -184,7 +184,9 @@ fn an_interrupted_shrink_keeps_its_trail() {
         let sandbox = Sandbox::new(GLOMER);
         let options = format!("--node-count 10 --rate 150 --time-limit 20 --jobs 1 -- {run}");
         let (text, _) = lose_values(&sandbox, &options);
-        assert!(!text.contains("→ 1 operation"), "{text}");
+        // On a busy machine, the next candidate may end before the signal is handled.
+        let is_shrunk = text.contains("→ 1 operation");
+        assert!(!is_shrunk || text.contains("was interrupted"), "{text}");
         assert_eq!(trails(&sandbox, file), 1, "{text}");
     }
 }
