@@ -24,7 +24,8 @@ pub(crate) fn assert_command_of_test_passes(name: &str, tests: Tests) {
     let cargo = "cargo test -p glomer-tests";
     assert!(printed.contains(cargo), "{name}: {printed}");
     let mut shell = Command::new("sh");
-    shell.args(["-c", &printed.replace(cargo, r#""$0" --nocapture"#)]);
+    let direct = printed.replace(cargo, r#""$0" --nocapture"#);
+    shell.args(["-c", &direct.replace(" -- ", " ")]);
     shell.arg(env::current_exe().unwrap());
     let (code, text) = run(shell.env(nodes::FIXED, name));
     assert!(
