@@ -1,8 +1,6 @@
-//! Programs that were written for released commits build and work with today's crates.
+//! The programs that follow the manual of the released commit build and work with today's crates.
 //!
-//! Glomer has no tagged version yet, so each commit on `main` counts as released. This test samples them.
-//!
-//! The programs come from the Git history. The package in `commands` checks the lists in this folder.
+//! They come from the Git history. The package in `tests/released/commands` checks options, exit codes and results.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -12,115 +10,47 @@ use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
-/// A released commit, and its programs.
-struct Release {
-    commit: &'static str,
-    packages: &'static [&'static str],
-}
+const RELEASE: &str = "844cf0d6";
 
-/// `tests/released/2026-11-26` has the nodes, the examples and the documentation of the release
-/// before this one, c3d6cfb, and uses every public item of that release.
-const AT_7F13285: Release = Release {
-    commit: "7f13285",
-    packages: &[
-        "broadcast",
-        "challenges",
-        "examples/locks",
-        "examples/tutorial",
-        "tests/released/2026-11-26",
-    ],
-};
-
-const AT_1705490: Release = Release {
-    commit: "1705490",
-    packages: &[
-        "broadcast",
-        "challenges",
-        "examples/locks",
-        "examples/tutorial",
-    ],
-};
-
-const AT_DAA55856: Release = Release {
-    commit: "daa55856",
-    packages: AT_1705490.packages,
-};
-
-const AT_8BC24369: Release = Release {
-    commit: "8bc24369",
-    packages: AT_1705490.packages,
-};
-
-const AT_A9FA16F6: Release = Release {
-    commit: "a9fa16f6",
-    packages: &[
-        "broadcast",
-        "challenges",
-        "examples/latest",
-        "examples/locks",
-        "examples/tutorial",
-    ],
-};
-
-const AT_42C1969F: Release = Release {
-    commit: "42c1969f",
-    packages: &[
-        "broadcast",
-        "challenges",
-        "examples/latest",
-        "examples/locks",
-        "examples/register",
-        "examples/tutorial",
-    ],
-};
-
-const AT_330496A6: Release = Release {
-    commit: "330496a6",
-    packages: &[
-        "broadcast",
-        "challenges",
-        "examples/latest",
-        "examples/locks",
-        "examples/register",
-        "examples/shards",
-        "examples/tutorial",
-    ],
-};
-
-const AT_13DB897C: Release = Release {
-    commit: "13db897c",
-    packages: AT_330496A6.packages,
-};
-
-const AT_09618692: Release = Release {
-    commit: "09618692",
-    packages: AT_330496A6.packages,
-};
-
-const AT_2D33067F: Release = Release {
-    commit: "2d33067f",
-    packages: AT_330496A6.packages,
-};
-
-const AT_08FB2924: Release = Release {
-    commit: "08fb2924",
-    packages: AT_330496A6.packages,
-};
-
-/// A package without code, on which the programs of [`AT_1705490`] depend. It turns on features of
-/// dependencies. All workspaces have it, so that they share one build of today's crates.
-const FEATURES: &str = "tests/features";
-
-/// Tests that compare an explanation word for word, and do not run: the words may improve.
-const WORDS: [&str; 2] = [
-    "the_test_finds_a_node_that_trusts_its_clock",
-    "a_failure_does_not_list_each_retry",
+const EXAMPLES: [&str; 5] = [
+    "examples/latest",
+    "examples/locks",
+    "examples/register",
+    "examples/shards",
+    "examples/tutorial",
 ];
 
-/// A test that expects a path from the root of its workspace. Here, that path begins with the commit,
-/// because Cargo would confuse packages with equal paths in the shared build folder. The test is patched, since
-/// `--remap-path-prefix` would rebuild every dependency.
-const NAMES_A_PATH: &str = "challenges/tests/raft/owner.rs";
+/// The templates of `glomer new`.
+const TEMPLATES: &str = "glomer-workbench/src/command/new";
+
+/// One package stands for all crates of `glomer new`. Each template is one of its programs.
+const NEW_CRATES: &str = r#"
+[package]
+name = "new-crates"
+edition = "2024"
+
+[dependencies]
+glomer-runtime = { workspace = true, features = ["disk"] }
+serde = { workspace = true, features = ["derive"] }
+serde_json.workspace = true
+
+[dev-dependencies]
+glomer-test = { workspace = true, features = ["logs", "seeded-hashes"] }
+glomer-workbench = { workspace = true, features = ["default"] }
+"#;
+
+#[test]
+#[ignore = "slow"]
+fn programs_build() {
+    run_cargo(&["check", "--all-targets"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn programs_work() {
+    // Their searches need the optimised simulator.
+    run_cargo(&["test", "--profile", "test-all", "--no-fail-fast"]);
+}
 
 fn succeeds(command: &mut Command) -> bool {
     command.status().is_ok_and(|status| status.success())
@@ -132,32 +62,59 @@ fn git(args: &[&str]) -> Command {
     git
 }
 
-/// Writes folders of a commit into `workspace`.
-fn check_out(commit: &str, folders: &[&str], workspace: &Path) {
-    fs::create_dir_all(workspace).unwrap();
-    let archive = workspace.join("programs.tar");
+/// Writes the released programs into a folder, without their folders of tests, which use hidden items.
+fn check_out(programs: &Path) {
+    fs::create_dir_all(programs).unwrap();
+    let archive = programs.join("programs.tar");
     let mut pack = git(&["archive", "--output"]);
-    pack.arg(&archive).args([commit, "--"]).args(folders);
+    pack.arg(&archive)
+        .args([RELEASE, "--", TEMPLATES])
+        .args(EXAMPLES);
     assert!(succeeds(&mut pack));
+
     let mut unpack = Command::new("tar");
-    unpack.arg("-xf").arg(&archive).arg("-C").arg(workspace);
+    unpack
+        .args(["--exclude=examples/*/tests", "-xf"])
+        .arg(&archive)
+        .arg("-C")
+        .arg(programs);
     assert!(succeeds(&mut unpack));
 }
 
-/// Creates a workspace in which released programs use today's crates.
-fn create_workspace(&Release { commit, packages }: &Release, workspace: &Path) {
-    let _ = fs::remove_dir_all(workspace);
-    let programs = workspace.join(commit);
-    check_out(commit, packages, &programs);
-    check_out(
-        AT_1705490.commit,
-        &[FEATURES],
-        &workspace.join(AT_1705490.commit),
-    );
-    if let Ok(test) = fs::read_to_string(programs.join(NAMES_A_PATH)) {
-        let moved: String = test.replace(" at challenges/", &format!(" at {commit}/challenges/"));
-        fs::write(programs.join(NAMES_A_PATH), moved).unwrap();
+fn create_new_crates(templates: &Path, package: &Path) {
+    let copy = |from: &str, to: &str| {
+        let code = fs::read_to_string(templates.join(from)).unwrap();
+        fs::create_dir_all(package.join(to).parent().unwrap()).unwrap();
+        fs::write(package.join(to), code.replace("CRATE", "new_crates")).unwrap();
+    };
+    copy("custom/lib.rs", "src/lib.rs");
+    copy("custom/main.rs", "src/main.rs");
+    copy("custom/test.rs", "tests/tickets/main.rs");
+    copy("custom/workload.rs", "tests/tickets/workload.rs");
+    copy("custom/glomer.rs", "examples/glomer.rs");
+
+    for folder in ["nodes", "skeletons"] {
+        for file in fs::read_dir(templates.join(folder)).unwrap() {
+            let name = file.unwrap().file_name().into_string().unwrap();
+            // These two are libraries, and a test program needs no `main` either.
+            let is_library = name == "replica.rs" || name == "custom.rs";
+            let target = if is_library { "tests" } else { "src/bin" };
+            copy(
+                &format!("{folder}/{name}"),
+                &format!("{target}/{folder}-{name}"),
+            );
+        }
     }
+    fs::write(package.join("Cargo.toml"), NEW_CRATES).unwrap();
+}
+
+/// Creates a workspace in which the released programs use today's crates.
+fn create_workspace(workspace: &Path) {
+    let _ = fs::remove_dir_all(workspace);
+    // Cargo would confuse packages with equal paths in the shared build folder.
+    let programs = workspace.join(RELEASE);
+    check_out(&programs);
+    create_new_crates(&programs.join(TEMPLATES), &programs.join("new"));
 
     for file in fs::read_dir(ROOT).unwrap() {
         let (file, name) = file.map(|file| (file.path(), file.file_name())).unwrap();
@@ -165,14 +122,12 @@ fn create_workspace(&Release { commit, packages }: &Release, workspace: &Path) {
             symlink(file, workspace.join(name)).unwrap();
         }
     }
-    let features = format!("{}/{FEATURES}", AT_1705490.commit);
-    let members = packages.iter().map(|package| format!("{commit}/{package}"));
-    let members: Vec<String> = members.chain([features.clone()]).collect();
+    let packages = EXAMPLES.into_iter().chain(["new"]);
+    let members: Vec<String> = packages
+        .map(|package| format!("{RELEASE}/{package}"))
+        .collect();
     let today = fs::read_to_string(Path::new(ROOT).join("Cargo.toml")).unwrap();
-    let shared = today[today.find("[workspace.package]").unwrap()..].replace(
-        "[workspace.dependencies]\n",
-        &format!("[workspace.dependencies]\nglomer-features = {{ path = {features:?} }}\n"),
-    );
+    let shared = &today[today.find("[workspace.package]").unwrap()..];
     let manifest = format!(
         "[workspace]\nresolver = \"3\"\nmembers = {members:?}\ndefault-members = {members:?}\n{shared}"
     );
@@ -184,67 +139,29 @@ fn create_workspace(&Release { commit, packages }: &Release, workspace: &Path) {
     .unwrap();
 }
 
-/// Defines two tests for each release, so that a failure of one release hides no other.
-macro_rules! test_releases {
-    ($($test:ident: $release:ident,)*) => {
-        mod programs_build {
-            $(#[test] #[ignore = "slow"] fn $test() { super::check(&super::$release) })*
-        }
-        mod programs_work {
-            $(#[test] #[ignore = "slow"] fn $test() { super::run_tests(&super::$release) })*
-        }
-    };
-}
-
-test_releases! {
-    at_7f13285: AT_7F13285,
-    at_1705490: AT_1705490,
-    at_daa55856: AT_DAA55856,
-    at_8bc24369: AT_8BC24369,
-    at_a9fa16f6: AT_A9FA16F6,
-    at_42c1969f: AT_42C1969F,
-    at_330496a6: AT_330496A6,
-    at_13db897c: AT_13DB897C,
-    at_09618692: AT_09618692,
-    at_2d33067f: AT_2D33067F,
-    at_08fb2924: AT_08FB2924,
-}
-
-fn check(release: &Release) {
-    run_cargo(release, &["check", "--offline", "--quiet", "--all-targets"]);
-}
-
-fn run_tests(release: &Release) {
-    // Their searches need the optimised simulator.
-    let mut args = vec!["test", "--profile", "test-all"];
-    args.extend(["--offline", "--quiet", "--no-fail-fast", "--"]);
-    args.extend(WORDS.into_iter().flat_map(|test| ["--skip", test]));
-    run_cargo(release, &args);
-}
-
-/// Runs Cargo in a workspace with the programs of a release.
-fn run_cargo(release: &Release, args: &[&str]) {
-    // One release after the other, because their programs have the same names.
+/// Runs Cargo in a workspace with the released programs.
+fn run_cargo(args: &[&str]) {
+    // Both tests use the same folder.
     static WORKSPACE: Mutex<()> = Mutex::new(());
     let _alone = WORKSPACE.lock().unwrap_or_else(PoisonError::into_inner);
 
-    let commit = release.commit;
-    if !succeeds(git(&["cat-file", "-e", commit]).stderr(Stdio::null())) {
+    if !succeeds(git(&["cat-file", "-e", RELEASE]).stderr(Stdio::null())) {
         let missing = format!(
-            "commit {commit} is not in the history of this folder. `git fetch --unshallow` gets it."
+            "commit {RELEASE} is not in the history of this folder. `git fetch --unshallow` gets it."
         );
         return glomer_test_support::skip_unless_ci(&missing);
     }
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let workspace = target.join("tmp/released");
-    create_workspace(release, &workspace);
-    // Released programs have dependencies that today's crates lack. Without a network, the test goes
-    // on with those that Cargo has.
+    create_workspace(&workspace);
+    // Released programs may have dependencies that today's crates lack. Without a network, the test
+    // continues with those that Cargo has.
     let mut fetch = Command::new(env!("CARGO"));
     fetch.args(["fetch", "--quiet", "--target", "host-tuple"]);
     succeeds(fetch.current_dir(&workspace));
     let output = glomer_test_support::cargo()
         .args(args)
+        .args(["--offline", "--quiet"])
         .current_dir(&workspace)
         // Today's programs of the same names stay as they are.
         .env("CARGO_TARGET_DIR", workspace.join("target"))
@@ -255,8 +172,8 @@ fn run_cargo(release: &Release, args: &[&str]) {
         .unwrap();
     assert!(
         output.status.success(),
-        "a program of {commit} does not build or work any more. Give back what it uses, as a \
-         deprecated alias if it has a new name.\n{}{}",
+        "a program of {RELEASE} does not build or work any more. Break it only if users gain, and \
+         put the upgrade step into CHANGELOG.md.\n{}{}",
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)
     );

@@ -11,6 +11,7 @@ mod home;
 mod nodes;
 mod order;
 mod round_trip;
+mod rules;
 mod runs;
 mod stores;
 mod support;

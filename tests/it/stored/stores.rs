@@ -26,7 +26,7 @@ pub(super) fn unpack(store: &str) -> Sandbox {
 }
 
 /// The stores with the same runs. Only the first has no events.
-pub(super) const WHOLE: [&str; 11] = [
+pub(super) const WHOLE: [&str; 12] = [
     "version-3/whole",
     "version-4/whole",
     "daa55856/whole",
@@ -38,6 +38,7 @@ pub(super) const WHOLE: [&str; 11] = [
     "09618692/whole",
     "2d33067f/whole",
     "08fb2924/whole",
+    "844cf0d6/whole",
 ];
 
 /// Returns the text between two others.
