@@ -39,6 +39,11 @@ pub(crate) fn sparing_a_majority() -> Faults {
     and(sparing_disks(), WipeFirst)
 }
 
+/// Returns every fault that affects nodes without durable data.
+pub(crate) fn without_disks() -> Faults {
+    and(sparing_memory(), (Kill, Wipe))
+}
+
 /// Erases the disk of the first node. `Wipe` may hit a second node before the first has recovered,
 /// and then a majority has no data.
 #[derive(Debug)]

@@ -3,7 +3,7 @@ use glomer_runtime::sim::{Cluster, ms};
 use glomer_test::workloads;
 use serde_json::json;
 
-use crate::faults::{searches, sparing_a_majority, storm};
+use crate::faults::{searches, storm, without_disks};
 
 #[test]
 fn a_node_replies_with_the_received_value() {
@@ -29,4 +29,4 @@ fn a_disconnected_node_replies_at_once() {
     assert_eq!((answer, cluster.now()), (Ok(json!(1)), ms(10)));
 }
 
-searches!(storm(workloads::Echo, sparing_a_majority()));
+searches!(storm(workloads::Echo, without_disks()));

@@ -4,7 +4,7 @@ use glomer_test::Tested;
 use glomer_test::history::OpType;
 use glomer_test::workloads::GCounter;
 
-use crate::faults::{all, searches, sparing_a_majority, storm};
+use crate::faults::{all, searches, storm, without_disks};
 
 /// Asserts that each read contains all additions that were acknowledged some time before it, and
 /// none that began after its end.
@@ -58,4 +58,4 @@ fn one_write_contains_all_waiting_additions() {
     assert_eq!(cluster.traffic().since(&before).services.messages, 4);
 }
 
-searches!(storm(GCounter, sparing_a_majority()));
+searches!(storm(GCounter, without_disks()));

@@ -2,7 +2,7 @@ use super::*;
 use glomer_runtime::sim::{Cluster, Latency, ms};
 use glomer_test::workloads::Kafka;
 
-use crate::faults::{all, few_runs_are_inconclusive, searches, sparing_a_majority, storm};
+use crate::faults::{all, few_runs_are_inconclusive, searches, storm, without_disks};
 
 #[test]
 fn logs_keep_messages_and_offsets_under_all_faults() {
@@ -27,7 +27,7 @@ fn every_node_lists_a_committed_offset() {
     }
 }
 
-searches!(storm(Kafka::default(), sparing_a_majority()).concurrency(6));
+searches!(storm(Kafka::default(), without_disks()).concurrency(6));
 
 mod slow {
     use super::*;

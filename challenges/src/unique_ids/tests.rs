@@ -2,7 +2,7 @@ use super::*;
 use glomer_test::checker::Availability;
 use glomer_test::workloads::UniqueIds;
 
-use crate::faults::{all, network, searches, sparing_a_majority, storm};
+use crate::faults::{all, network, searches, storm, without_disks};
 
 #[test]
 fn ids_are_unique_under_all_faults() {
@@ -26,4 +26,4 @@ fn network_faults_do_not_delay_ids() {
         .assert_valid();
 }
 
-searches!(storm(UniqueIds, sparing_a_majority()));
+searches!(storm(UniqueIds, without_disks()));

@@ -51,7 +51,6 @@ pub(crate) fn omnipaxos_with_restarts(chores: f64) -> Test {
         .links(LinkKind::Tcp)
         .nemesis((Partition, Aimed::kill("leader", on_omnipaxos::Node::leads)))
         .eventually(shared_ballot)
-        .require_progress()
 }
 
 pub(crate) fn raft_with_restarts() -> Test {

@@ -267,6 +267,7 @@ impl Engine {
                 text += ". In real time, a timer of a few milliseconds looks the same; `--clock virtual` can tell";
             }
             self.warn(text);
+            self.epilogue.unfinished_loop = Some(message.kind);
         }
     }
 }

@@ -187,7 +187,7 @@ impl Plan {
         self.keeps_majority && self.setting.nodes.len() > 2
     }
 
-    /// Checks that the run can show progress, if the plan requires it.
+    /// Checks that the run can show the progress of every node, if the plan requires it.
     ///
     /// # Errors
     /// If the run has no probes, a node has no client, or failover has no second node.
@@ -205,18 +205,18 @@ impl Plan {
                     .to_owned(),
             );
         }
-        if self.setting.requires_progress && !workload.has_probes(&self.setting) {
+        if self.setting.requires_every_node && !workload.has_probes(&self.setting) {
             return Err(format!(
                 "{workload} cannot require {goal}, because it has no probes; implement `Workload::probe`"
             ));
         }
-        if self.setting.requires_progress && self.setting.asks == Asks::Nothing {
+        if self.setting.requires_every_node && self.setting.asks == Asks::Nothing {
             return Err(format!(
                 "{goal} needs the probes; turn them on, or do not require {goal}"
             ));
         }
         let nodes = self.setting.client_nodes().len();
-        if self.setting.requires_progress && self.setting.concurrency < nodes {
+        if self.setting.requires_every_node && self.setting.concurrency < nodes {
             return Err(format!(
                 "{goal} needs a client for each node; raise the concurrency to {nodes}"
             ));

@@ -10,8 +10,10 @@ use super::plan::Plan;
 use super::rounds::CutKind;
 use super::{
     Duplicate, Fault, Faults, Hold, Kill, LateCopy, Loss, Needs, OneWayPartition, Partition, Pause,
-    Slow, Strike,
+    PowerLoss, Slow, Strike,
 };
+
+const ALL: &str = "all";
 
 /// Returns all faults of the network, as `--nemesis network` does: [`Partition`], [`OneWayPartition`],
 /// [`Loss`], [`Duplicate`], [`Slow`], [`Hold`] and [`LateCopy`].
@@ -39,16 +41,23 @@ pub fn all() -> Faults {
 
 /// Returns the sets that `--nemesis` offers, with their names.
 pub(super) fn by_name() -> [(&'static str, Faults); 2] {
-    [("network", network()), ("all", all())]
+    [("network", network()), (ALL, all())]
 }
 
 impl Faults {
+    /// Returns these faults for programs under the tracer, where the set [`all`] also has [`PowerLoss`].
+    #[doc(hidden)]
+    pub fn under_tracer(&self) -> Option<Faults> {
+        let has_all = self.words().contains(&ALL) && self.named(PowerLoss.name()).is_none();
+        has_all.then(|| (self.clone(), set_of(PowerLoss.into())).into())
+    }
+
     /// Returns the words of `--nemesis` for those of the faults that it offers. A whole set keeps its name.
     #[doc(hidden)]
     pub fn words(&self) -> Vec<&str> {
         let is_whole = |set: &Faults| {
             let mut members = self.iter().filter(|fault| fault.is_of_set());
-            members.all(|fault| set.named(fault.name()).is_some())
+            members.all(|fault| set.named(fault.name()).is_some() || fault.needs_tracer())
                 && set.iter().all(|fault| self.named(fault.name()).is_some())
         };
         static SETS: LazyLock<[(&str, Faults); 2]> = LazyLock::new(by_name);
@@ -118,6 +127,14 @@ impl Fault for Member {
 
     fn cut_kind(&self) -> Option<CutKind> {
         self.0.cut_kind()
+    }
+
+    fn needs_tracer(&self) -> bool {
+        self.0.needs_tracer()
+    }
+
+    fn drops_unsynced(&self) -> bool {
+        self.0.drops_unsynced()
     }
 
     fn is_of_set(&self) -> bool {

@@ -432,8 +432,10 @@ pub struct Setting {
     /// Whether the run ends all faults and lets the nodes recover on a healed network, even if the
     /// workload has no final phase.
     pub calms_down: bool,
-    /// Whether a node that fails its [probes](Workload::probe) makes the run invalid.
+    /// Whether a node that fails its [probes](Workload::probe), or an operation that never ends, makes the run invalid.
     pub requires_progress: bool,
+    /// Whether that also holds for a node that refuses its probes while another one serves.
+    pub requires_every_node: bool,
     /// Whether the other nodes must also pass their probes while each node in turn is cut off.
     pub requires_failover: bool,
     /// What the run asks the nodes after the main phase.
@@ -480,6 +482,7 @@ impl Setting {
             client_timeout: None,
             calms_down: false,
             requires_progress: false,
+            requires_every_node: false,
             requires_failover: false,
             asks: Asks::Probes,
             skips_checker: false,

@@ -1,4 +1,4 @@
-//! Finds settings that have no effect on a run. Programs may already use them, so they only get a warning.
+//! Finds settings that have no effect on a run. If the run then tests less than the user meant, they are refused.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,28 +37,86 @@ fn warnings(rules: impl IntoIterator<Item = Rule>, style: Style) -> Vec<String> 
     all
 }
 
+/// Returns whether the workload of a plan is built in, and none of these. A custom workload may read any setting.
+fn is_other_than(plan: &Plan, users: &[&str]) -> bool {
+    !plan.workload.is_custom() && !users.contains(&plan.workload.name())
+}
+
 impl Case {
-    /// Returns a warning for each setting that the run of this plan ignores.
+    /// Checks that the run of this plan tests all that the given settings say.
+    ///
+    /// # Errors
+    /// If a check or the faults would have no effect, or the cluster is not the one that the user meant.
+    pub fn check_effects(&self, plan: &Plan, style: Style) -> Result<(), String> {
+        let is_replay = plan.schedule.is_some();
+        let without =
+            |field: &str| format!("without {}; add that, or remove it", style.name(field));
+        let has_latency = self.latency.is_some()
+            || !plan.latency.mean().is_zero()
+            || self.rules.role == Role::Search;
+        let rules: [Rule; 4] = [
+            (
+                given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
+                self.nemesis.is_none() && !is_replay,
+                without("nemesis"),
+            ),
+            (given!(self: latency_dist), !has_latency, without("latency")),
+            (
+                given!(self: consistency_models),
+                is_other_than(plan, &[TxnListAppend::NAME, TxnRwRegister::NAME]),
+                format!(
+                    "on the workload {}, which has no transactions; remove it",
+                    plan.workload.name()
+                ),
+            ),
+            (
+                given!(self: require_progress),
+                self.require_progress == Some(false) && plan.setting.requires_failover,
+                format!(
+                    "with {}, which implies progress; remove one of them",
+                    style.name("require_failover")
+                ),
+            ),
+        ];
+        if let Some(error) = warnings(rules, style).into_iter().next() {
+            return Err(error);
+        }
+
+        // A schedule has its own nodes and clients.
+        if is_replay {
+            return Ok(());
+        }
+        if let Some(name) = self.count_as_name() {
+            let option = style.name("node_count");
+            return Err(format!(
+                "the cluster would have one node, called `{name}`. For {name} nodes, type {option} {name}"
+            ));
+        }
+        let nodes = plan.setting.client_nodes();
+        let clients = plan.setting.concurrency;
+        // Only the clients of a custom workload ask other nodes than their own.
+        if self.concurrency.is_some() && clients < nodes.len() && !plan.workload.is_custom() {
+            return Err(format!(
+                "no client would ask {}; raise {} from {clients} to {}, or name the nodes that serve clients with {}",
+                nodes[clients],
+                style.name("concurrency"),
+                nodes.len(),
+                style.name("client_nodes")
+            ));
+        }
+        Ok(())
+    }
+
+    /// Returns a warning for each other setting that the run of this plan ignores.
     pub fn ignored(&self, plan: &Plan, style: Style) -> Vec<String> {
         let workload = plan.workload.name();
         let is_replay = plan.schedule.is_some();
         let has_faults = self.faults().next().is_some();
-        let without = |field: &str| format!("without {}", style.name(field));
         let on_workload = || format!("on the workload {workload}");
-        // A custom workload may read any setting.
-        let is_other_than =
-            |users: &[&str]| !plan.workload.is_custom() && !users.contains(&workload);
+        let is_other_than = |users: &[&str]| is_other_than(plan, users);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
-        let has_latency = self.latency.is_some()
-            || !plan.latency.mean().is_zero()
-            || self.rules.role == Role::Search;
         let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_custom();
-        let rules: [Rule; 12] = [
-            (
-                given!(self: nemesis_interval, nemesis_targets, nemesis_timing),
-                !has_faults && !is_replay,
-                without("nemesis"),
-            ),
+        let rules: [Rule; 9] = [
             (
                 given!(self: nemesis_targets),
                 has_faults && !is_replay && plan.keeps_majority && !targets_nodes(plan),
@@ -80,7 +138,7 @@ impl Case {
                 on_workload(),
             ),
             (
-                given!(self: consistency_models, max_txn_length),
+                given!(self: max_txn_length),
                 is_other_than(&[lists, registers]),
                 on_workload(),
             ),
@@ -105,23 +163,8 @@ impl Case {
                 !has_recovery(plan),
                 on_workload(),
             ),
-            (
-                given!(self: require_progress),
-                self.require_progress == Some(false) && plan.setting.requires_failover,
-                format!(
-                    "with {}, which implies progress",
-                    style.name("require_failover")
-                ),
-            ),
-            (given!(self: latency_dist), !has_latency, without("latency")),
         ];
         let mut all = warnings(rules, style);
-        if let Some(name) = self.count_as_name() {
-            all.push(format!(
-                "The cluster has one node, called `{name}`. For {name} nodes, set {}.",
-                style.name("node_count")
-            ));
-        }
         if let [only] = plan.setting.client_nodes()
             && plan.setting.requires_failover
             && plan.setting.nodes.len() > 1
@@ -268,18 +311,28 @@ impl Case {
     }
 
     /// Returns a warning for each condition of the `recorded` run that this replay could not take from it.
-    pub fn lacking(&self, recorded: &Case, has_invariant: bool, style: Style) -> Vec<String> {
+    ///
+    /// # Errors
+    /// If the replay lacks a check of the states. A schedule is data, so it cannot supply that program.
+    pub fn lacking(
+        &self,
+        recorded: &Case,
+        has_invariant: bool,
+        style: Style,
+    ) -> Result<Vec<String>, String> {
         let links = recorded.links.filter(|links| *links != LinkKind::Unordered);
         let services = recorded.partition_services.filter(|is_cut_off| *is_cut_off);
         let progress = recorded.require_progress.filter(|is_required| *is_required);
         let failover = recorded.require_failover.filter(|is_required| *is_required);
-        let all = [
+        let checks = [
             ("always", recorded.always.clone(), has_invariant),
             (
                 "eventually",
                 recorded.eventually.clone(),
                 self.calms_down || self.eventually.is_some(),
             ),
+        ];
+        let conditions = [
             (
                 "links",
                 links.map(|links| links.to_string()),
@@ -313,7 +366,10 @@ impl Case {
                  its failure is not fixed"
             ))
         };
-        all.into_iter().filter_map(warning).collect()
+        match checks.into_iter().find_map(warning) {
+            Some(error) => Err(format!("{error}, so add it")),
+            None => Ok(conditions.into_iter().filter_map(warning).collect()),
+        }
     }
 }
 

@@ -26,7 +26,7 @@ use glomer_engine::workloads::{Asks, Topology};
 use glomer_runtime::sim::Latency;
 use serde::{Deserialize, Serialize};
 
-use self::rules::Rules;
+use self::rules::{ErrorRule, Rules};
 use self::table::{Entry, InReplay, table};
 
 pub use self::forms::{duration, millis, seconds};
@@ -60,8 +60,6 @@ table! {
         pub swarm: bool,
         /// The operations and faults to replay.
         pub schedule: Option<Arc<Schedule>>,
-        /// The options with checks that the recorded run had, and that this replay lacks.
-        pub omitted_checks: Vec<&'static str>,
         /// The rules by which the run is judged.
         pub rules: Rules,
         /// What the seed drew, for people: `latency 17 ms`.
@@ -103,8 +101,9 @@ table! {
     client_timeout: Duration, INTERVAL, Applies, |plan, value| plan.setting.client_timeout = Some(value);
     init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
     recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
-    require_progress: bool, BOOL, Applies, |plan, value| plan.setting.requires_progress = value;
-    require_failover: bool, BOOL, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_progress |= value };
+    require_progress: bool, BOOL, Applies, |plan, value| (plan.setting.requires_progress, plan.setting.requires_every_node) = (value, value);
+    require_failover: bool, BOOL, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_every_node |= value };
+    tolerate_panics: bool, BOOL, Applies;
     consistency_models: Vec<ConsistencyModel>, MODELS, Applies, |plan, value| plan.setting.consistency_models = value;
     availability: Availability, parsed(), Applies;
 
@@ -125,7 +124,7 @@ impl Case {
     }
 
     /// Returns the name of the only node, if the user probably meant it as a number of nodes.
-    pub fn count_as_name(&self) -> Option<&str> {
+    fn count_as_name(&self) -> Option<&str> {
         let ([name], None) = (self.nodes.as_deref()?, self.node_count) else {
             return None;
         };
@@ -133,8 +132,17 @@ impl Case {
         is_count.then_some(name)
     }
 
-    /// Returns whether the user requires progress, or failover, which implies it.
-    pub(crate) fn requires_progress(&self) -> bool {
+    /// Returns the rules by which the run is judged, with those that a setting changes.
+    pub(crate) fn whole_rules(&self) -> Rules {
+        let mut rules = self.rules;
+        if self.tolerate_panics == Some(true) {
+            rules.errors = ErrorRule::Tolerate;
+        }
+        rules
+    }
+
+    /// Returns whether the user requires the progress of every node, or failover, which implies it.
+    pub(crate) fn requires_every_node(&self) -> bool {
         self.require_progress == Some(true) || self.require_failover == Some(true)
     }
 

@@ -59,7 +59,9 @@ impl Case {
         setting.draws_choices = self.draws_choices;
         setting.calms_down = self.calms_down || self.eventually.is_some();
         setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
+        setting.requires_progress = self.probes != Some(false) && !self.rules.is_lenient;
         self.apply_to(&mut plan);
+        plan.setting.requires_progress |= plan.setting.requires_every_node;
         plan.faults = self
             .faults()
             .filter(|fault| !self.leaves_out(fault))

@@ -1,4 +1,4 @@
-//! The few differences between the verdicts of `Test` and of the commands.
+//! The few rules in which runs differ, by their purpose and by what the user accepts.
 //!
 //! `docs/reference/verdicts.md` lists them.
 
@@ -23,6 +23,27 @@ pub struct Rules {
     /// Whether each write must reach all nodes, as the target of a challenge.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub requires_replication: bool,
+    /// Whether a node that has served must answer each request before the first fault, as in a challenge.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub requires_replies: bool,
+    /// Whether misconduct is only a caveat, and progress is required only on request, as under Maelstrom.
+    #[serde(default = "is_lenient_unless_stored")]
+    pub is_lenient: bool,
+}
+
+impl Rules {
+    /// Returns the rules of a run that does not name its own: one of Maelstrom, or of an early version.
+    pub fn lenient() -> Rules {
+        Rules {
+            errors: ErrorRule::Warn,
+            is_lenient: true,
+            ..Rules::default()
+        }
+    }
+}
+
+fn is_lenient_unless_stored() -> bool {
+    true
 }
 
 /// The purpose of a run, which decides its verdict if the checks had too little to examine.
@@ -43,10 +64,10 @@ pub enum Role {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ErrorRule {
-    /// The verdict stays, as under Maelstrom, and names the error.
-    #[default]
+    /// The verdict stays, as under Maelstrom, and names the error. Only stored runs have this rule.
     Warn,
     /// The run is invalid.
+    #[default]
     Fail,
     /// The user expects errors.
     Tolerate,

@@ -108,7 +108,7 @@ impl Case {
         recorded
             .require_progress
             .take_if(|_| self.probes == Some(false));
-        recorded.probes.take_if(|_| self.requires_progress());
+        recorded.probes.take_if(|_| self.requires_every_node());
         recorded
             .require_failover
             .take_if(|_| self.probes == Some(false) || self.require_progress == Some(false));

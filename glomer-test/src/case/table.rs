@@ -47,7 +47,7 @@ macro_rules! table {
 
             /// Keeps only the programs, the checks and the rules.
             #[must_use]
-            pub(crate) fn without_settings(mut self) -> Case {
+            pub fn without_settings(mut self) -> Case {
                 $(self.$name = None;)*
                 self
             }

@@ -13,6 +13,7 @@ use std::ops::RangeInclusive;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::Cast;
+use glomer_checkers_core::internal::txn::any_forbids;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::SettingExt;
 use glomer_engine::internal::drivers::run::Run;
@@ -50,16 +51,25 @@ impl FinalValue<'_> {
 }
 
 pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
-    if plan.workload.name() != TxnRwRegister::NAME || plan.workload.is_custom() {
+    let models = &plan.setting.consistency_models;
+    let has_registers = plan.workload.name() == TxnRwRegister::NAME && !plan.workload.is_custom();
+    if !has_registers || !any_forbids(models, "G0") {
         return None;
     }
+    // If aborted writes may be visible, a transaction without a result may have stopped halfway.
+    let is_visible_only_if_committed = any_forbids(models, "G1a");
     let cast = plan.setting.cast();
     let finals = final_values(run, plan, &cast);
 
     // By the key that an earlier transaction won, and another key that it wrote and lost.
     let mut winners: HashMap<(Edn, Edn), FinalWrite> = HashMap::new();
     for (begun, ended) in run.history.pairs() {
-        if ended.is_some_and(|op| op.kind == OpType::Fail) {
+        let is_committed = match ended.map(|op| op.kind) {
+            Some(OpType::Ok) => true,
+            Some(OpType::Fail) => false,
+            _ => is_visible_only_if_committed,
+        };
+        if !is_committed {
             continue;
         }
         // A transaction may write a key twice, and under read-uncommitted either value may stay.

@@ -48,7 +48,8 @@ pub enum Finding {
     /// Nodes failed their probes.
     Stuck {
         symptoms: Vec<Symptom>,
-        requires_progress: bool,
+        /// Whether the user requires no progress, or the nodes may be followers that refuse requests.
+        is_excused: bool,
     },
     /// Nodes failed their probes while another node was cut off.
     NoFailover {
@@ -77,6 +78,8 @@ pub enum Finding {
     Late(Late),
     /// Requests timed out before any fault, and never got a reply.
     Unanswered { count: usize, first: SentRequest },
+    /// The same at a node that had begun to serve, where no design needs that.
+    Dropped { count: usize, first: SentRequest },
     /// Requests timed out before any fault. Their replies may only have been late.
     TimedOut {
         requests: Requests,
@@ -172,11 +175,13 @@ pub enum Kind {
     BrokenPromise,
     /// The nodes did not make the progress that the user requires, or failed a check of `eventually`.
     NoProgress,
+    /// Nodes did what no correct one does, although the workload's checker accepts the history.
+    Misconduct,
     /// Fewer operations succeeded than the user demands.
     TooFewSucceeded,
     /// A check of a `Test` failed, or a challenge missed a target.
     FailedCheck,
-    /// A node failed its probes, and the user does not require progress.
+    /// A node failed its probes, and has an excuse.
     Stuck,
     /// An invariant checked no state.
     IdleInvariant,
@@ -217,13 +222,16 @@ impl Finding {
             Finding::NodeErrors { .. } => Kind::NodeError,
             Finding::Panicked(_) => Kind::Panic,
             Finding::Stuck {
-                requires_progress, ..
-            } if !requires_progress => Kind::Stuck,
+                is_excused: true, ..
+            } => Kind::Stuck,
             Finding::Stuck { .. }
             | Finding::NoFailover { .. }
             | Finding::Unsettled(_)
             | Finding::Endless(_) => Kind::NoProgress,
             Finding::Unusable(_) => Kind::UnusableRequest,
+            Finding::DirtyWrites(_) | Finding::Dropped { .. } | Finding::Unsupported(_) => {
+                Kind::Misconduct
+            }
             Finding::Unanswered { .. } => Kind::Unanswered,
             Finding::TimedOut {
                 has_latency: true, ..
@@ -241,12 +249,10 @@ impl Finding {
             Finding::UnusedOption(_) => Kind::UnusedOption,
             Finding::Late(_)
             | Finding::NotReplicated(_)
-            | Finding::DirtyWrites(_)
             | Finding::TimedOut { .. }
             | Finding::Refused { .. }
             | Finding::Unfinished(_)
             | Finding::CrashReplies(_)
-            | Finding::Unsupported(_)
             | Finding::RefusedMessage(_)
             | Finding::Unasked(_)
             | Finding::Reported { .. } => Kind::Doubt,
@@ -271,7 +277,7 @@ impl Finding {
             Finding::DirtyWrites(_) => "dirty writes",
             Finding::NoFailover { .. } => NO_FAILOVER,
             Finding::NotReplicated(_) => "not replicated",
-            Finding::Unanswered { .. } => "unanswered",
+            Finding::Unanswered { .. } | Finding::Dropped { .. } => "unanswered",
             Finding::Unusable(_) => "a request type never worked",
             Finding::TimedOut { .. } => "timed out",
             Finding::Refused { .. } => "refused",

@@ -1,4 +1,4 @@
-//! The checks, which turn the record of a run into [findings](Finding). None of them knows the rules.
+//! The checks, which turn the record of a run into [findings](Finding). The judge weighs these.
 
 pub mod answers;
 mod checkers;
@@ -43,6 +43,7 @@ pub(super) fn findings(
     expected: &Expectations,
     checked: &Verdicts,
     answers: &Answers,
+    requires_replies: bool,
 ) -> Vec<Finding> {
     let mut findings = nodes::findings(run, plan);
     findings.extend(checkers::findings(run, plan, expected, checked));
@@ -53,7 +54,7 @@ pub(super) fn findings(
             findings.extend(dirty_writes::finding(run, plan));
         }
         if answers.results < answers.operations {
-            findings.extend(requests::findings(run, plan, answers));
+            findings.extend(requests::findings(run, plan, answers, requires_replies));
         }
     }
     if answers.operations == 0 {

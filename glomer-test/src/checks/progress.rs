@@ -38,10 +38,18 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     Some(match run.epilogue.failed_failover().cloned() {
         Some(failover) => Finding::NoFailover { failover, symptoms },
         None => Finding::Stuck {
+            is_excused: !plan.setting.requires_progress || has_excuse(&symptoms, run, plan),
             symptoms,
-            requires_progress: plan.setting.requires_progress,
         },
     })
+}
+
+/// Returns whether the stuck nodes refuse requests while another one serves, as correct followers may, or a panic
+/// ended a node. That has a finding of its own, unless the user tolerates it.
+fn has_excuse(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
+    let may_be_followers = run.epilogue.stuck.len() < plan.setting.client_nodes().len()
+        && symptoms.iter().all(|symptom| symptom.is_refused);
+    !plan.setting.requires_every_node && (may_be_followers || !run.node_errors.ended.is_empty())
 }
 
 /// Returns one symptom for each stuck node, in the order of the clients' nodes.

@@ -1,15 +1,23 @@
 //! Finds requests that failed although no fault explains it.
 
+use std::collections::BTreeSet;
+
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::SentRequest;
 use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
+use glomer_engine::workloads::{Echo, Workload};
 
 use super::answers::Answers;
 use super::finding::{Finding, Requests};
 use super::unserved::unserved;
 
-pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding> {
+pub(super) fn findings(
+    run: &Run,
+    plan: &Plan,
+    answers: &Answers,
+    requires_replies: bool,
+) -> Vec<Finding> {
     let mut findings = Vec::new();
     for requests in &run.epilogue.unusable {
         // An operation that never succeeded has a finding of its own.
@@ -22,8 +30,13 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
     let failures = Failures::new(run, plan, answers);
     findings.extend(failures.endless.map(Finding::Endless));
     findings.extend(failures.unfinished.map(Finding::Unfinished));
+    // A new leader may drop requests, but an echo needs no other node.
+    let is_echo = plan.workload.name() == Echo::NAME && !plan.workload.is_custom();
+    let must_reply = plan.setting.requires_progress && (requires_replies || is_echo);
     // A reply that never came says more than one that may only have been late.
-    if let Some(&first) = failures.unanswered.first() {
+    if must_reply && let Some(dropped) = dropped(&failures.unanswered, run, plan) {
+        findings.push(dropped);
+    } else if let Some(&first) = failures.unanswered.first() {
         findings.push(Finding::Unanswered {
             count: failures.unanswered.len(),
             first: first.clone(),
@@ -41,6 +54,21 @@ pub(super) fn findings(run: &Run, plan: &Plan, answers: &Answers) -> Vec<Finding
         has_latency: !plan.latency.mean().is_zero(),
     }));
     findings
+}
+
+/// Returns those of the unanswered requests whose node had begun to serve.
+fn dropped(unanswered: &[&SentRequest], run: &Run, plan: &Plan) -> Option<Finding> {
+    let unserved: BTreeSet<usize> = unserved(run, plan)
+        .iter()
+        .map(|op| op.invoked.index)
+        .collect();
+    let mut dropped = unanswered
+        .iter()
+        .filter(|request| unserved.contains(&request.operation));
+    Some(Finding::Dropped {
+        first: SentRequest::clone(dropped.next()?),
+        count: 1 + dropped.count(),
+    })
 }
 
 /// Returns the requests that nodes refused before any fault. Conflicts and failed preconditions are no refusals.

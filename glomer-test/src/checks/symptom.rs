@@ -30,6 +30,8 @@ pub struct Symptom {
     /// The last try, and its error unless it timed out.
     pub(crate) last: Op,
     pub(crate) error: Option<Edn>,
+    /// Whether the node replied to it with an error that a correct node may send.
+    pub(crate) is_refused: bool,
     /// The code of that error if most tries got it, unless it says that the node waits for others.
     pub(crate) refusal: Option<u32>,
     /// When the run gave up the last try, if its client never did.
@@ -71,6 +73,11 @@ impl Symptom {
             first_try: log.first_try.time,
             last: last.invoked.clone(),
             error: last.reply().and_then(|op| op.error.clone()),
+            is_refused: stuck.lacks.is_none()
+                && !matches!(
+                    last.answer(),
+                    Answer::Timeout | Answer::Unfinished | Answer::Rejected
+                ),
             refusal: log.refusal(),
             given_up,
             lacks: stuck.lacks.clone(),

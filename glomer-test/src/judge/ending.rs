@@ -22,7 +22,7 @@ pub enum Reader {
 /// | code | ending |
 /// | --- | --- |
 /// | 0 | valid |
-/// | 1 | invalid: an anomaly, or a node that broke the protocol |
+/// | 1 | invalid: something that no correct node does |
 /// | 2 | unknown: no anomaly, but not everything could be checked |
 /// | 255 | wrong usage, or a run that was cut short: a node crashed, did not start or did not answer its `init`, or the user interrupted |
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,8 +39,8 @@ pub enum Ending {
 
 impl Ending {
     /// The exit codes, for the help text.
-    pub const EXIT_CODES: &str = "Exit codes: 0 valid, 1 invalid (an anomaly, or a node that \
-        broke the protocol), 2 unknown, 255 wrong usage or a run that was cut short";
+    pub const EXIT_CODES: &str = "Exit codes: 0 valid, 1 invalid (the nodes \
+        have a bug), 2 unknown, 255 wrong usage or a run that was cut short";
 
     /// Returns the ending for the problem that ended the run early, if any, and the verdict.
     pub fn of(problem: Option<&Problem>, validity: Validity) -> Ending {

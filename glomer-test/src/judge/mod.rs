@@ -179,7 +179,7 @@ fn select_reasons(ranked: &[Weighed], answers: &Answers, rules: Rules) -> Vec<We
         Kind::NodeError | Kind::Panic => finding.weight > Weight::Nothing,
         // A run that exposes a bug is conclusive. Shrinking removes operations on purpose.
         Kind::NeverSucceeded if exposes_bug && !is_hopeless(answers, rules) => false,
-        Kind::NothingChecked | Kind::NoOperation if exposes_bug => false,
+        Kind::NothingChecked | Kind::NoOperation | Kind::UnusedOption if exposes_bug => false,
         // Operations that failed cannot depend on each other.
         Kind::NothingChecked
             if answers.lack == Some(Lack::Dependencies) && !answers.failed.is_empty() =>
@@ -196,7 +196,7 @@ fn may_follow_from_early_end(kind: Kind, answers: &Answers) -> bool {
     match kind {
         // A checker may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise => answers.checked_no_success(),
-        Kind::FailedCheck | Kind::Doubt | Kind::UnusedOption => false,
+        Kind::FailedCheck | Kind::Doubt => false,
         // The kinds up to `RefusedStart` are the early ends themselves, and the errors of nodes.
         _ => kind > Kind::RefusedStart,
     }
@@ -232,6 +232,11 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
             ErrorRule::Tolerate => Weight::Nothing,
         },
         Kind::Panic => Weight::Caveat,
+        Kind::Misconduct | Kind::UnusedOption if rules.is_lenient => Weight::Caveat,
+        Kind::Misconduct => Weight::Invalid,
+        // Nodes may ask for the option in another run of the search.
+        Kind::UnusedOption if rules.role == Role::Search => Weight::Inconclusive,
+        Kind::UnusedOption => Weight::Unknown,
         // Checkers may reject a history only because nothing succeeded in it.
         Kind::BrokenPromise if !is_alone && answers.checked_no_success() => inconclusive,
         Kind::BrokenPromise => Weight::Invalid,
@@ -252,9 +257,7 @@ fn weigh(kind: Kind, answers: &Answers, rules: Rules, is_stuck: bool) -> Weight 
         Kind::NeverSucceeded | Kind::NothingChecked | Kind::NoOperation => inconclusive,
         // A replay cannot tell whether a seed chose its latency.
         Kind::SlowReplies if rules.drew_latency || rules.role == Role::Replay => Weight::Nothing,
-        Kind::Stuck | Kind::Unanswered | Kind::SlowReplies | Kind::Doubt | Kind::UnusedOption => {
-            Weight::Caveat
-        }
+        Kind::Stuck | Kind::Unanswered | Kind::SlowReplies | Kind::Doubt => Weight::Caveat,
     }
 }
 

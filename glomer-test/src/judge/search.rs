@@ -70,6 +70,8 @@ pub enum Shortfall {
     NoValidRun,
     /// No run reached these cases of `sometimes`.
     Unreached(Vec<String>),
+    /// A fault that the user named took effect in no run. The text says which one, and the way out.
+    IdleFault(String),
 }
 
 impl Tally {
@@ -104,8 +106,8 @@ impl Tally {
         }
     }
 
-    /// Decides the verdict of the search. `unreached` has the cases that it had to reach, and did not.
-    pub(crate) fn judge(&self, unreached: Vec<String>) -> (Ending, Option<Shortfall>) {
+    /// Decides the verdict of the search. `untested` is something that the user asked for, and no run had.
+    pub(crate) fn judge(&self, untested: Option<Shortfall>) -> (Ending, Option<Shortfall>) {
         if self.is_interrupted {
             // Further runs could not have undone a violated guarantee.
             if self.has_run(Ending::Invalid) {
@@ -129,9 +131,9 @@ impl Tally {
         if !self.has_run(Ending::Valid) && !self.is_independent() {
             return (Ending::Unknown.max(worst), Some(Shortfall::NoValidRun));
         }
-        // Unreached cases matter only to a search that would otherwise be valid.
-        if worst == Ending::Valid && !unreached.is_empty() {
-            return (Ending::Unknown, Some(Shortfall::Unreached(unreached)));
+        // That matters only to a search that would otherwise be valid.
+        if worst == Ending::Valid && untested.is_some() {
+            return (Ending::Unknown, untested);
         }
         (worst, None)
     }
@@ -216,7 +218,7 @@ impl Shortfall {
             | Shortfall::NoState { seed, .. }
             | Shortfall::NothingJudged { seed, .. }
             | Shortfall::EmptyBaseline { seed } => Some(*seed),
-            Shortfall::NoValidRun | Shortfall::Unreached(_) => None,
+            Shortfall::NoValidRun | Shortfall::Unreached(_) | Shortfall::IdleFault(_) => None,
         }
     }
 
@@ -246,6 +248,7 @@ impl fmt::Display for Shortfall {
                  the rate or the time limit",
             ),
             Shortfall::NoValidRun => f.write_str("no run was valid, so the test is inconclusive"),
+            Shortfall::IdleFault(text) => f.write_str(text),
             Shortfall::Unreached(cases) => write!(
                 f,
                 "no run reached {}, which `sometimes` demands; add seeds, time or faults, or name the case in \

@@ -98,14 +98,15 @@ fn each_role_gives_its_verdict() {
         (&[IdleInvariant], all(), "unknown nothing unknown"),
         (&[IdleInvariant, NoOperation], none(0, None), "unknown nothing unknown"),
         (&[Unreadable], all(), "unknown unknown unknown"),
-        (&[NodeError], all(), "but but but"),
+        (&[NodeError], all(), "invalid invalid invalid"),
+        (&[Misconduct], all(), "invalid invalid invalid"),
         (&[Stuck], all(), "but but but"),
         (&[Doubt], all(), "but but but"),
-        (&[UnusedOption], all(), "but but but"),
+        (&[UnusedOption], all(), "unknown nothing unknown"),
         (&[Stuck, NeverSucceeded], none(3, Failed).with_faults(), "nothing nothing nothing"),
         // An early end explains what is missing, but not a safety violation.
         (&[CutShort], all(), "cut cut cut"),
-        (&[RefusedStart, NodeError], none(0, None), "cut cut cut"),
+        (&[RefusedStart, NodeError], none(0, None), "cut+invalid cut+invalid cut+invalid"),
         (&[CutShort, NeverSucceeded, TooFewSucceeded], some(9, NoData), "cut cut cut"),
         (&[CutShort, BrokenPromise], none(1, Failed), "cut cut cut"),
         (&[CutShort, BrokenPromise], all(), "cut+invalid cut+invalid cut+invalid"),
@@ -200,7 +201,14 @@ fn reasons_have_their_rank_and_the_failure_is_what_decides() {
         (&[NothingChecked, NeverSucceeded], &independent, &[NeverSucceeded], NeverSucceeded),
     ];
     for (kinds, answers, reasons, failure) in table {
-        let judgement = judged(kinds, answers, rules_for(Role::Search));
+        let judgement = judged(
+            kinds,
+            answers,
+            Rules {
+                role: Role::Search,
+                ..Rules::lenient()
+            },
+        );
         let found: Vec<Kind> = judgement
             .reasons
             .iter()

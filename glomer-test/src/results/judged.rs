@@ -39,7 +39,14 @@ impl Judged {
         remarks: &Remarks,
     ) -> Judged {
         let answers = Answers::new(run, plan, &checked.workload);
-        let mut findings = checks::findings(run, plan, expected, checked, &answers);
+        let mut findings = checks::findings(
+            run,
+            plan,
+            expected,
+            checked,
+            &answers,
+            rules.requires_replies,
+        );
         if rules.requires_replication
             && let Some(missed) = checks::missed_replication(run, plan)
         {
@@ -90,6 +97,7 @@ impl Judged {
             // The probes alone can expose a bug.
             Kind::NoOperation if self.judgement.validity == Validity::False => None,
             Kind::Panic
+            | Kind::Misconduct
             | Kind::Stuck
             | Kind::Unanswered
             | Kind::SlowReplies

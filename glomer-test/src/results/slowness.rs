@@ -131,8 +131,10 @@ impl Judged {
             | Finding::Endless(_) => Diagnosis::Stuck,
             Finding::IdleInvariant(_)
             | Finding::Unanswered { .. }
+            | Finding::Dropped { .. }
             | Finding::TimedOut { .. }
             | Finding::Unfinished(_) => Diagnosis::Unserved,
+            Finding::DirtyWrites(_) => Diagnosis::Unsafe,
             Finding::Late(_) | Finding::MissedTarget(_) => Diagnosis::Late,
             _ => Diagnosis::Error,
         }

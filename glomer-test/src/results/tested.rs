@@ -78,12 +78,13 @@ impl Tested {
     /// Derives the verdict and all words from the facts. Nothing else makes or changes them.
     fn derived(case: Case, plan: Plan, run: Run, remarks: Remarks, checked: Verdicts) -> Tested {
         let expected = Expectations::of(&plan, case.availability);
-        let judged = Judged::new(&run, &plan, &expected, &checked, case.rules, &remarks);
+        let rules = case.whole_rules();
+        let judged = Judged::new(&run, &plan, &expected, &checked, rules, &remarks);
         let results = Results::new(&run, &plan, &expected, checked, &judged);
         let mut objections: Vec<String> = Vec::new();
         if case.program.is_empty() {
             objections.extend(run.problem.iter().map(Problem::to_string));
-            if run.node_errors.total() > 0 && case.rules.errors == ErrorRule::Fail {
+            if run.node_errors.total() > 0 && rules.errors == ErrorRule::Fail {
                 objections.push(without_backtraces(&run.node_errors.to_string()));
             }
         }
@@ -435,13 +436,24 @@ impl Tested {
             && (!self.has_reason(Kind::BrokenPromise) || self.judged.answers.checked_no_success())
     }
 
+    /// Returns whether the run might pass if the user accepted its errors. Nodes that fail at each try of a function
+    /// would not.
+    #[doc(hidden)]
+    pub fn may_tolerate_errors(&self) -> bool {
+        self.has_reason(Kind::NodeError)
+            && self.judged.answers.failed.is_empty()
+            && self.run.problem.is_none()
+    }
+
     /// Returns whether the failure deserves a regression test. Any test shows a handler that is missing or
-    /// always fails, and none has the targets of a challenge.
+    /// always fails, and none has the targets or the rules of a challenge.
     #[doc(hidden)]
     pub fn is_worth_keeping(&self) -> bool {
         let answers = &self.judged.answers;
         let always_fails = self.shows_only_errors() && !answers.failed.is_empty();
-        !always_fails && !answers.is_rejected() && !self.misses_only_targets()
+        let needs_challenge = self.rules().requires_replies
+            && matches!(self.failure(), Some(Finding::Dropped { .. }));
+        !always_fails && !answers.is_rejected() && !self.misses_only_targets() && !needs_challenge
     }
 
     /// Returns whether the run would be valid without the targets of its challenge.

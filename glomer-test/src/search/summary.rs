@@ -78,6 +78,8 @@ pub struct Summary {
     caveats: BTreeMap<Identity, Repeated>,
     /// The runs with a reply after which Maelstrom would stop reading a node.
     late_replies: Option<Repeated>,
+    /// The runs that ended during a message loop.
+    loops: Option<Repeated>,
 }
 
 /// The runs that are inconclusive for the same reason.
@@ -185,9 +187,7 @@ impl Summary {
         self.nodes_talked |= tested.run.impact.nodes_talked;
         self.spared_services |= tested.run.impact.spared_services;
 
-        let of_set = tested.plan.faults.iter().filter(|fault| fault.is_of_set());
-        self.of_set
-            .extend(of_set.map(|fault| fault.name().to_owned()));
+        self.note_set(&tested.plan.faults);
         for fault in &run.impact.faults {
             let all = self.faults.entry(fault.name.clone());
             all.and_modify(|all| all.add(fault))
@@ -232,6 +232,10 @@ impl Summary {
         if let Some(kind) = &run.epilogue.late_reply {
             let text = format!("the handler for `{kind}` replies too late for the real Maelstrom");
             self.late_replies.get_or_insert_default().add(seed, text);
+        }
+        if let Some(kind) = &run.epilogue.unfinished_loop {
+            let text = format!("`{kind}` still loops when the run ends");
+            self.loops.get_or_insert_default().add(seed, text);
         }
         if let Some(why) = run.timing.unrepeatable() {
             self.unrepeatable
@@ -294,7 +298,14 @@ impl Summary {
     #[must_use]
     pub fn drawing(mut self, faults: &Faults) -> Summary {
         self.offered = faults.iter().map(|fault| fault.name().to_owned()).collect();
+        self.note_set(faults);
         self
+    }
+
+    fn note_set(&mut self, faults: &Faults) {
+        let of_set = faults.iter().filter(|fault| fault.is_of_set());
+        self.of_set
+            .extend(of_set.map(|fault| fault.name().to_owned()));
     }
 
     /// Returns the number of runs.
@@ -313,8 +324,31 @@ impl Summary {
 
     /// Returns the verdict on all runs, and why the search fails if none of its runs did.
     pub fn verdict(&self) -> (Ending, Option<Shortfall>) {
-        let unreached = self.must_reach_cases().then(|| self.coverage.unreached());
-        self.tally.judge(unreached.unwrap_or_default())
+        let untested = self.is_whole_search().then(|| self.untested());
+        self.tally.judge(untested.flatten())
+    }
+
+    /// Returns a fault or the cases that the user asked for, if no run had them.
+    fn untested(&self) -> Option<Shortfall> {
+        let mut idle = self.idle_faults();
+        if let Some(fault) = idle.find(|fault| !self.of_set.contains(&fault.name)) {
+            return Some(Shortfall::IdleFault(idle_with_advice(fault)));
+        }
+        if let Some(name) = self
+            .undrawn_faults()
+            .find(|name| !self.of_set.contains(*name))
+        {
+            let text = format!("no seed drew the fault `{name}`; add seeds");
+            return Some(Shortfall::IdleFault(text));
+        }
+        let cases = self.coverage.unreached();
+        (!cases.is_empty()).then_some(Shortfall::Unreached(cases))
+    }
+
+    fn undrawn_faults(&self) -> impl Iterator<Item = &String> {
+        self.offered
+            .iter()
+            .filter(|name| !self.faults.contains_key(*name))
     }
 
     /// Returns the verdict on all runs.
@@ -322,8 +356,8 @@ impl Summary {
         self.verdict().0
     }
 
-    /// Returns whether the runs must reach each case. A single run or a replay may leave one out.
-    fn must_reach_cases(&self) -> bool {
+    /// Returns whether the runs must have each case and each named fault. A single run or a replay may leave one out.
+    fn is_whole_search(&self) -> bool {
         self.total() > 1 && self.role != Role::Replay && !self.is_partial
     }
 
@@ -380,7 +414,7 @@ impl Summary {
         if self.lacks_probes {
             line.push_str("; no probes, so progress was not examined");
         }
-        if let Some(needless) = self.needless_faults_warning() {
+        if let Some(needless) = self.needless_faults() {
             let _ = write!(line, "; {needless}");
         }
         let idle = self
@@ -392,11 +426,8 @@ impl Summary {
         if !idle.is_empty() && self.role != Role::Replay {
             let _ = write!(line, "; {} affected nothing", idle.join(", "));
         }
-        let left_out = self
-            .offered
-            .iter()
-            .filter(|name| !self.faults.contains_key(*name));
-        let left_out: Vec<String> = left_out.map(|name| format!("`{name}`")).collect();
+        let left_out = self.undrawn_faults().map(|name| format!("`{name}`"));
+        let left_out: Vec<String> = left_out.collect();
         if !left_out.is_empty() && self.role != Role::Replay {
             let _ = write!(line, "; no seed drew {}", left_out.join(", "));
         }
@@ -417,12 +448,17 @@ impl Summary {
     /// Returns the [needless faults](Summary::needless_faults) with the way out.
     pub(crate) fn needless_faults_warning(&self) -> Option<String> {
         let mut warning = self.needless_faults()?;
+        warning.extend(self.way_to_services().map(|advice| format!("; {advice}")));
+        Some(warning)
+    }
+
+    /// Says how to give needless partitions an effect, if the nodes use services.
+    pub fn way_to_services(&self) -> Option<&'static str> {
         let drops_nothing =
             |fault: &FaultUse| self.is_needless(fault) && fault.awaits == Some(Awaited::Drop);
-        if self.spared_services && self.faults.values().any(drops_nothing) {
-            warning += "; to let partitions cut nodes off from the services, set --partition-services or `Test::partition_services`";
-        }
-        Some(warning)
+        (self.spared_services && self.faults.values().any(drops_nothing)).then_some(
+            "to let partitions cut nodes off from the services, set --partition-services or `Test::partition_services`",
+        )
     }
 
     fn is_needless(&self, fault: &FaultUse) -> bool {
@@ -434,13 +470,9 @@ impl Summary {
     /// Returns the warnings about the search as a whole: many runs were inconclusive, or a fault
     /// did nothing.
     pub fn warnings(&self) -> Vec<String> {
-        let idle = self.idle_faults().map(|fault| match fault.began {
-            Some(0) if fault.is_aimed => {
-                idle(fault) + "; check that a node has its state type and meets its condition, or raise the time limit"
-            }
-            Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
-            _ => format!("{}, because {}", idle(fault), fault.why_idle()),
-        });
+        let (_, shortfall) = self.verdict();
+        let idle = self.idle_faults().map(idle_with_advice);
+        let idle = idle.filter(|text| shortfall != Some(Shortfall::IdleFault(text.clone())));
         let missed = self.missed_crash_point().map(|missed| {
             missed + "; unless your fix has removed that call or message, search again for a new schedule"
         });
@@ -545,7 +577,7 @@ impl Summary {
     /// Returns the warning about cases that no run reached, unless they fail the search.
     pub fn unreached_cases(&self) -> Option<String> {
         Some(self.coverage.unreached())
-            .filter(|cases| !cases.is_empty() && !self.must_reach_cases())
+            .filter(|cases| !cases.is_empty() && !self.is_whole_search())
             .map(|cases| Shortfall::Unreached(cases).to_string())
     }
 
@@ -559,7 +591,13 @@ impl Summary {
             Kind::Doubt,
         ];
         let group = kinds.into_iter().find_map(|kind| self.first_caveat(kind));
-        Some(self.describe(group.or(self.late_replies.as_ref())?))
+        Some(
+            self.describe(
+                group
+                    .or(self.loops.as_ref())
+                    .or(self.late_replies.as_ref())?,
+            ),
+        )
     }
 
     fn first_caveat(&self, kind: Kind) -> Option<&Repeated> {
@@ -646,6 +684,17 @@ fn idle(fault: &FaultUse) -> String {
         // The crash of all nodes after the probes may still have been a power loss.
         Some(0) => format!("the fault `{}` never began in the load phase", fault.name),
         _ => format!("the fault `{}` had no effect", fault.name),
+    }
+}
+
+fn idle_with_advice(fault: &FaultUse) -> String {
+    match fault.began {
+        Some(0) if fault.is_aimed => {
+            idle(fault)
+                + "; check that a node has its state type and meets its condition, or raise the time limit"
+        }
+        Some(0) => idle(fault) + "; raise the time limit, or lower the nemesis interval",
+        _ => format!("{}, because {}", idle(fault), fault.why_idle()),
     }
 }
 

@@ -19,6 +19,7 @@ use crate::search::summary::Summary;
 #[serde(default)]
 pub struct Observations {
     /// The rules by which the run was judged.
+    #[serde(default = "Rules::lenient")]
     pub rules: Rules,
     /// Earlier versions had no such experiment.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -40,6 +41,8 @@ pub struct Observations {
     first_error: Option<Incident>,
     /// The node errors, which logs may have only in part.
     errors: Vec<Cause>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    ended: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unhandled: Vec<ErrorEvent>,
     #[serde(skip_serializing_if = "Stderr::is_empty")]
@@ -85,6 +88,7 @@ impl Observations {
             violation: run.violation.clone(),
             first_error: run.first_error.clone(),
             errors: run.node_errors.causes.clone(),
+            ended: run.node_errors.ended.clone(),
             unhandled: run.unhandled.clone(),
             stderr: run.journal.stderr.clone(),
             missed_targets: tested.remarks.missed_targets.clone(),
@@ -121,6 +125,7 @@ impl Observations {
         if !self.errors.is_empty() {
             run.node_errors.causes = self.errors;
         }
+        run.node_errors.ended = self.ended;
         run.unhandled = self.unhandled;
         run.journal.stderr = self.stderr;
     }

@@ -13,7 +13,7 @@ use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use super::Test;
-use crate::case::rules::{ErrorRule, Role, Rules};
+use crate::case::rules::{Role, Rules};
 use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
 };
@@ -27,7 +27,6 @@ impl Test {
     pub fn new(workload: impl Workload) -> Test {
         let rules = Rules {
             role: Role::Search,
-            errors: ErrorRule::Fail,
             ..Rules::default()
         };
         Test {
@@ -332,12 +331,12 @@ impl Test {
     /// written. The node continues in any case, as under Maelstrom, unless it called
     /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
     pub fn tolerate_panics(mut self) -> Test {
-        self.case.rules.errors = ErrorRule::Tolerate;
+        self.case.tolerate_panics = Some(true);
         self
     }
 
     /// Accepts all runs whose verdict is unknown, even if a checker could not read the history or a
-    /// function never succeeded. At least one run must still be valid. An inconclusive run never
+    /// function never succeeded in the main phase. At least one run must still be valid. An inconclusive run never
     /// ends a test, even without this call.
     pub fn tolerate_unknown(mut self) -> Test {
         self.case.rules.tolerates_unknown = true;

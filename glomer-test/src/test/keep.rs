@@ -9,7 +9,6 @@ use glomer_checkers_core::internal::listed;
 
 use super::Test;
 use crate::case::Style;
-use crate::case::rules::ErrorRule;
 use crate::layout::keep::KeptSchedule;
 use crate::results::tested::Tested;
 
@@ -69,7 +68,6 @@ impl Recipe {
             is_plain: test.checks.is_empty()
                 && test.invariants.is_empty()
                 && !has_custom_fault
-                && case.rules.errors == ErrorRule::Fail
                 && !case.rules.tolerates_unknown,
             state: None,
         }

@@ -33,16 +33,12 @@ pub use results::Tests;
 ///
 /// Engine, network, faults, services and checkers are those of the `glomer` command. By default, runs
 /// have 5 nodes and no faults, and last 60 s. Each seed draws what the test does not set: latency,
-/// rate, clients, and the kinds and times of faults. Two rules differ from a search of the command:
-///
-/// - Client requests do not wait behind messages in flight to the same node, as they do under
-///   Maelstrom. See [`delivery`](Test::delivery).
-/// - A node panic fails the test. See [`tolerate_panics`](Test::tolerate_panics).
+/// rate, clients, and the kinds and times of faults.
 ///
 /// A run in which too little succeeded for the checks to decide is inconclusive, and does not end
-/// the test. The test fails if a function succeeded in none of its runs. [`Tests::evidence`] says
-/// what the runs examined, and [`Tests::warnings`] names the settings and faults that had no
-/// effect.
+/// the test. The test fails if a function succeeded in none of its runs, or if a fault that it names
+/// never took effect. [`Tests::evidence`] says what the runs examined, and [`Tests::warnings`] names
+/// the settings that had no effect.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;

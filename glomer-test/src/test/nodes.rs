@@ -175,7 +175,7 @@ impl InProcess<'_> {
     fn apply_checks(&self, mut tested: Tested) -> Tested {
         let run = &mut tested.run;
         let main_phase_len = run.history.0.len();
-        if tested.plan.setting.requires_progress {
+        if tested.plan.setting.requires_every_node {
             run.history.0.append(&mut run.epilogue.history.0);
         }
         let failed = self.test.checks.iter().filter_map(|check| {

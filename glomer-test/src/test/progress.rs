@@ -11,10 +11,10 @@ use super::Test;
 
 /// # Liveness checks
 impl Test {
-    /// Fails the test if a node is stuck: it passes no [probe](Test::probes) for 30 s. Default: a warning.
+    /// Fails the test unless every node serves its [probes](Test::probes). Default: a node that passes none for 30 s
+    /// fails the test, unless it refuses them with an error while another node serves, as a follower may.
     ///
-    /// Invariants and the checks of [`judge`](Test::judge) then also see the probes. If the workload has no
-    /// probes, the test fails.
+    /// The checks of [`judge`](Test::judge) then also see the probes. If the workload has no probes, the test fails.
     pub fn require_progress(mut self) -> Test {
         self.case.require_progress = Some(true);
         self
@@ -35,7 +35,7 @@ impl Test {
     /// Sets whether each run ends with a liveness check on a healed network: clients retry the
     /// final reads that lack something, and then perform the
     /// [probes](crate::workloads::Workload::probe) at each node. Default: `true`, except with
-    /// [`exhaustive`](Test::exhaustive).
+    /// [`exhaustive`](Test::exhaustive). Without them, a stuck node passes, as under Maelstrom.
     pub fn probes(mut self, are_on: bool) -> Test {
         self.case.probes = Some(are_on);
         self

@@ -13,7 +13,6 @@ use terminal_size::{Width, terminal_size_of};
 
 use super::keep::Recipe;
 use super::stored_run;
-use crate::case::rules::ErrorRule;
 use crate::checks::finding::Kind;
 use crate::diagram::Diagram;
 use crate::explanation::without_backtraces;
@@ -199,14 +198,7 @@ impl Tests {
         hints.extend(self.way_to_keep(whole));
         hints.extend(self.strength.as_ref().map(Strength::to_string));
 
-        // Nodes that fail at each try of a function would not pass anyway.
-        let answers = &whole.judged.answers;
-        if shown.rules().errors == ErrorRule::Fail
-            && shown.run.node_errors.total() > 0
-            && answers.failed.is_empty()
-            && !shown.has_reason(Kind::RefusedStart)
-            && !shown.has_reason(Kind::CutShort)
-        {
+        if whole.may_tolerate_errors() {
             hints.push("To accept errors of nodes, call `.tolerate_panics()`.".to_owned());
         }
         if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_custom() {

@@ -70,6 +70,7 @@ impl Test {
             );
         }
         let plan = case.plan(&self.workload, 0)?;
+        self.case.check_effects(&plan, Style::Calls)?;
         // A simulated disk drops unsynced writes without the tracer.
         let mut faults = plan.faults.iter();
         if let Some(fault) = faults.find(|fault| fault.needs_tracer() && !fault.drops_unsynced()) {
@@ -147,7 +148,7 @@ impl Test {
                 case.disk_latency.get_or_insert(Latency::default());
             }
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
-            warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls));
+            warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls)?);
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
                 (None, Some(seeds)) => (
                     "`seeds`",

@@ -79,8 +79,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let schedule = Arc::new(settings::schedule(dir)?.schedule);
     if summary.verdict.as_deref() == Some(&Validity::True.to_string()) {
         return Err(io::Error::other(format!(
-            "{}: this run was valid, so there is nothing to shrink. If a node is stuck, repeat the run with \
-             --require-progress",
+            "{}: this run was valid, so there is nothing to shrink. If a node refuses requests, repeat the run \
+             with --require-progress",
             dir.display()
         )));
     }
@@ -153,12 +153,10 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             .map_err(advise)?,
         args: case.args.clone(),
     };
-    // In a challenge, the error of a node is the failure.
-    if let Some(stored) = stored.as_ref()
-        && !is_of_test
-    {
-        case.rules.errors = stored.case.rules.errors;
-    }
+    // In a challenge, a dropped request may be the failure.
+    case.rules.requires_replies = stored
+        .as_ref()
+        .is_some_and(|stored| stored.case.rules.requires_replies);
     let output = Output {
         shrink_limit: args.limit,
         ..Output::new(PathBuf::new(), args.quiet)

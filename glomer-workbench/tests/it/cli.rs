@@ -102,7 +102,7 @@ fn a_run_prints_its_results_and_stores_all_files() {
     let options = json!([["time-limit", "1 s"], ["rate", "20 per s"]]);
     assert_eq!(listed["options"], options);
 
-    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 4)] {
+    for (file, version) in [("results.json", 1), ("run.json", 1), ("schedule.json", 1)] {
         let kept = read(&dir.join(file));
         let begin: String = kept.split_whitespace().take(3).collect();
         assert_eq!(begin, format!("{{\"version\":{version},"), "{file}");
@@ -165,12 +165,12 @@ fn json_and_quiet_print_only_json() {
 }
 
 #[test]
-fn errors_that_nodes_log_are_reported_even_for_a_valid_run() {
+fn tolerated_errors_that_nodes_log_are_reported() {
     let sandbox = with_node();
     let error = r#"echo "glomer error: \`echo\` at node.sh:9: no $id" >&2"#;
     let node = NODE.replace("*) text=", &format!("*) {error}; text="));
     sandbox.write("node.sh", node);
-    let output = echo(&sandbox, &["--rate", "40"]);
+    let output = echo(&sandbox, &["--rate", "40", "--tolerate-panics"]);
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     let results = read(&sandbox.path("store/latest/results.json"));
@@ -499,7 +499,6 @@ fn help_and_version_have_exit_code_0() {
         ("--rate", "5"),
         ("--latency ", "0"),
         ("--latency-dist", "constant"),
-        ("--delivery", "in-turn"),
         ("--nemesis-interval", "10"),
         ("--topology", "grid"),
         ("--consistency-models", "strict-serializable"),
@@ -1029,31 +1028,6 @@ fn options_set_the_names_of_nodes() {
         let (code, _, printed) = names(wrong);
         assert_eq!(code, Some(255), "{wrong}");
         assert!(printed.contains(message), "{wrong}: {printed}");
-    }
-}
-
-#[test]
-fn a_valid_run_suggests_on_time_delivery() {
-    let sandbox = with_node();
-    let nodes = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes/txn.py");
-    sandbox.executable(
-        "txn.sh",
-        &format!("#!/bin/sh\nexec python3 '{}' register\n", nodes.display()),
-    );
-    let run = |args: &str| {
-        let base = "test -w txn-rw-register --bin txn.sh --node-count 2 --time-limit 2 --rate 30";
-        let args: Vec<&str> = base.split(' ').chain(args.split(' ')).collect();
-        stderr(&sandbox.output(&args))
-    };
-    let hint = "which can hide stale reads; --delivery on-time shows them.\n";
-    let printed = run("--latency 5");
-    assert!(printed.ends_with(hint), "{printed}");
-    for other in ["--latency 0", "--latency 5 --delivery on-time"] {
-        let printed = run(other);
-        assert!(
-            !printed.contains("--delivery on-time shows"),
-            "{other}: {printed}"
-        );
     }
 }
 

@@ -125,7 +125,7 @@ fn an_interrupted_sparse_run_does_not_confirm_the_short_one() {
 
 #[test]
 fn the_short_run_of_a_slow_node_leaves_no_trace() {
-    for variant in ["refuses-at-first", "rejects-at-first", "batches"] {
+    for variant in ["refuses-at-first", "batches"] {
         let (sandbox, text) = challenge(&format!("3a --seed 1 --log-stderr -- {variant}"), 0);
         assert_eq!(sandbox.stored_runs(), 1);
         assert_eq!(text.matches("starting").count(), 1, "{text}");
@@ -177,23 +177,37 @@ fn a_warning_of_several_runs_appears_once_and_a_late_reply_is_a_caveat() {
 }
 
 #[test]
-fn a_race_between_clients_is_a_caveat_and_each_command_keeps_the_options() {
+fn a_race_between_clients_fails_the_challenge_and_the_command_keeps_the_options() {
     let options = ["--init-timeout 30", "--jobs 3", "--store other"];
-    let (sandbox, text) = challenge(&format!("4 --seed 1 {} -- counter", options.join(" ")), 0);
-    assert!(text.contains("is done, but with many clients, "), "{text}");
-    let commands = [printed(&text, "test"), printed(&text, "challenge")].concat();
-    assert_eq!(exit_code(&sandbox, commands[0]), Some(1));
-    for option in options {
-        let keeping = commands.iter().filter(|command| command.contains(option));
-        assert_eq!(keeping.count(), 3, "{text}");
-    }
+    let (sandbox, text) = challenge(&format!("4 --seed 1 {} -- counter", options.join(" ")), 1);
+    assert!(text.contains("a run with many clients failed"), "{text}");
+    let command = printed(&text, "test")[0];
+    assert_eq!(exit_code(&sandbox, command), Some(1));
+    assert!(
+        options.iter().all(|option| command.contains(option)),
+        "{text}"
+    );
 }
 
 #[test]
-fn a_bug_that_needs_many_lost_races_is_a_caveat() {
-    let (sandbox, text) = challenge("4 --seed 1 -- in-store gives-up", 0);
-    assert!(text.contains("is done, but with many clients, "), "{text}");
-    assert_eq!(exit_code(&sandbox, printed(&text, "test")[0]), Some(1));
+fn a_bug_that_needs_many_lost_races_fails_the_challenge() {
+    let (sandbox, text) = challenge("4 --seed 1 --json -- in-store gives-up", 1);
+    let outcome = &serde_json::from_str::<Value>(&text).unwrap()[0];
+    assert_eq!(
+        [&outcome["done"], &outcome["verdict"]],
+        [&json!(false), &json!("invalid")]
+    );
+    assert_eq!(
+        exit_code(&sandbox, outcome["command"].as_str().unwrap()),
+        Some(1)
+    );
+}
+
+#[test]
+fn cheap_nodes_get_all_runs_and_no_advice_that_a_challenge_refuses() {
+    let (_, text) = challenge("4 --no-short-run -- in-store", 0);
+    assert!(text.contains("All 20 runs passed"), "{text}");
+    assert!(!text.contains("--partition-services"), "{text}");
 }
 
 #[test]
@@ -203,7 +217,9 @@ fn a_bug_that_needs_one_late_message_is_a_caveat() {
     assert!(text.contains(caveat), "{text}");
     let command = printed(&text, "test")[0];
     assert_eq!(exit_code(&sandbox, command), Some(1));
-    let without_fault = command.replace("--nemesis tail-latency", "");
+    let without_fault = command
+        .replace("--nemesis tail-latency", "")
+        .replace("--nemesis-interval 1000", "");
     assert_eq!(exit_code(&sandbox, &without_fault), Some(0));
 }
 

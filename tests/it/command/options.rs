@@ -74,19 +74,21 @@ fn shrink_works_within_the_run_and_says_what_a_relative_program_means() {
 }
 
 #[test]
-fn a_number_as_the_only_node_name_gets_a_warning() {
+fn a_number_as_the_only_node_name_is_refused() {
     let sandbox = Sandbox::new(GLOMER);
-    for (nodes, warns) in [("5", true), ("1", false), ("4,5", false), ("n5", false)] {
+    for (nodes, expected) in [("5", 255), ("1", 0), ("4,5", 0), ("n5", 0)] {
         let (code, text) = test(&sandbox, &["--bin", bin("flood"), "--nodes", nodes]);
-        assert_eq!(code, Some(0), "{text}");
-        assert_eq!(text.contains("set --node-count"), warns, "{text}");
-        let caveat = "Valid, but only one node ran, called `5`: type --node-count 5.";
-        assert_eq!(text.contains(caveat), warns, "{text}");
+        assert_eq!(code, Some(expected), "{text}");
+        assert_eq!(
+            text.contains("type --node-count 5"),
+            expected == 255,
+            "{text}"
+        );
     }
 }
 
 #[test]
-fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
+fn a_list_item_after_a_space_is_refused_with_the_right_spelling() {
     let sandbox = Sandbox::new(GLOMER);
     for (options, spelling) in [
         (
@@ -115,7 +117,11 @@ fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
             .into_iter()
             .chain(options.split(' '));
         let (code, text) = test(&sandbox, &Vec::from_iter(words));
-        assert_eq!(code, Some(0), "{text}");
+        assert_eq!(
+            code,
+            Some(if spelling.is_some() { 255 } else { 0 }),
+            "{text}"
+        );
         assert_eq!(
             text.contains("is not part of"),
             spelling.is_some(),
@@ -123,13 +129,7 @@ fn a_list_item_after_a_space_is_a_caveat_with_the_right_spelling() {
         );
         let Some(spelling) = spelling else { continue };
 
-        let closing = text.lines().find(|line| line.starts_with("Valid, but `"));
-        assert!(
-            closing
-                .expect(&text)
-                .ends_with(&format!(": type {spelling}.")),
-            "{text}"
-        );
+        assert!(text.contains(&format!("Type {spelling},")), "{text}");
         let (code, text) = test(&sandbox, &Vec::from_iter(options.split(' ')));
         assert!(
             code == Some(255) && text.contains(&format!("Type {spelling},")),

@@ -128,7 +128,8 @@ while read -r state; do case $state in *'{}'*) echo ;; *) echo 'a value' ;; esac
 
 /// Returns the line of Rust that the command prints for a failing run with these options.
 fn printed_line(sandbox: &Sandbox, options: &str) -> Option<String> {
-    let options = format!("--time-limit 5 --seed 1 --nemesis-interval 1 {options}");
+    let options = options.replace("--nemesis ", "--nemesis-interval 1 --nemesis ");
+    let options = format!("--time-limit 5 --seed 1 {options}");
     sandbox.test(Path::new(bin("flood")), &options);
     let (code, text) = sandbox.glomer(&["shrink"]);
     assert!(

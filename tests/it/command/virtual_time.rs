@@ -189,7 +189,7 @@ fn text_after_the_end_of_a_turn_is_ignored() {
 fn recording_states_does_not_change_a_run() {
     let sandbox = Sandbox::new(GLOMER);
     let options = "-w broadcast --node-count 5 --time-limit 10 --rate 2 --latency 50 \
-                   --nemesis partition --nemesis-interval 3 --concurrency 5 --clock virtual --seed 2";
+                   --nemesis partition --nemesis-interval 3 --concurrency 5 --delivery on-time --clock virtual --seed 2";
     let test = |more: &str| {
         let output = sandbox.output_with(&format!("test {options} {more} --bin"), bin("flood"));
         assert_eq!(output.status.code(), Some(1), "{}", stderr(&output));

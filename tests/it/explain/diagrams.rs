@@ -108,7 +108,10 @@ fn a_search_names_a_kind_of_failure_without_placeholders() {
     let sandbox = Sandbox::new(GLOMER);
     let output = sandbox
         .command("test -w g-counter --node-count 3 --latency 5 --rate 50 --time-limit 2")
-        .args("--clock virtual --seed 0 --runs 2 --no-shrink --bin".split(' '))
+        .args(
+            "--clock virtual --seed 0 --runs 2 --no-shrink --require-progress false --bin"
+                .split(' '),
+        )
         .args([bin("planted"), "--", "counter-loses-adds"])
         .output()
         .unwrap();

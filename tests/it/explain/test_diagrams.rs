@@ -56,7 +56,7 @@ fn pulse(_: &Offering) {}
 fn sets() -> Test {
     let test = Test::new(GSet::default()).nodes(2).rate(5.0);
     let test = test.latency(Latency::constant(ms(10)));
-    test.time_limit(secs(4)).nemesis_interval(secs(1))
+    test.time_limit(secs(4))
 }
 
 fn failure(tests: Tests) -> String {
@@ -104,7 +104,10 @@ fn with_subjects(tests: Tests) -> String {
 
 #[test]
 fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
-    let tests = sets().nemesis(Partition).run::<Offering>();
+    let tests = sets()
+        .nemesis(Partition)
+        .nemesis_interval(secs(1))
+        .run::<Offering>();
     let why = tests.smallest().unwrap().outcome.reasons().next().unwrap();
     let offer = why.named_messages().pop().unwrap();
     let text = with_subjects(tests);
@@ -125,7 +128,12 @@ fn a_lost_value_shows_its_message_and_counts_the_heartbeats() {
 
 #[test]
 fn the_first_exchange_after_the_fault_follows_a_dropped_message() {
-    let text = with_subjects(sets().nemesis(Partition).run::<Offering>());
+    let text = with_subjects(
+        sets()
+            .nemesis(Partition)
+            .nemesis_interval(secs(1))
+            .run::<Offering>(),
+    );
     let (_, later) = text.split_once("== partition ends ==").expect(&text);
     for link in ["n0 → n1 #", "n1 → n0 #"] {
         let is_pulse = |row: &str| row.contains(link) && row.contains(" pulse (and ");
@@ -158,7 +166,11 @@ fn a_dropped_message_has_the_time_that_the_reason_gives() {
         let before = last.insert(turn.node.to_string(), turn.state.heard);
         assert!(turn.state.heard <= before.unwrap_or_default() + ms(300));
     };
-    let test = sets().rate(0.0).nemesis(Partition).always(steady);
+    let test = sets()
+        .rate(0.0)
+        .nemesis(Partition)
+        .nemesis_interval(secs(1))
+        .always(steady);
     let text = with_subjects(test.run::<Listening>());
     let (diagram, why) = text.split_once("\nWhy: ").unwrap();
     let cited = why
@@ -247,7 +259,13 @@ fn a_failure_of_eventually_shows_its_run_and_where_the_states_differ() {
                 .all(|node| node.offers <= node.elements.len())
         );
     };
-    let text = with_subjects(sets().nemesis(LateCopy).eventually(once).run::<Offering>());
+    let text = with_subjects(
+        sets()
+            .nemesis(LateCopy)
+            .nemesis_interval(secs(1))
+            .eventually(once)
+            .run::<Offering>(),
+    );
     let parts = [
         " → 1 operation, 1 fault",
         " s  late-copy until ",
@@ -298,7 +316,11 @@ fn read_reloading(node: &Reloading) -> BTreeSet<u64> {
 #[test]
 fn a_fault_after_the_last_message_is_drawn() {
     let fresh = |nodes: &BTreeMap<&str, &Reloading>| assert!(!nodes["n0"].has_reloaded);
-    let test = sets().nodes(1).nemesis(Kill).eventually(fresh);
+    let test = sets()
+        .nodes(1)
+        .nemesis(Kill)
+        .nemesis_interval(secs(1))
+        .eventually(fresh);
     let text = with_subjects(test.run::<Reloading>());
     assert_has(&text, &["== kill begins: n0 killed ==", "== kill ends"]);
 }

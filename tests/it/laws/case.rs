@@ -382,6 +382,8 @@ impl Case {
             self.maybe(later, 0.1, "probes", "true false false");
         }
         self.maybe(later, 0.05, "init-timeout", "15 60");
+        let panics = &Rng::named(self.seed, &["panics"]);
+        self.maybe(panics, 0.1, "tolerate-panics", "true false");
     }
 
     /// Raises the concurrency as `--require-progress` demands.

@@ -182,13 +182,13 @@ fn a_restarted_process_gets_a_new_connection() {
 }
 
 #[test]
-fn the_last_line_names_an_option_that_no_node_offered() {
+fn an_option_that_no_node_offered_makes_a_search_unknown() {
     let (code, text) = test(
         &Sandbox::new(GLOMER),
         "--seed 0 --runs 2 --choose lise=true",
     );
-    assert_eq!(code, Some(0), "{text}");
-    let last = "Valid, but no node offered the option `lise`";
+    assert_eq!(code, Some(2), "{text}");
+    let last = "no node offered the option `lise`";
     assert!(text.contains(last), "{text}");
 }
 

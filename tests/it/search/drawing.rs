@@ -142,19 +142,19 @@ fn a_set_fits_each_cluster_without_a_warning() {
 }
 
 #[test]
-fn only_a_named_fault_warns_that_it_had_no_effect() {
+fn only_a_named_fault_must_take_effect() {
     // Ordered links copy no message.
-    let warnings = |faults: &str| {
+    let warnings = |faults: &str, code: i32| {
         let sandbox = Sandbox::new(GLOMER);
         let options = "--links ordered --time-limit 10 --rate 5 --latency 10 --seed 0 --runs 9";
         let node = Path::new(env!("CARGO_BIN_EXE_broadcast-node"));
         let output = sandbox.test(node, &format!("{options} --nemesis {faults}"));
-        assert_eq!(output.status.code(), Some(0), "{output:?}");
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
     let idle = "the fault `duplicate`";
-    assert!(warnings("network,duplicate").contains(idle));
-    let text = warnings("network");
+    assert!(warnings("network,duplicate", 2).contains(idle));
+    let text = warnings("network", 0);
     assert!(!text.contains("the fault `"), "{text}");
 }
 

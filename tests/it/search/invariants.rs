@@ -258,12 +258,8 @@ fn shrinking_and_the_printed_command_keep_the_check_after_the_faults() {
     let is_check = |word: &&str| ["--eventually", "./check.py"].contains(word);
     let without: Vec<&str> = words.into_iter().filter(|word| !is_check(word)).collect();
     let (code, again) = sandbox.glomer(&without);
-    assert_eq!(code, Some(0), "{again}");
+    assert_eq!(code, Some(255), "{again}");
     assert!(again.contains("recorded with --eventually"), "{again}");
-    assert!(
-        again.contains("Valid, but the replay lacks the recorded --eventually."),
-        "{again}"
-    );
 }
 
 #[test]
@@ -320,7 +316,7 @@ fn a_check_after_the_faults_does_not_pass_by_mistake() {
     let twice = format!("{options} --eventually ./check.py");
     ends(&node, &twice, 255, "--eventually takes one program");
     let twice = format!("{options} --always ./other.py --always ./check.py");
-    ends(&node, &twice, 0, "--always ./other.py has no effect");
+    ends(&node, &twice, 255, "--always takes one program");
 
     let later = "float('nan') if held else 0";
     let broken = SHOWS_STATE.1.replace("sorted(held)", later);

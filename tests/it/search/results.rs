@@ -188,17 +188,16 @@ fn a_value_that_is_lost_after_the_main_phase_violates_safety() {
     sandbox.node(&[(add, &format!("now > 5e9 and held.clear(); {add}"))]);
     let (code, text) = sandbox.glomer(&format!("{TEST} --probes true --no-shrink"));
     assert!(code == Some(1) && text.contains(" is lost"), "{text}");
-    for line in [
-        "check store/latest --report page",
-        "check store/latest --availability 0.1 --report page",
-        "check store/latest --consistency-models serializable",
-        "explain page",
-    ] {
+    for line in ["check store/latest --report page", "explain page"] {
         let (code, text) = sandbox.glomer(line);
         assert!(
             code == Some(1) && text.contains(" is lost"),
             "{line}: {text}"
         );
+    }
+    for option in ["--availability 0.1", "--consistency-models serializable"] {
+        let (code, text) = sandbox.glomer(&format!("check store/latest {option}"));
+        assert!(code == Some(255) && text.contains("no effect"), "{text}");
     }
     let (_, text) = sandbox.glomer("shrink store/latest --limit 1");
     assert!(text.contains("To repeat this run"), "{text}");

@@ -1,61 +1,9 @@
-//! Runs that violate no safety property only because they examined too little.
+//! Runs that look wrong, although a correct node may have them.
 
-use glomer_test_support::{Sandbox, in_one_line, with_clock_protocol};
+use glomer_test_support::Sandbox;
 
+use super::assert_ends;
 use crate::{GLOMER, bin};
-
-/// A node that keeps everything to itself. `MISTAKE` stands for a line of Python.
-const NODE: &str = r#"
-import json
-import sys
-
-total = 0
-for line in sys.stdin:
-    message = json.loads(line)
-    me, body = message["dest"], message["body"]
-    kind = body["type"]
-    reply = {"type": kind + "_ok", "in_reply_to": body["msg_id"]}
-    if kind != "init":
-        MISTAKE
-    if reply["type"] == "add_ok":
-        total += body["delta"]
-    elif kind == "read":
-        reply["value"] = total
-    elif kind == "echo":
-        reply["echo"] = body["echo"]
-    print(json.dumps({"src": me, "dest": message["src"], "body": reply}), flush=True)
-"#;
-
-/// Runs `glomer test`, which must end with this code and print this text. `explain` must agree.
-#[track_caller]
-fn assert_ends(mistake: &str, options: &str, code: i32, part: &str) {
-    let sandbox = Sandbox::new(GLOMER);
-    sandbox.executable(
-        "node.py",
-        &with_clock_protocol(&NODE.replace("MISTAKE", mistake)),
-    );
-    let test: String =
-        format!("test --bin ./node.py --clock virtual --seed 1 --no-shrink {options}");
-    for command in [&*test, "explain store/latest"] {
-        let (ended, text) = sandbox.glomer(command);
-        let words: String = in_one_line(&text);
-        assert_eq!(ended, Some(code), "{command}\n{text}");
-        assert!(words.contains(part), "{command}\n{text}");
-    }
-}
-
-#[test]
-fn nodes_without_a_client_are_named() {
-    let options = "-w g-counter --node-count 3 --concurrency 1 --time-limit 3";
-    assert_ends("pass", options, 0, "Valid, but no client asked n1 and n2.");
-}
-
-#[test]
-fn a_node_that_rejects_some_values_does_not_look_good() {
-    let mistake = r#"if body.get("delta", 0) < 0: reply.update(type="error", code=12)"#;
-    let options = "-w pn-counter --node-count 1 --time-limit 3 --rate 20";
-    assert_ends(mistake, options, 0, "failed as malformed or not supported.");
-}
 
 #[test]
 fn error_13_is_quoted_even_under_a_fault_but_a_refusal_is_not() {
@@ -76,8 +24,8 @@ fn error_13_is_quoted_even_under_a_fault_but_a_refusal_is_not() {
 
 #[test]
 fn a_latency_does_not_excuse_a_missing_reply() {
-    let mistake: &str = r#"if body["msg_id"] == 3 and not total: total = 1; continue"#;
-    let options: &str = "-w echo --node-count 1 --time-limit 10 --latency 50";
+    let mistake: &str = r#"if total and kind == "read" and not store: store[0] = 1; continue"#;
+    let options: &str = "-w g-counter --node-count 1 --time-limit 10 --latency 50";
     assert_ends(
         mistake,
         options,
@@ -87,16 +35,17 @@ fn a_latency_does_not_excuse_a_missing_reply() {
 }
 
 #[test]
-fn a_mute_node_is_named_also_in_a_short_run_and_under_a_fault() {
-    let options = "-w echo --node-count 3 --concurrency 1n";
-    for more in [
-        "--time-limit 10",
-        "--time-limit 90 --nemesis skew --nemesis-interval 2",
-    ] {
-        let options = format!("{options} {more}");
-        let part = "Valid, but n2 is stuck.";
-        assert_ends(r#"if me == "n2": continue"#, &options, 0, part);
-    }
+fn a_node_may_refuse_requests_while_another_one_serves() {
+    let follower = r#"if me != "n0": reply.update(type="error", code=11)"#;
+    let options = "-w unique-ids --node-count 3 --time-limit 3";
+    let mistake = format!("reply['id'] = total = total + 1\n        {follower}");
+    assert_ends(&mistake, options, 0, "Valid, but n1 and n2 are stuck.");
+    assert_ends(
+        &mistake,
+        &format!("{options} --require-progress"),
+        1,
+        "Why: n1 and n2 are stuck.",
+    );
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn a_stuck_node_function_or_key_is_named_under_any_faults() {
     ]);
 }
 
-/// Checks that each flaw of n2 is a caveat, and a failure with `--require-progress`.
+/// Checks that each flaw of n2 is a failure with `--require-progress`, and without it unless n2 refuses with an error.
 fn assert_stuck(cases: &[(&str, &str, &str)]) {
     for &(workload, flaw, caveat) in cases {
         let command: String = format!(
@@ -59,7 +59,18 @@ fn assert_stuck(cases: &[(&str, &str, &str)]) {
             bin("solution"),
             &workload.replace('-', "_"),
         ];
-        check(&command, &program, 0, &format!("Valid, but {caveat}"));
+        let valid = format!("Valid, but {caveat}");
+        if flaw.ends_with("never") {
+            check(&command, &program, 1, &format!("Why: {caveat}"));
+            check(
+                &format!("{command} --require-progress false"),
+                &program,
+                0,
+                &valid,
+            );
+        } else {
+            check(&command, &program, 0, &valid);
+        }
         let why = match flaw.rsplit(':').next() {
             Some("never" | "11") => format!("Why: {caveat}"),
             _ => "Why: n2 keeps answering `".to_owned(),
@@ -168,8 +179,8 @@ fn a_write_and_a_committed_offset_must_become_visible() {
     check(
         SETS,
         &[bin("unsteady"), "stops-gossiping"],
-        0,
-        "Valid, but n0 and n1 are still missing a write",
+        1,
+        "Why: n0 and n1 are still missing a write",
     );
     let weak: String =
         format!("{REGISTERS} --consistency-models read-uncommitted --require-progress");
@@ -298,7 +309,7 @@ fn a_node_must_list_the_offset_of_each_key() {
     check(
         command,
         &[bin("unsteady"), "cannot-list-9"],
-        0,
+        1,
         "n0 is stuck on key \"9\"",
     );
 }
@@ -310,8 +321,8 @@ fn the_commits_of_other_nodes_do_not_hide_a_forgotten_one() {
     check(
         command,
         &[bin("unsteady"), "forgets-at-n1"],
-        1,
-        "Why: n1 is still missing a write",
+        0,
+        "n1 never returned the committed offset 1 ",
     );
 }
 
@@ -342,14 +353,14 @@ fn a_stored_warning_in_former_words_appears_once() {
 #[test]
 fn replicas_that_exchange_no_write_get_a_caveat_if_progress_is_required() {
     let command = "test -w txn-rw-register --node-count 2 --time-limit 2 --rate 20 --consistency-models read-uncommitted";
-    check(command, &[bin("unsteady")], 0, GOOD);
-    let required = format!("{command} --require-progress");
-    let (_, text) = check(&required, &[bin("unsteady")], 0, "'s write to key ");
+    let lenient = format!("{command} --require-progress false");
+    check(&lenient, &[bin("unsteady")], 0, GOOD);
+    let (_, text) = check(command, &[bin("unsteady")], 0, "'s write to key ");
     assert!(
         text.contains("Valid, but n") && text.contains(" never returned n"),
         "{text}"
     );
-    check(&required, &[bin("solution"), "txn_rw_register"], 0, GOOD);
+    check(command, &[bin("solution"), "txn_rw_register"], 0, GOOD);
 }
 
 #[test]

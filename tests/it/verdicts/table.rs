@@ -220,7 +220,7 @@ fn a_challenge_quotes_once_what_the_node_reported() {
 #[test]
 fn a_valid_search_ends_with_its_evidence_and_its_caveat() {
     let options = format!(
-        "test -w unique-ids {OPTIONS} --seed 0 --runs 3 --topology line --nemesis partition"
+        "test -w unique-ids {OPTIONS} --seed 0 --runs 3 --topology line --nemesis partition --require-progress false"
     );
     let (_, text) = glomer(&Sandbox::new(GLOMER), &options, STOPS);
     let parts = [
@@ -518,8 +518,8 @@ fn a_challenge_is_not_done_with_dead_nodes() {
 
     // A client assigns keys without a node, which is not a result of that node.
     let (code, text) = run("test -w kafka --node-count 2 --concurrency 2n --time-limit 10");
-    assert_eq!(code, Some(0), "{text}");
-    assert_has(&text, &["\nValid, but n1 is stuck."]);
+    assert_eq!(code, Some(1), "{text}");
+    assert_has(&text, &["\nWhy: n1 is stuck."]);
 }
 
 #[test]

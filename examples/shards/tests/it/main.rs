@@ -9,7 +9,7 @@ use shards::{Bug, Server, Shards, program};
 
 fn search() -> Test {
     let test = Test::new(Shards::default()).nodes(4);
-    test.nemesis(faults::all()).require_progress()
+    test.nemesis(faults::all())
 }
 
 #[test]
@@ -89,8 +89,7 @@ fn one_binary_has_both_roles() {
         "virtual --time-limit 10 --nemesis all",
         "real --time-limit 1 --rate 30",
     ] {
-        let options =
-            format!("test -w shards --node-count 3 --seed 1 --require-progress --clock {clock}");
+        let options = format!("test -w shards --node-count 3 --seed 1 --clock {clock}");
         let mut command = Command::new(env!("CARGO_BIN_EXE_shards"));
         command
             .args(options.split(' '))

@@ -35,7 +35,7 @@ pub(super) fn isolation_of(model: &'static str) -> &'static str {
 }
 
 /// Returns whether any of the models forbids an anomaly.
-pub(super) fn any_forbids(models: &[ConsistencyModel], anomaly: &str) -> bool {
+pub fn any_forbids(models: &[ConsistencyModel], anomaly: &str) -> bool {
     let names = models.iter().map(|model| isolation_of(model.name()));
     let names: Vec<&str> = names.collect();
     adya::model::prohibited_by(&names).contains(anomaly)

@@ -31,6 +31,8 @@ pub(super) struct InitialValues {
     pub(super) are_seen: bool,
     /// Whether a transaction read or wrote null in one of these registers.
     pub(super) has_deletes: bool,
+    /// Whether the registers began with different values, counting null.
+    pub(super) differ: bool,
 }
 
 impl InitialValues {
@@ -44,7 +46,12 @@ impl InitialValues {
             Initial::Unstated | Initial::Unknown => first_unwritten(history),
         };
 
-        let mut found = Self::default();
+        let mut values = ids.iter().flatten().map(|id| &history.values[*id]);
+        let first = values.next();
+        let mut found = Self {
+            differ: values.any(|value| Some(value) != first),
+            ..Self::default()
+        };
         let mut replaced = FxHashMap::default();
         for (key, id) in ids.into_iter().enumerate() {
             let null = history.keys[key].null;

@@ -60,12 +60,13 @@ use crate::words::counted;
 
 use super::{ConsistencyModel, Validity, Verdict};
 use clean::{Lists, MopRef, Order};
-use findings::{Findings, any_forbids, isolation_of};
+use findings::{Findings, isolation_of};
 use sessions::Guarantee;
 use transactions::{Mop, transactions, without_repeated_appends};
 use txn_history::TxnHistory;
 use witness::CompactHistory;
 
+pub use findings::any_forbids;
 pub(crate) use initial::Initial;
 pub use meaning::meaning;
 pub(crate) use registers::RegisterSearch;

@@ -82,6 +82,11 @@ impl RegisterSearch {
                 findings.accepted_by_elle.clear();
             }
         }
+        // A log may begin with data. Nodes begin empty, and have at most one default for all keys.
+        let has_garbage = self.has_defaults && self.initial_values.differ && !history.is_foreign();
+        if has_garbage && findings.register_validity() != Validity::False {
+            findings.add_unwritten_reads(&whole);
+        }
         if !history.is_foreign() {
             let is_accepted =
                 findings.register_validity() != Validity::False || findings.is_accepted_by_elle();
@@ -103,10 +108,10 @@ impl RegisterSearch {
         let verdict = findings.because(verdict, txns, &|case| why::reason(case, &whole, &who));
 
         let mut warnings: Vec<String> = findings.warnings().collect();
-        if self.has_defaults {
+        if self.has_defaults && !has_garbage {
             warnings.extend(default_warning(&whole, history.is_foreign()));
         }
-        if verdict.validity() == Validity::False && self.initial_values.are_seen {
+        if verdict.validity() == Validity::False && self.initial_values.are_seen && !has_garbage {
             warnings.push("in the reasons, nil stands for the initial value of a key".to_owned());
         }
         if verdict.validity() == Validity::False && self.initial_values.has_deletes {

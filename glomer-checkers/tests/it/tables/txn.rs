@@ -753,7 +753,7 @@ fn an_unwritten_read_names_the_read_and_its_first_unwritten_element() {
 }
 
 #[test]
-fn unwritten_values_of_registers_cause_a_warning() {
+fn one_default_for_all_registers_is_a_warning_and_garbage_is_invalid() {
     let read = |value: &str| {
         let lines = format!(
             "
@@ -775,19 +775,12 @@ fn unwritten_values_of_registers_cause_a_warning() {
         "reads returned 0 for registers that were never written (2 reads, the first in operation \
          1): return null instead (Maelstrom accepts this)"
     );
-    // Each register may begin with a value of its own.
-    let results = read("7");
-    assert_has(&results, "{:valid? true}");
-    assert_eq!(
-        warning(&results),
-        "reads returned values that were never written (2 reads, the first is 0 for key 1 in \
-         operation 1): return null for a register without a write (Maelstrom accepts this)"
-    );
-    assert_eq!(
-        warning(&read("nil")),
-        "reads returned 0 for registers that were never written (1 read, the first in operation \
-         1): return null instead (Maelstrom accepts this)"
-    );
+    for other in ["7", "nil"] {
+        assert_has(
+            &read(other),
+            "{:valid? false, :anomaly-types (:unwritten-read)}",
+        );
+    }
 }
 
 #[test]

@@ -54,6 +54,10 @@ pub struct Epilogue {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub late_reply: Option<String>,
+    /// The most frequent message type of a loop that still ran when the run ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub unfinished_loop: Option<String>,
     /// The loops of stuck nodes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]

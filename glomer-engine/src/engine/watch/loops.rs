@@ -38,6 +38,11 @@ const PROGRESS: u32 = 3;
 /// and fall behind by `MAX_BACKLOG`. What it sends later comes from a timer.
 const HANDLING: Duration = Duration::from_millis(2);
 const MAX_BACKLOG: Duration = Duration::from_millis(20);
+/// A busy machine stalls a node for longer. So a chain of this depth, which no timer reaches by chance, survives stalls
+/// of up to `MAX_STALL` in all. Each further message of the chain makes up for one `HOP` of them.
+const PROVEN_DEPTH: u32 = 10 * DEPTH;
+const MAX_STALL: Duration = Duration::from_millis(500);
+const HOP: Duration = Duration::from_millis(10);
 /// Number of equal messages that make a loop.
 const REPEATS: u64 = 1_000;
 /// Number of messages, equal or not, that the loops of all nodes may send at full speed.
@@ -225,11 +230,10 @@ impl Loops {
             }
         }
 
-        let (cause, until) = self.causes.entry(receiver).or_default();
         // Of several possible causes, the last one counts, unless another one is looping.
-        if now > *until || *cause <= DEPTH.max(depth) {
-            *cause = depth;
-        }
+        let looping = self.cause(now, receiver).filter(|cause| *cause > DEPTH);
+        let (cause, until) = self.causes.entry(receiver).or_default();
+        *cause = depth.max(looping.unwrap_or(0));
         *until = if self.is_virtual {
             now
         } else {
@@ -239,8 +243,19 @@ impl Loops {
 
     /// Returns the depth of the next message of a node or a service.
     fn depth(&self, now: Duration, sender: usize) -> Option<u32> {
-        let (cause, until) = self.causes.get(&sender)?;
-        (now <= *until).then_some(cause.saturating_add(1))
+        Some(self.cause(now, sender)?.saturating_add(1))
+    }
+
+    /// Returns the depth of the message that a node or a service may still be handling.
+    fn cause(&self, now: Duration, receiver: usize) -> Option<u32> {
+        let &(depth, until) = self.causes.get(&receiver)?;
+        if now <= until {
+            return Some(depth);
+        }
+        let stall = now - until;
+        let may_be_stalled = !self.is_virtual && depth > PROVEN_DEPTH && stall < MAX_STALL;
+        let hops = |time: Duration| time.div_duration_f32(HOP).ceil() as u32;
+        may_be_stalled.then(|| depth.min(PROVEN_DEPTH + hops(MAX_STALL)) - hops(stall))
     }
 
     /// Notes the reply of a service.
@@ -290,9 +305,9 @@ impl Loops {
     }
 
     pub(super) fn has_unreported_loop(&self, now: Duration) -> bool {
-        let handled = self.causes.values().filter(|(_, until)| now <= *until);
-        let mut depths = self.depths.values().chain(handled.map(|(depth, _)| depth));
-        !self.has_found_loop && depths.any(|depth| *depth > DEPTH)
+        let handled = self.causes.keys().filter_map(|node| self.cause(now, *node));
+        let mut depths = self.depths.values().copied().chain(handled);
+        !self.has_found_loop && depths.any(|depth| depth > DEPTH)
     }
 
     pub(super) fn add_shortcuts(&self, shortcuts: &mut Shortcuts) {

@@ -142,6 +142,21 @@ fn a_loop_that_blocks_no_client_is_left_for_the_end_of_the_run() {
 }
 
 #[test]
+fn in_real_time_a_long_loop_survives_a_stall_but_not_its_end() {
+    let mut rig = Rig::new();
+    rig.watch = Watch::default();
+    rig.retry(1_000, ms(0));
+    rig.retry(3, ms(100));
+    assert!(rig.watch.has_unreported_loop(rig.now + ms(100)));
+    assert!(!rig.watch.has_unreported_loop(rig.now + ms(1_000)));
+
+    // Retries that wait for a timer never become one.
+    rig.retry(1_000, ms(1_000));
+    rig.retry(1_000, ms(100));
+    assert!(!rig.watch.has_unreported_loop(rig.now));
+}
+
+#[test]
 fn a_more_frequent_side_effect_does_not_hide_the_message_of_a_loop() {
     let mut rig = Rig::new();
     for (from, to) in [("n0", "n1"), ("n1", "n0")].repeat(500) {

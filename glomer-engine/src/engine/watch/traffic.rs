@@ -117,7 +117,7 @@ impl Traffic {
 /// The recent messages of one type.
 #[derive(Clone, Debug)]
 pub(crate) struct Frequent {
-    pub(super) kind: String,
+    pub(crate) kind: String,
     /// The first one as a line, shortened if it is long.
     pub(super) example: String,
     senders: BTreeSet<String>,

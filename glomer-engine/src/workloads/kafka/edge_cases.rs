@@ -50,6 +50,10 @@ impl EdgeCases {
         self.awaited.len()
     }
 
+    pub(super) fn awaits_message(&self) -> bool {
+        self.awaited.front() == Some(&Awaited::Message)
+    }
+
     pub(super) fn note_poll(&mut self, polled: &Offsets) {
         if let Some(Awaited::Message | Awaited::MessageBesideUnused) = self.awaited.front()
             && polled.get(&self.key) >= Some(&self.offset)
@@ -77,7 +81,12 @@ impl EdgeCases {
     }
 
     /// Returns the next read of a client with the `assigned` keys.
-    pub(super) fn unseen(&self, assigned: &[u64], count: u64) -> Option<(Op, Unseen)> {
+    pub(super) fn unseen(
+        &self,
+        assigned: &[u64],
+        count: u64,
+        keeps_commits: bool,
+    ) -> Option<(Op, Unseen)> {
         let EdgeCases { key, offset, .. } = *self;
         let awaited = *self.awaited.front()?;
         let poll_of = |keys: &[u64]| {
@@ -104,8 +113,12 @@ impl EdgeCases {
             Awaited::FirstOffset => (assign([key]), format!("the committed {message}")),
         };
         let unseen = Unseen {
-            // Without a committed offset, a client begins at the first one anyway.
-            is_guaranteed: awaited != Awaited::FirstOffset,
+            is_guaranteed: match awaited {
+                Awaited::Message | Awaited::MessageBesideUnused => true,
+                Awaited::OffsetBesideUnused => keeps_commits,
+                // Without a committed offset, a client begins at the first one anyway.
+                Awaited::FirstOffset => false,
+            },
             is_edge_case: awaited != Awaited::Message,
             ..Unseen::new(count, example, [])
         };

@@ -27,6 +27,8 @@ pub(super) struct LogReads {
     threads: Vec<Reader>,
     nodes: Vec<String>,
     requires_progress: bool,
+    /// Whether a node must keep each commit. A lost one only repeats some polls, so replicas may trade that for speed.
+    keeps_commits: bool,
 }
 
 #[derive(Clone, Default)]
@@ -41,6 +43,8 @@ struct Reader {
     probed: Vec<(u64, i64)>,
     /// One of these, until a single reply has had them all as committed.
     unlisted: Option<(u64, i64)>,
+    /// Whether the last reply lacked it.
+    has_missed_commit: bool,
     /// Number of its messages to these keys.
     sent: usize,
     edge_cases: Option<EdgeCases>,
@@ -91,6 +95,7 @@ impl Reader {
             let mut probed = self.probed.iter().copied();
             self.unlisted = probed.find(|(key, offset)| committed.get(key) < Some(offset));
         }
+        self.has_missed_commit = self.unlisted.is_some();
         if let Some(edge_cases) = &mut self.edge_cases {
             edge_cases.note_listing(&committed);
         }
@@ -108,6 +113,7 @@ impl LogReads {
             threads: vec![Reader::default(); setting.concurrency],
             nodes: setting.client_nodes().to_vec(),
             requires_progress: setting.requires_progress,
+            keeps_commits: setting.nodes.len() == 1,
         }
     }
 
@@ -134,7 +140,15 @@ impl LogReads {
 
     /// Returns the next read of a reader that has polled its two new keys.
     fn after_polls(&self, reader: &Reader, count: u64) -> Option<(Op, Unseen)> {
-        if let Some((key, offset)) = reader.unlisted {
+        // The commit may never show, and the checker must not take the message of the third key for lost then.
+        let polls_first = reader.has_missed_commit
+            && reader
+                .edge_cases
+                .as_ref()
+                .is_some_and(EdgeCases::awaits_message);
+        if let Some((key, offset)) = reader.unlisted
+            && !polls_first
+        {
             let is_forgotten = reader.listed.get(&key) >= Some(&offset);
             let when = if is_forgotten {
                 " after the commit of another key"
@@ -146,10 +160,14 @@ impl LogReads {
                 name(key)
             );
             let keys = reader.probed.iter().map(|(key, _)| *key);
-            return Some((assign(keys), Unseen::new(count, example, [])));
+            let unseen = Unseen {
+                is_guaranteed: self.keeps_commits,
+                ..Unseen::new(count, example, [])
+            };
+            return Some((assign(keys), unseen));
         }
         if let Some(edge_cases) = &reader.edge_cases
-            && let Some(read) = edge_cases.unseen(&reader.assigned, count)
+            && let Some(read) = edge_cases.unseen(&reader.assigned, count, self.keeps_commits)
         {
             return Some(read);
         }

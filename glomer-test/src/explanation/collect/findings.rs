@@ -26,10 +26,10 @@ pub(in crate::explanation) fn draft<'a>(
         }
         Finding::Stuck {
             symptoms,
-            requires_progress,
+            is_excused,
         } => Draft::new(claims::stuck(first(), symptoms, is_caveat))
             .with_evidence(stuck::evidence(first(), symptoms, index))
-            .with_evidence(requires_progress.then(|| stuck::states(first(), index))),
+            .with_evidence((!is_excused).then(|| stuck::states(first(), index))),
         Finding::NoFailover { failover, symptoms } => {
             Draft::new(claims::no_failover(&failover.node, first(), symptoms))
                 .with_evidence([Evidence::CutOff(failover)])
@@ -51,7 +51,7 @@ pub(in crate::explanation) fn draft<'a>(
             let states = Evidence::States(check.states.clone(), plan.setting.nodes.len());
             Draft::new(errors::assertion_reason(&check.message, &origin)).with_evidence([states])
         }
-        Finding::Unanswered { count, first } => {
+        Finding::Unanswered { count, first } | Finding::Dropped { count, first } => {
             Draft::new(claims::unanswered(*count, first, &run.history))
         }
         Finding::NotReplicated(node) => {

@@ -64,6 +64,14 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
         let shortcuts = judged.suspected_shortcuts(run, plan);
         candidates.extend(shortcuts.map(Evidence::Shortcuts).map(Fact::Evidence));
     }
+    // A node whose replies reach no client only looks stuck.
+    if matches!(of_driver, [Finding::Stuck { .. }])
+        && all.len() > 1
+        && run.problem.is_none()
+        && !replies::missing(run, false).is_empty()
+    {
+        all.swap(0, 1);
+    }
 
     Drafts {
         all,

@@ -38,7 +38,9 @@ pub(crate) fn claim(finding: &Finding, plan: &Plan) -> Reason {
             failed_with_error(requests, "never finished, even on a healed network")
         }
         Finding::CrashReplies(requests) => failed_with_error(requests, "got error 13 (crash)"),
-        Finding::Unsupported(requests) => failed(requests, "failed as malformed or not supported"),
+        Finding::Unsupported(requests) => {
+            failed_with_error(requests, "failed as malformed or not supported")
+        }
         Finding::Unasked(unasked) => {
             let nodes = plan.setting.client_nodes().len();
             let reason = Reason::new(match unasked.len() {

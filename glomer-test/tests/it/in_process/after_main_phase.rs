@@ -39,12 +39,6 @@ fn losing_old_additions_violates_safety() {
 
 #[test]
 fn never_showing_a_probe_is_a_lack_of_progress() {
-    let tests: Tests = run(|sum, _| sum);
-    assert!(
-        tests
-            .warnings()
-            .concat()
-            .contains("n0 is still missing a write")
-    );
-    tests.assert_valid();
+    let why = run(|sum, _| sum).refused().unwrap().why();
+    assert!(why.contains("n0 is still missing a write"), "{why}");
 }

@@ -75,7 +75,7 @@ fn a_fault_of_disks_has_an_effect_only_if_it_meets_a_write() {
         let evidence = tests.evidence();
         assert_ne!(
             evidence.contains("-disk"),
-            tests.warnings().concat().contains("disk` had no effect"),
+            super::complaints(tests).contains("fails because the fault `lying-disk` had no"),
             "{evidence}"
         );
         !evidence.contains("-disk")
@@ -145,7 +145,7 @@ fn replies_wait_for_a_slow_disk() {
 
 #[test]
 fn a_lying_disk_loses_acknowledged_elements_only_after_a_kill() {
-    hits(g_set(LyingDisk));
+    assert_eq!(g_set(LyingDisk).run::<DiskSet>().count(Validity::True), 20);
     let tests = g_set((LyingDisk, Kill)).run::<DiskSet>();
     let refused = tests.refused().unwrap();
     assert_eq!(refused.validity(), Validity::False);

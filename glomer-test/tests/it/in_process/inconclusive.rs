@@ -184,7 +184,7 @@ fn a_counter_without_an_addition_is_inconclusive() {
     }
 
     let test = Test::new(GCounter).nodes(1).rate(0.0).time_limit(secs(1));
-    let text = failure(test.seeds(0..2).run::<Zero>());
+    let text = failure(test.probes(false).seeds(0..2).run::<Zero>());
     assert!(text.contains("\nWhy: nothing was added"), "{text}");
 }
 
@@ -237,23 +237,18 @@ fn leaking_txn(_: &Leaking, txn: Vec<(String, u64, Value)>) -> Result<Value, Err
 }
 
 #[test]
-fn keys_that_hang_get_a_warning_and_fail_the_probes() {
+fn keys_that_hang_fail_the_probes() {
     let few = |test: Test| test.nodes(1).rate(20.0).time_limit(secs(10)).seeds(0..3);
     let test = || few(Test::new(LinKv::default())).latency(Latency::constant(ms(1)));
-    let tests = test().run::<Leaking>();
-    let warnings = tests.warnings().concat();
-    let evidence = tests.evidence();
-    assert!(warnings.contains("n0 is stuck on key 0"), "{warnings}");
-    assert!(evidence.ends_with(" with a result)"), "{evidence}");
     let txn = few(Test::new(TxnListAppend::default()));
     for (test, why) in [
         (test(), "\nWhy: n0 is stuck"),
         (txn, "\nWhy: n0 keeps answering `txn` with error 30"),
     ] {
-        let text = failure(test.require_progress().run::<Leaking>());
+        let text = failure(test.run::<Leaking>());
         assert!(text.contains(why), "{text}");
     }
-    let tests = test().require_progress().run::<Store>();
+    let tests = test().run::<Store>();
     assert_eq!(tests.warnings(), Vec::<String>::new());
     assert!(tests.evidence().ends_with(" operations"), "{tests}");
 }
@@ -334,8 +329,8 @@ fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
     let long = |test: Test| test.rate(20.0).time_limit(secs(10));
     let lin_kv = || Test::new(LinKv::default());
     let tests = picky(long(lin_kv()), |kind, now| kind == "write" && now > secs(2));
-    let warnings: String = tests.warnings().concat();
-    assert!(warnings.contains("n0 is stuck on `write`"), "{warnings}");
+    let text = failure(tests);
+    assert!(text.contains("Why: n0 is stuck on `write`"), "{text}");
 
     let text = failure(picky(lin_kv().exhaustive(0).rate(4.0), |kind, _| {
         kind == "read"
@@ -344,7 +339,7 @@ fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
 
     let lists = Test::new(TxnListAppend::default());
     for test in [lists, Test::new(workloads::TxnRwRegister::default())] {
-        let text = failure(picky(long(test), |kind, _| kind == "r"));
+        let text = failure(picky(long(test).probes(false), |kind, _| kind == "r"));
         assert!(text.contains(" transactions that read succeeded"), "{text}");
     }
 }
@@ -363,8 +358,8 @@ fn a_fault_that_had_no_effect_excuses_no_timeout() {
             ..Leaking::default()
         }),
     });
-    let warnings: String = tests.warnings().concat();
-    assert!(warnings.contains("n1 is stuck;"), "{warnings}");
+    let text = failure(tests);
+    assert!(text.contains("Why: n1 is stuck."), "{text}");
 }
 
 #[test]

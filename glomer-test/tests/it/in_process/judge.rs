@@ -7,6 +7,7 @@ use glomer_test::faults::{Effect, Fault, LateCopy, Strike, plan::Plan};
 use glomer_test::faults::{FailingDisk, Faults, LyingDisk, OneWayPartition, SlowDisk, Wipe};
 use glomer_test::workloads::Topology;
 use serde_json::{Value, json};
+use std::panic::AssertUnwindSafe;
 
 use super::*;
 
@@ -146,7 +147,10 @@ fn the_evidence_counts_what_the_runs_examined() {
         format!("4 runs: {operations:?} operations, {states:?} states checked by 2 invariants");
     assert_eq!((tests.evidence(), tests.warnings()), (expected, Vec::new()));
 
-    let tests = lin_kv().seeds(0..3).nemesis(Partition).run::<Store>();
+    let tests = faulty_lin_kv()
+        .seeds(0..3)
+        .nemesis(Partition)
+        .run::<Store>();
     assert_has(&tests.evidence(), &["3 runs: ", " faults (partition)"]);
     assert!(
         !tests.warnings().concat().contains("the fault"),
@@ -176,7 +180,7 @@ fn faults_of_a_network_that_nodes_do_not_use_are_evidence() {
 }
 
 #[test]
-fn each_fault_and_setting_without_an_effect_gets_a_warning() {
+fn each_fault_and_setting_without_an_effect_is_named() {
     // Echo nodes send no messages to each other, and have no disks.
     let with = |faults: Faults| echo_test().nemesis(faults).nemesis_interval(ms(300));
     let never = OneMessage::held("never");
@@ -217,10 +221,6 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
             "`kill` never began in the load phase",
         ),
         (
-            echo_test().nemesis_interval(secs(1)),
-            "`nemesis_interval` has no effect without `nemesis`",
-        ),
-        (
             echo_test().topology(Topology::Line),
             "`topology` has no effect on the workload echo",
         ),
@@ -233,17 +233,23 @@ fn each_fault_and_setting_without_an_effect_gets_a_warning() {
             echo_test().max_writes_per_key(3),
             "`max_writes_per_key` has no effect",
         ),
-        (
-            echo_test().consistency_models(models),
-            "`consistency_models` has no effect",
-        ),
     ] {
         let tests = test.tolerate_unknown().run::<EchoNode>();
-        assert_has(&tests.warnings().join("\n"), &[warning]);
+        assert_has(&complaints(tests), &[warning]);
+    }
+    for (test, setting) in [
+        (echo_test().nemesis_interval(secs(1)), "`nemesis_interval`"),
+        (
+            echo_test().consistency_models(models),
+            "`consistency_models`",
+        ),
+    ] {
+        let refusal = panic_message(AssertUnwindSafe(|| drop(test.run::<EchoNode>())));
+        assert_has(&refusal, &["cannot run with this setting", setting]);
     }
     // The nodes send other messages than the fault waits for.
     let warnings = |fault| {
-        lin_kv()
+        faulty_lin_kv()
             .seeds([0])
             .nemesis(fault)
             .run::<Store>()
@@ -284,7 +290,7 @@ fn the_effects_of_a_fault_decide_whether_it_took_effect_and_not_its_name() {
     let quiet = |fault: Own| {
         let test = echo_test().nodes(2).nemesis(fault);
         let tests = test.nemesis_interval(ms(300)).run::<EchoNode>();
-        tests.evidence() + &warnings(tests)
+        tests.evidence() + &complaints(tests)
     };
     let no_message = "no message, so `own` had no effect";
     for (effect, expected) in [
@@ -298,7 +304,7 @@ fn the_effects_of_a_fault_decide_whether_it_took_effect_and_not_its_name() {
         assert_has(&quiet(Own("own", effect)), &[expected]);
     }
     assert!(quiet(Own("slow", Effect::Pause(0))).ends_with(" faults (slow)"));
-    let test = lin_kv().seeds([0]).nemesis(Own("own", cut()));
+    let test = faulty_lin_kv().seeds([0]).nemesis(Own("own", cut()));
     let talking = warnings(test.tolerate_unknown().run::<Store>());
     assert!(!talking.contains("had no effect"), "{talking}");
 }
@@ -508,7 +514,7 @@ fn a_replay_passes_when_its_failure_is_gone() {
     let tests = Test::new(workloads::Echo)
         .schedule(one("echo", "echo", "\"a\""))
         .run::<Mute>();
-    assert_has(&failure(tests), &["no `echo` succeeded"]);
+    assert_has(&failure(tests), &["Why: n0 is stuck."]);
 }
 
 #[test]
@@ -546,7 +552,12 @@ fn an_unknown_verdict_has_a_reason() {
     let test = Test::new(workloads::TxnListAppend::default())
         .nodes(1)
         .rate(20.0);
-    let text = failure(test.time_limit(secs(5)).seeds(0..2).run::<ReadOnly>());
+    let text = failure(
+        test.probes(false)
+            .time_limit(secs(5))
+            .seeds(0..2)
+            .run::<ReadOnly>(),
+    );
     assert_has(
         &text,
         &[
@@ -574,6 +585,16 @@ fn a_function_that_always_fails_at_one_node_gets_a_warning() {
     #[handler("read", reply = "value", message = ReadThere)]
     async fn read(_: &Shared<NoWrites>, cx: &Context, key: u64) -> Result<u64, Error> {
         cx.rpc(PRIMARY, Read { key }).await
+    }
+
+    #[handler("write", message = WriteThere)]
+    fn write(_: &NoWrites) -> Result<(), Error> {
+        Err(Error::temporarily_unavailable("not the primary"))
+    }
+
+    #[handler("cas", message = CasThere)]
+    fn cas(_: &NoWrites) -> Result<(), Error> {
+        Err(Error::temporarily_unavailable("not the primary"))
     }
 
     let tests = lin_kv()

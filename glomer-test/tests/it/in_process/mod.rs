@@ -125,9 +125,20 @@ fn lin_kv() -> Test {
         .nodes(3)
         .rate(100.0)
         .latency(Latency::exponential(ms(5)))
-        .nemesis_interval(secs(2))
         .time_limit(secs(10))
         .seeds(0..10)
+}
+
+fn faulty_lin_kv() -> Test {
+    lin_kv().nemesis_interval(secs(2))
+}
+
+/// Returns the warnings of a test, and the reason why it fails.
+fn complaints(tests: glomer_test::Tests) -> String {
+    let warnings = tests.warnings().join("\n");
+    let failure = std::panic::catch_unwind(move || tests.assert_valid()).err();
+    let failure = failure.map(|text| *text.downcast::<String>().unwrap());
+    warnings + &failure.unwrap_or_default()
 }
 
 /// Returns the message of a panic.
@@ -141,7 +152,7 @@ fn panic_message(f: impl FnOnce() + UnwindSafe) -> String {
 
 #[test]
 fn a_correct_node_is_valid_under_faults() {
-    lin_kv()
+    faulty_lin_kv()
         .nemesis((Partition, Loss, Slow, Pause, Skew))
         .run::<Store>()
         .assert_valid();
@@ -155,7 +166,7 @@ fn a_fault_can_drop_or_delay_single_messages() {
     let held = Arc::new(held);
     let run = |fault: OneMessage, count: &Arc<AtomicU64>| {
         let count = count.clone();
-        let tests = lin_kv().nemesis(fault).judge(move |tested| {
+        let tests = faulty_lin_kv().nemesis(fault).judge(move |tested| {
             let hits = tested.run.hits.dropped;
             // Ten seconds have at most five faults.
             assert!(hits <= 5, "{hits} messages were dropped");
@@ -173,7 +184,7 @@ fn a_fault_can_drop_or_delay_single_messages() {
 fn a_schedule_drops_the_same_single_messages_again() {
     let first = Arc::new(Mutex::new(None));
     let test = || {
-        lin_kv()
+        faulty_lin_kv()
             .seeds([3])
             .nemesis(OneMessage::dropped("write").between("n1", "n0"))
     };
@@ -193,7 +204,10 @@ fn a_schedule_drops_the_same_single_messages_again() {
 /// A duplicated write takes effect twice, possibly after another write.
 #[test]
 fn a_mistake_that_needs_duplicated_messages_is_found() {
-    let tests = lin_kv().nemesis(Duplicate).shrink(secs(0)).run::<Store>();
+    let tests = faulty_lin_kv()
+        .nemesis(Duplicate)
+        .shrink(secs(0))
+        .run::<Store>();
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
 }
 
@@ -294,10 +308,7 @@ fn a_run_without_replies_fails_and_is_unknown_without_probes() {
     let tests = echo_test().run::<Mute>();
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
     let tests = echo_test().tolerate_unknown().run::<Mute>();
-    assert_eq!(tests.count(Validity::Unknown), 4);
-    // The node without a client may be a leader.
-    let tests = echo_test().nodes(2).concurrency(1).run::<Mute>();
-    assert_eq!(tests.count(Validity::Unknown), 4);
+    assert_eq!(tests.refused().unwrap().validity(), Validity::False);
 
     let echo_test = || echo_test().probes(false);
     let tests = echo_test().run::<Mute>();
@@ -446,7 +457,7 @@ fn the_turn_latency_makes_operations_overlap() {
 #[test]
 fn the_same_seed_gives_the_same_run() {
     let run = || {
-        let tests = lin_kv()
+        let tests = faulty_lin_kv()
             .nemesis((Partition, Kill, Loss, Skew))
             .seeds([5])
             .judge(|_| panic!("the test needs a failing run"))

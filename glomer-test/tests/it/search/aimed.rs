@@ -105,21 +105,17 @@ fn an_aimed_fault_targets_the_node_that_has_the_role_at_that_time() {
 }
 
 #[test]
-fn an_aimed_fault_without_a_target_gets_a_warning() {
+fn an_aimed_fault_without_a_target_fails_the_test() {
     let fault = Aimed::kill("learner", |_: &Member| false);
-    let warnings = echoes()
-        .nemesis(fault)
-        .run::<Member>()
-        .warnings()
-        .join("\n");
+    let text = super::failure(echoes().nemesis(fault).run::<Member>());
     assert!(
-        warnings.contains("the fault `kill-learner` never began in the load phase; check that a node has its state"),
-        "{warnings}"
+        text.contains("the fault `kill-learner` never began in the load phase; check that a node has its state"),
+        "{text}"
     );
 }
 
 #[test]
-fn an_aimed_fault_of_links_without_messages_gets_a_warning() {
+fn an_aimed_fault_of_links_without_messages_fails_the_test() {
     for (fault, name) in [
         (Aimed::isolate("leader", leads), "isolate-leader"),
         (Aimed::hold("leader", leads), "hold-leader"),
@@ -129,10 +125,11 @@ fn an_aimed_fault_of_links_without_messages_gets_a_warning() {
             is_quiet: true,
             ..Member::default()
         });
-        let warnings: String = tests.warnings().join("\n");
+        let evidence: String = tests.evidence();
+        let text: String = super::failure(tests);
         let expected: String =
             format!("`{name}` had no effect, because it met no message between its node");
-        assert!(warnings.contains(&expected), "{warnings}");
-        assert!(!tests.evidence().contains(name), "{}", tests.evidence());
+        assert!(text.contains(&expected), "{text}");
+        assert!(!evidence.contains(name), "{evidence}");
     }
 }

@@ -81,15 +81,8 @@ fn the_smallest_run_keeps_an_option_that_the_test_sets() {
 #[test]
 fn a_wrong_name_or_value_of_an_option_is_reported() {
     let honest = echoes().choose("lies", false).seeds([0]);
-    let warnings = honest
-        .clone()
-        .choose("lise", true)
-        .run::<Configured>()
-        .warnings();
-    assert!(
-        warnings.join("\n").contains("`lise` = true has no effect"),
-        "{warnings:?}"
-    );
+    let text = failure(honest.clone().choose("lise", true).run::<Configured>());
+    assert!(text.contains("no node offered the option `lise`"), "{text}");
 
     let text = failure(honest.choose("lies", 7).shrink(ms(0)).run::<Configured>());
     assert!(text.contains("`lies` = 7 has no effect"), "{text}");

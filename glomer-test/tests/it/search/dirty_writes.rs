@@ -74,7 +74,7 @@ fn merge(node: &mut Registers, entries: Vec<(u64, Entry)>) {
 }
 
 #[test]
-fn two_transactions_that_each_win_one_key_are_a_caveat() {
+fn two_transactions_that_each_win_one_key_are_invalid() {
     for design in [
         Design::StampedTransactions,
         Design::StampedKeys,
@@ -93,18 +93,13 @@ fn two_transactions_that_each_win_one_key_are_a_caveat() {
                 entries: BTreeMap::new(),
             })
         });
-        let warnings = tests.warnings();
-        let dirty = warnings.iter().find(|warning| warning.contains("G0"));
-        assert_eq!(
-            dirty.is_some(),
-            design == Design::StampedKeys,
-            "{design:?}: {warnings:#?}"
-        );
+        let why = tests.refused().map(|run| run.why());
+        assert_eq!(why.is_some(), design == Design::StampedKeys, "{tests}");
         assert!(
-            dirty.is_none_or(|warning| warning.matches("(operation ").count() == 2),
-            "{dirty:?}"
+            why.as_ref()
+                .is_none_or(|why| why.contains("G0") && why.matches("(operation ").count() == 2),
+            "{why:?}"
         );
-        assert!(tests.refused().is_none(), "{tests}");
     }
 }
 

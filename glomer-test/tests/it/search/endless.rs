@@ -116,11 +116,11 @@ fn assert_only_warns(tests: Tests) {
 }
 
 #[test]
-fn a_lost_job_fails_only_a_test_that_requires_progress_and_shrinks() {
+fn a_lost_job_fails_a_test_with_probes_and_shrinks() {
     let test = jobs(true, ms(500)).nemesis(Loss).nemesis_interval(secs(1));
-    assert_only_warns(run(test.clone(), false));
+    assert_only_warns(run(test.clone().probes(false), false));
 
-    let tests = run(test.require_progress(), false);
+    let tests = run(test, false);
     assert_eq!(tests.refused().unwrap().validity(), Validity::False);
     let smallest = tests.smallest().unwrap();
     assert_eq!(smallest.schedule.size(), "1 operation, 1 fault");

@@ -8,7 +8,7 @@ use glomer_runtime::sim::{Latency, Program, Turn, ms, secs};
 use glomer_test::Test;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{
-    Aimed, Duplicate, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
+    Aimed, Hold, Kill, LateCopy, LinkKind, Loss, OneMessage, OneWayPartition, Partition,
 };
 use serde_json::Value;
 
@@ -71,7 +71,6 @@ fn counting() -> Test {
         .time_limit(secs(5))
         .recovery_time(secs(2));
     test.latency(Latency::constant(ms(10)))
-        .nemesis_interval(secs(2))
 }
 
 fn is_late(_: &mut (), turn: &Turn<'_, Counting>) {
@@ -96,7 +95,10 @@ fn assert_received(states: &BTreeMap<&str, &Counting>, times: &[usize]) {
 
 #[test]
 fn held_messages_arrive_late_and_once() {
-    let test = counting().nemesis(Hold).always(is_late);
+    let test = counting()
+        .nemesis_interval(secs(2))
+        .nemesis(Hold)
+        .always(is_late);
     let tests = test
         .eventually(|states| assert_received(states, &[1]))
         .run::<Counting>();
@@ -106,7 +108,10 @@ fn held_messages_arrive_late_and_once() {
 
 #[test]
 fn a_late_copy_follows_its_message() {
-    let test = counting().nemesis(LateCopy).always(is_late);
+    let test = counting()
+        .nemesis_interval(secs(2))
+        .nemesis(LateCopy)
+        .always(is_late);
     let tests = test
         .eventually(|states| assert_received(states, &[1, 2]))
         .run::<Counting>();
@@ -120,10 +125,11 @@ fn a_schedule_replays_holds_and_late_copies() {
         assert!(turn.state.slowest < secs(1), "a message was late");
     });
     for test in [
-        prompt.clone().nemesis(Hold),
-        prompt.clone().nemesis(LateCopy),
+        prompt.clone().nemesis_interval(secs(2)).nemesis(Hold),
+        prompt.clone().nemesis_interval(secs(2)).nemesis(LateCopy),
         prompt
             .clone()
+            .nemesis_interval(secs(2))
             .nemesis(Aimed::hold("node", |_: &Counting| true)),
     ] {
         let tests = test.clone().run::<Counting>();
@@ -147,7 +153,10 @@ fn a_schedule_replays_holds_and_late_copies() {
 
 #[test]
 fn a_hold_without_messages_is_named_in_the_evidence() {
-    let test = counting().nodes(1).nemesis((Hold, LateCopy));
+    let test = counting()
+        .nodes(1)
+        .nemesis_interval(secs(2))
+        .nemesis((Hold, LateCopy));
     let evidence = test.run::<Counting>().evidence();
     let expected = "so `hold` and `late-copy` had no effect";
     assert!(evidence.contains(expected), "{evidence}");
@@ -160,7 +169,8 @@ fn stormy() -> Test {
 
 #[test]
 fn ordered_links_neither_reorder_nor_copy() {
-    let faults = (Duplicate, LateCopy, Hold, Loss, OneMessage::held("count"));
+    // As members of a set, the faults that copy need not take effect.
+    let faults = (glomer_test::faults::network(), OneMessage::held("count"));
     let test = stormy()
         .nemesis(faults)
         .always(|_: &mut (), turn: &Turn<'_, Counting>| {
@@ -182,6 +192,7 @@ fn ordered_links_neither_reorder_nor_copy() {
             .contains("out of order")
     );
     test.links(LinkKind::Ordered)
+        .seeds(0..12)
         .run::<Counting>()
         .assert_valid();
 }
@@ -279,6 +290,7 @@ fn a_node_needs_no_handler_for_reconnected() {
     let refusals = |greets| {
         let test = counting()
             .rate(20.0)
+            .nemesis_interval(secs(2))
             .nemesis(Partition)
             .links(LinkKind::Tcp);
         let test = test.judge(|tested| {

@@ -44,6 +44,7 @@ fn execute(store: &mut Store, cx: &Context, mut txn: Steps) -> Result<Steps, Err
 #[handler("init")]
 fn init(_: &Store, cx: &Context) {
     cx.choose("compares", [true, false]);
+    cx.choose("forgets", ["nothing", "first", "last"]);
     cx.after(ms(5_500), Forget {});
 }
 

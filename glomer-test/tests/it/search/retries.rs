@@ -257,7 +257,7 @@ fn completions(test: Test) -> (Vec<Entry>, String) {
         let ends = entries.filter(|op| op.kind != OpType::Invoke);
         *noted.lock().unwrap() = (ends.cloned().collect(), tested.results.warnings.join("\n"));
     };
-    let _ = test.seeds([0]).judge(note).run::<Tickets>();
+    let _ = test.probes(false).seeds([0]).judge(note).run::<Tickets>();
     ends.lock().unwrap().clone()
 }
 

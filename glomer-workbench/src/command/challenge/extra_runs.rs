@@ -1,5 +1,5 @@
 //! The short runs around the official ones: a first one that finds most bugs sooner, and last ones with
-//! many clients. None may blame a node for being slow.
+//! many clients, with a fault that the page does not name, or in real time. None may blame a node for being slow.
 //!
 //! The first run exists only in virtual time. It has the seed and the rate of the official run, but at least
 //! `MIN_RATE`. It ends the challenge only with a failure that would also fail an official run, such as missing
@@ -14,13 +14,16 @@ use std::time::Duration;
 
 use glomer_engine::faults::TailLatency;
 use glomer_engine::internal::Answer;
-use glomer_test::internal::case::{Case, Concurrency, option};
+use glomer_engine::internal::engine::problem::Problem;
+use glomer_test::internal::case::{Case, ClockKind, Concurrency, option};
 use glomer_test::internal::results::tested::Tested;
 use glomer_test::internal::results::{Diagnosis, Ending};
 use glomer_test::internal::search::{Nodes, Purpose, run_seed};
 
 use super::outcome::{BROKEN, ChallengeRun};
+use super::seeds::next_split;
 use super::series::{Part, Series};
+use super::table::Sequel;
 use crate::command::terminal::shell::{shell_command, this_program};
 use crate::command::test::job::Job;
 
@@ -29,6 +32,34 @@ const MIN_RATE: f64 = 100.0;
 
 /// With this fault interval, a fault hardly ever ends before a short run does.
 const LASTING_FAULT: Duration = Duration::from_secs(1_000);
+
+/// A run after the official ones.
+struct ExtraRun {
+    /// How it differs from these: `with many clients`.
+    name: &'static str,
+    case: Case,
+    seed: u64,
+    /// Returns whether its result counts.
+    is_finding: fn(&Tested) -> bool,
+}
+
+/// Returns whether nodes crashed or violated safety, which no load excuses.
+fn is_unsafe(tested: &Tested) -> bool {
+    match tested.diagnosis() {
+        Some(Diagnosis::Unsafe | Diagnosis::LostWrite) => true,
+        // Any other early end may only mean that the load exceeded a limit.
+        Some(Diagnosis::Error) => {
+            (tested.run.problem.as_ref()).is_none_or(Problem::has_ended_by_itself)
+        }
+        _ => false,
+    }
+}
+
+/// Returns the same, or whether nodes never served again although neither a shortcut nor the machine slowed them.
+fn is_unsafe_or_stuck(tested: &Tested) -> bool {
+    let has_full_speed = tested.case.is_virtual() && tested.run.epilogue.shortcuts.is_empty();
+    is_unsafe(tested) || has_full_speed && tested.diagnosis() == Some(Diagnosis::Stuck)
+}
 
 pub(super) fn shortened(official: Case) -> Case {
     Case {
@@ -102,70 +133,120 @@ impl Series<'_> {
         Ok(failed)
     }
 
-    /// Adds a caveat to a challenge that is done, if many clients expose a safety violation. With the official
-    /// options, requests hardly ever overlap at a node.
-    pub(super) fn add_contention(&self, done: &mut ChallengeRun) -> io::Result<()> {
-        let mut reported = Vec::new();
-        let mut caveat = None;
-        for (name, case) in self.runs_with_many_clients() {
-            let job = self.silent_job(case)?;
-            let tested = run_silently(&job, done.seed)?;
+    /// Adds the extra runs to a challenge that is done. A finding fails it, unless its run has a fault: the page of the
+    /// challenge does not name that one, so the finding is a caveat.
+    pub(super) fn add_extra_runs(&self, mut official: ChallengeRun) -> io::Result<ChallengeRun> {
+        if !official.outcome.done {
+            return Ok(official);
+        }
+        for extra in self.extra_runs(&official) {
+            let job = self.silent_job(extra.case)?;
+            let tested = run_silently(&job, extra.seed)?;
             if job.is_interrupted() {
-                done.ending = Ending::Broken;
-                done.outcome.done = false;
-                done.outcome.verdict = BROKEN.to_owned();
+                official.ending = Ending::Broken;
+                official.outcome.done = false;
+                official.outcome.verdict = BROKEN.to_owned();
                 break;
             }
-
-            let is_unsafe = matches!(
-                tested.diagnosis(),
-                Some(Diagnosis::Unsafe | Diagnosis::LostWrite)
-            );
-            let is_finding = is_unsafe || tested.ending() == Ending::Broken;
-            let Some(reason) = tested.decisive_reason() else {
+            let (true, Some(reason)) = ((extra.is_finding)(&tested), tested.decisive_reason())
+            else {
                 continue;
             };
-            if !is_finding || reported.contains(&tested.identity()) {
-                continue;
+            if tested.case.nemesis.is_none() {
+                self.progress.print(&format!(
+                    "The official runs passed, but a run {} failed.",
+                    extra.name
+                ));
+                return Ok(official.overruled_by(self.report(&job, tested, false)?));
             }
 
-            let headline = format!("with {name}, {}", reason.headline());
-            let command = self.test_command(&tested.case, done.seed);
+            let headline = format!("{}, {}", extra.name, reason.headline());
+            let command = self.test_command(&tested.case, extra.seed);
             let warning = format!("{headline}. To see that run:\n  {command}");
-            done.outcome.warnings.push(warning.clone());
-            done.warnings.push(warning);
-            reported.push(tested.identity());
-            if is_unsafe {
-                caveat.get_or_insert(headline);
-            }
+            official.outcome.warnings.push(warning.clone());
+            official.warnings.push(warning);
+            official.outcome.caveat = Some(headline);
         }
-        done.outcome.caveat = caveat.or(done.outcome.caveat.take());
-        Ok(())
+        Ok(official)
     }
 
-    /// Returns these runs with their names. Neither replaces the other: late messages keep most clients waiting,
-    /// so that few of them race.
-    fn runs_with_many_clients(&self) -> Vec<(&'static str, Case)> {
+    fn extra_runs(&self, official: &ChallengeRun) -> Vec<ExtraRun> {
+        let seed = official.seed;
+        // With the official options, requests hardly ever overlap at a node.
         let racing = Case {
-            node_count: self.case().node_count,
             concurrency: Some(Concurrency::PerNode(4)),
             time_limit: Some(LENGTH),
             rate: Some(1_000.0),
             latency: Some(Duration::from_millis(5)),
-            ..self.given.clone()
+            nemesis: None,
+            availability: None,
+            require_progress: None,
+            recovery_time: None,
+            ..self.case()
         };
-        let mut runs = vec![("many clients", racing.clone())];
 
-        // Real time has late messages of its own.
-        if racing.is_virtual() {
-            let late = Case {
-                nemesis: Some(TailLatency.into()),
-                nemesis_interval: Some(LASTING_FAULT),
-                latency: Some(Duration::from_millis(1)),
-                time_limit: Some(3 * LENGTH),
-                ..racing
+        let mut runs = Vec::new();
+        if self.challenge.sequel == Some(Sequel::Contention) {
+            runs.push(ExtraRun {
+                name: "with many clients",
+                case: racing.clone(),
+                seed,
+                is_finding: is_unsafe_or_stuck,
+            });
+        }
+        // The tracer switches threads only at system calls, so it misses the races in between.
+        if official.has_threads {
+            let case = Case {
+                clock: Some(ClockKind::Real),
+                traced: None,
+                time_limit: Some(2 * LENGTH),
+                concurrency: Some(Concurrency::Total(64)),
+                // Threads overlap only if requests wait for the node. At 1,000 a second, a Go map without a lock passed.
+                rate: Some(if self.workload.outputs_grow() {
+                    4_000.0
+                } else {
+                    50_000.0
+                }),
+                latency: None,
+                // Clients retry their final reads until the nodes agree, and a late value is no finding.
+                recovery_time: Some(Duration::ZERO),
+                require_progress: Some(false),
+                ..racing.clone()
             };
-            runs.push(("many clients and late messages", late));
+            runs.push(ExtraRun {
+                name: "in real time",
+                case,
+                seed,
+                is_finding: is_unsafe,
+            });
+        }
+        match self.challenge.sequel {
+            // Real time has late messages of its own. They keep most clients waiting, so that few of them race.
+            Some(Sequel::Contention) if racing.is_virtual() => {
+                let case = Case {
+                    nemesis: Some(TailLatency.into()),
+                    nemesis_interval: Some(LASTING_FAULT),
+                    latency: Some(Duration::from_millis(1)),
+                    time_limit: Some(3 * LENGTH),
+                    ..racing
+                };
+                runs.push(ExtraRun {
+                    name: "with many clients and late messages",
+                    case,
+                    seed,
+                    is_finding: is_unsafe,
+                });
+            }
+            Some(Sequel::OptionalPartitions) => {
+                let case = self.with_part(Part::Partitions).case();
+                runs.push(ExtraRun {
+                    name: "under partitions",
+                    seed: next_split(&case.unchecked_plan(self.workload, seed), seed),
+                    case,
+                    is_finding: Tested::has_failed,
+                });
+            }
+            _ => {}
         }
         runs
     }

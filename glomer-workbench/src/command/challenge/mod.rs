@@ -61,7 +61,7 @@ pub struct Args {
     /// Number of runs, each with a higher seed. Stops at the first run that fails
     ///
     /// Default: 1 in real time or with --seed. In virtual time, the default is 20, or fewer if the runs
-    /// have many messages. 3d and 3e then run again under partitions, with the same limit.
+    /// have many messages. 3d then runs again under partitions, with the same limit.
     #[arg(long, alias = "test-count", value_name = "NUM", value_parser = positive::<u64>)]
     runs: Option<u64>,
 
@@ -319,17 +319,10 @@ impl Challenge {
         };
 
         let mut run = series.run()?;
-        if !run.outcome.done {
-            return Ok(run);
+        if run.outcome.done && self.sequel == Some(Sequel::Partitions) {
+            run = run.followed_by(series.with_part(Part::Partitions).run()?);
         }
-        match self.sequel {
-            Some(Sequel::Partitions) => {
-                run = run.followed_by(series.with_part(Part::Partitions).run()?)
-            }
-            Some(Sequel::Contention) => series.add_contention(&mut run)?,
-            None => {}
-        }
-        Ok(run)
+        series.with_part(Part::Extra).add_extra_runs(run)
     }
 
     /// Returns how to try more runs, if one run says little.

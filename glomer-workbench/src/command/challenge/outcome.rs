@@ -23,6 +23,8 @@ pub(super) struct ChallengeRun {
     pub(super) has_failed_start: bool,
     /// The seed of the last run.
     pub(super) seed: u64,
+    /// Whether the tracer saw a node start threads or processes in that run.
+    pub(super) has_threads: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -47,7 +49,7 @@ pub(super) struct ChallengeResult {
     /// What looks wrong and does not decide the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) warnings: Vec<String>,
-    /// What looks most wrong, such as a panic. Maelstrom allows it, so the challenge is still done.
+    /// What looks most wrong, such as a message loop. The page of the challenge allows it, so the challenge is still done.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) caveat: Option<String>,
     /// What the runs examined.
@@ -67,23 +69,22 @@ fn one() -> u64 {
 }
 
 impl ChallengeRun {
+    /// Returns a later run that has failed, with the figures of this official one.
+    pub(super) fn overruled_by(self, mut later: ChallengeRun) -> ChallengeRun {
+        later.outcome.targets = self.outcome.targets;
+        later.outcome.messages_per_operation = self.outcome.messages_per_operation;
+        later
+    }
+
     /// Adds the runs under partitions to official ones that passed. The figures stay those of the official run.
-    pub(super) fn followed_by(mut self, partitions: ChallengeRun) -> ChallengeRun {
-        let later = &partitions.outcome;
-        let under_partitions = Some(later.evidence.clone());
-        if !later.done {
-            let outcome = ChallengeResult {
-                targets: self.outcome.targets,
-                messages_per_operation: self.outcome.messages_per_operation,
-                under_partitions,
-                ..partitions.outcome
-            };
-            return ChallengeRun {
-                outcome,
-                ..partitions
-            };
+    pub(super) fn followed_by(mut self, mut partitions: ChallengeRun) -> ChallengeRun {
+        let under_partitions = Some(partitions.outcome.evidence.clone());
+        if !partitions.outcome.done {
+            partitions.outcome.under_partitions = under_partitions;
+            return self.overruled_by(partitions);
         }
 
+        let later = &partitions.outcome;
         let marked = |text: &String| format!("under partitions, {text}");
         let outcome = &mut self.outcome;
         let new = later

@@ -9,7 +9,6 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::Partition;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
-use glomer_test::internal::case::rules::ErrorRule;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::explanation::without_backtraces;
 use glomer_test::internal::results::Ending;
@@ -22,7 +21,7 @@ use super::Args;
 use super::extra_runs::shortened;
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
 use super::seeds::{ends_split, next_split};
-use super::table::{Challenge, Sequel};
+use super::table::Challenge;
 use super::targets::{Target, misses};
 use crate::command::options::Output;
 use crate::command::terminal::layout::{fitted, print};
@@ -43,6 +42,9 @@ const RUNS: u64 = 20;
 const MESSAGES: u64 = 40_000;
 /// The maximum without faults, where runs differ less.
 const MESSAGES_WITHOUT_FAULTS: u64 = 10_000;
+/// Under faults, nodes that handle at most this many messages in a run get all runs. A stale read of `seq-kv` shows only
+/// in about every third one.
+const CHEAP_RUN: u64 = 15_000;
 /// Nodes that wake up very often are slow even with few messages. So this many turns count as one message, if that
 /// gives the higher number. Go's runtime needs two to four turns for each.
 const TURNS_PER_MESSAGE: u64 = 5;
@@ -56,6 +58,8 @@ pub(super) enum Part {
     Official,
     /// The same options with partitions, and without the targets.
     Partitions,
+    /// One of the [extra runs](super::extra_runs) after all others.
+    Extra,
 }
 
 #[derive(Clone, Copy)]
@@ -94,7 +98,7 @@ impl Series<'_> {
         };
 
         let about = match self.part {
-            Part::Short | Part::Official => challenge.about,
+            Part::Short | Part::Official | Part::Extra => challenge.about,
             Part::Partitions => "The same under partitions, without the targets",
         };
         job.progress.print(&fitted(format!(
@@ -132,7 +136,7 @@ impl Series<'_> {
         self.conclude(last, &search.summary(), runs)
     }
 
-    /// Shrinks and stores the last run of a job, which has failed before the official ones.
+    /// Shrinks and stores the last run of a job, which has failed before or after the official ones.
     pub(super) fn report(
         &self,
         job: &Job<'_>,
@@ -140,7 +144,7 @@ impl Series<'_> {
         has_states: bool,
     ) -> io::Result<ChallengeRun> {
         job.progress.release();
-        if !tested.fails_with_any_seed() {
+        if self.part == Part::Short && !tested.fails_with_any_seed() {
             job.progress
                 .print("A first run of one second failed, so the official runs are skipped.");
         }
@@ -213,11 +217,11 @@ impl Series<'_> {
     pub(super) fn case(&self) -> Case {
         let mut case = self.given.clone().or(self.challenge.settings());
         case.clock.get_or_insert(ClockKind::Real);
-        case.rules.errors = ErrorRule::Fail;
+        case.rules.requires_replies = true;
         case.rules.requires_replication = self.targets().iter().any(|target| target.is_replication);
         match self.part {
             Part::Short => shortened(case),
-            Part::Official => case,
+            Part::Official | Part::Extra => case,
             Part::Partitions => Case {
                 nemesis: Some(Partition.into()),
                 ..case
@@ -229,7 +233,7 @@ impl Series<'_> {
     fn seed(&self, plan: &Plan, first: u64, index: u64) -> u64 {
         let after = |seed: u64| next_split(plan, seed.wrapping_add(1));
         match self.part {
-            Part::Short => first,
+            Part::Short | Part::Extra => first,
             Part::Partitions => (0..index).fold(first, |seed, _| after(seed)),
             Part::Official if index == 0 || ends_split(plan, first) => first.wrapping_add(index),
             Part::Official => after(first).wrapping_add(index - 1),
@@ -237,7 +241,16 @@ impl Series<'_> {
     }
 
     pub(super) fn has_targets(&self) -> bool {
-        self.part == Part::Official || self.challenge.sequel != Some(Sequel::Partitions)
+        match self.part {
+            Part::Official => true,
+            // One second is too short for the targets of 3d and 3e.
+            Part::Short => self
+                .challenge
+                .targets
+                .iter()
+                .all(|target| target.is_replication),
+            Part::Partitions | Part::Extra => false,
+        }
     }
 
     fn targets(&self) -> &[Target] {
@@ -292,7 +305,7 @@ impl Series<'_> {
             errors: errors.lines().map(str::to_owned).collect(),
             warnings,
             caveat: summary.caveat_of_challenge(),
-            command: saver.job.challenge_command(last).unwrap_or_default(),
+            command: saver.job.way_to_repeat(last, &saver.dir),
             results: saver.dir.join("index.html").display().to_string(),
         };
         ChallengeRun {
@@ -307,6 +320,7 @@ impl Series<'_> {
             has_failed_start: last.run.schedule.operations.is_empty()
                 && (last.run.problem.as_ref()).is_some_and(|problem| problem.node.is_some()),
             seed: last.seed,
+            has_threads: !last.run.journal.stderr.ids.is_empty(),
         }
     }
 }
@@ -323,7 +337,6 @@ struct Runs<'a> {
     /// The work of the runs so far, in messages.
     work: u64,
     max_runs: u64,
-    max_work: u64,
 }
 
 impl<'a> Runs<'a> {
@@ -338,30 +351,41 @@ impl<'a> Runs<'a> {
             short_seed: None,
             work: 0,
             max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
-            max_work: match (args.runs, &job.case.nemesis) {
-                (Some(_), _) => u64::MAX,
-                (None, Some(_)) => MESSAGES,
-                (None, None) => MESSAGES_WITHOUT_FAULTS,
-            },
         }
+    }
+
+    /// Returns the number of runs that the mean work so far allows.
+    fn affordable(&self) -> u64 {
+        let mean = (self.work / self.runs).max(1);
+        let runs = match (self.series.args.runs, &self.saver.job.case.nemesis) {
+            (Some(runs), _) => runs,
+            (None, Some(_)) if mean <= CHEAP_RUN => RUNS,
+            (None, Some(_)) => MESSAGES / mean,
+            (None, None) => MESSAGES_WITHOUT_FAULTS / mean,
+        };
+        runs.min(self.max_runs)
     }
 
     /// Predicts from the work so far how many runs will count. The first run has the machine and the progress line
     /// to itself.
     fn expected(&self) -> u64 {
-        let Some(mean) = self.work.checked_div(self.runs) else {
-            return 1;
-        };
-        (self.max_work / mean.max(1)).clamp(self.runs + 1, self.max_runs)
+        if self.runs == 0 {
+            1
+        } else {
+            self.affordable().max(self.runs + 1)
+        }
     }
 
     fn store(&mut self, step: &mut Step) -> io::Result<()> {
         let job = self.saver.job;
-        job.challenge.get_or_init(|| ChallengeSeed {
-            name: self.series.challenge.name.to_owned(),
-            seed: step.tested.seed,
-            no_short_run: job.case.is_virtual() && self.short_seed != Some(step.tested.seed),
-        });
+        // An extra run has no targets, so `glomer test` repeats it.
+        if self.series.part != Part::Extra {
+            job.challenge.get_or_init(|| ChallengeSeed {
+                name: self.series.challenge.name.to_owned(),
+                seed: step.tested.seed,
+                no_short_run: job.case.is_virtual() && self.short_seed != Some(step.tested.seed),
+            });
+        }
         warn_of_unrepeatable(&step.tested.run.timing, &job.progress);
         self.saver.ran(step)
     }
@@ -387,8 +411,7 @@ impl Observer for Runs<'_> {
         }
 
         self.work += (run.timing.turns() / TURNS_PER_MESSAGE).max(run.journal.deliveries());
-        self.runs == self.max_runs
-            || self.work + self.work / self.runs > self.max_work
+        self.runs >= self.affordable()
             || tested.ending() != Ending::Valid
             || self.series.misses_target(tested)
     }

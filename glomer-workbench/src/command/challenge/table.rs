@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::Partition;
-use glomer_test::internal::case::{Case, Concurrency};
+use glomer_test::internal::case::{Case, Concurrency, DeliveryOrder};
 
 use super::targets::{REPLICATION, Target, maximum, median, messages};
 
@@ -26,7 +26,9 @@ pub(super) struct Challenge {
 pub(super) enum Sequel {
     /// The nodes must also be correct under partitions. The targets apply only to the official options.
     Partitions,
-    /// The nodes should also be safe with many clients.
+    /// The same, but the page names no partitions, so a failure is only a caveat.
+    OptionalPartitions,
+    /// The nodes must also be safe with many clients.
     Contention,
 }
 
@@ -37,6 +39,8 @@ impl Challenge {
             // With these two, a stuck node or a late value fails the run, including in a replay.
             require_progress: Some(true),
             recovery_time: Some(Duration::from_secs(10)),
+            // The targets rest on Maelstrom's latencies.
+            delivery: Some(DeliveryOrder::InTurn),
             ..(self.case)()
         }
     }
@@ -146,7 +150,7 @@ pub(super) const CHALLENGES: [Challenge; 14] = [
             ..load(25, 20, 100.0)
         },
         targets: &[messages(20.0), median(1_000.0), maximum(2_000.0)],
-        sequel: Some(Sequel::Partitions),
+        sequel: Some(Sequel::OptionalPartitions),
     },
     Challenge {
         name: "4",

@@ -47,7 +47,6 @@ pub(super) struct Checker<'a> {
     subject: Subject<'a>,
     requirements: Requirements,
     is_custom_log: bool,
-    ignored_options: Vec<String>,
 }
 
 impl<'a> Checker<'a> {
@@ -73,13 +72,12 @@ impl<'a> Checker<'a> {
         if recording.means_no_value(&requirements.expected.initial_value) {
             requirements.expected.initial_value = Edn::Nil;
         }
-        let mut checker = Checker {
+        let checker = Checker {
             subject,
             requirements,
             is_custom_log: recording.is_own_log(),
-            ignored_options: Vec::new(),
         };
-        checker.ignored_options = checker.find_ignored_options(name)?;
+        checker.check_options(name)?;
         Ok(checker)
     }
 
@@ -90,8 +88,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Returns a warning for each option without an effect. Released scripts may pass such options.
-    fn find_ignored_options(&self, name: &str) -> Result<Vec<String>, String> {
+    /// Refuses an option without an effect.
+    fn check_options(&self, name: &str) -> Result<(), String> {
         let given = &self.requirements;
         let object = self.object();
         let has = |test: fn(&Object) -> bool| object.as_ref().is_some_and(test);
@@ -125,25 +123,20 @@ impl<'a> Checker<'a> {
                 has(|object| object.name() == "bank"),
             ),
         ];
-        let ignored = ignored.into_iter();
-        let ignored = ignored.filter(|(_, is_given, is_used)| *is_given && !is_used);
-        let mut warnings: Vec<String> = ignored
-            .map(|(option, ..)| format!("{option} has no effect on {name}"))
-            .collect();
+        let mut ignored = ignored.into_iter();
+        if let Some((option, ..)) = ignored.find(|(_, is_given, is_used)| *is_given && !is_used) {
+            return Err(format!("{option} has no effect on {name}; remove it"));
+        }
         let mut models = given.expected.consistency_models.iter();
         if name == "queue"
             && given.has_models
             && !models.any(|model| model.name() == "linearizable")
         {
-            warnings.push(
+            return Err(
                 "`--consistency-models` has no effect on queue, except that `linearizable` checks the order".to_owned(),
             );
         }
-        Ok(warnings)
-    }
-
-    pub(super) fn ignored_options(&self) -> &[String] {
-        &self.ignored_options
+        Ok(())
     }
 
     /// Returns whether a history needs what only the checker of the object knows: keys, initial values,

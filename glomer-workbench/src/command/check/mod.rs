@@ -105,7 +105,7 @@ fn check_file(file: &Path, args: &Args, workloads: &Workloads) -> io::Result<Exi
         stored::excuse(&mut verdicts);
     }
 
-    let mut warnings = [recording.warnings.as_slice(), checker.ignored_options()].concat();
+    let mut warnings = recording.warnings.clone();
     let run_dir = if is_run || args.history.is_dir() {
         file.parent()
     } else {

@@ -99,7 +99,10 @@ pub struct CaseOptions {
     pub latency_dist: Option<LatencyDist>,
 
     /// Order in which delayed messages are delivered
-    #[arg(long, value_name = "HOW", default_value = "in-turn")]
+    ///
+    /// Default: on-time. A single run of broadcast has in-turn, so that its latencies are those of
+    /// Maelstrom.
+    #[arg(long, value_name = "HOW")]
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub delivery: Option<DeliveryOrder>,
 
@@ -153,9 +156,12 @@ pub struct CaseOptions {
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub probes: Option<bool>,
 
-    /// Require liveness: fail the run if a node is stuck, that is, passes no probe for 30 s
+    /// Fail the run unless every node serves. With false, a stuck node is only a caveat
+    ///
+    /// A node is stuck if it passes no probe for 30 s. Default: that fails the run, unless the node
+    /// refuses with an error while another one serves.
     #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
-    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(default_missing_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub require_progress: Option<bool>,
 
@@ -164,6 +170,12 @@ pub struct CaseOptions {
     #[arg(default_value = "false", default_missing_value = "true")]
     #[arg(help_heading = "Checks", hide_short_help = true)]
     pub require_failover: Option<bool>,
+
+    /// Accept runs in which a node reports a panic or another error
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_value = "false", default_missing_value = "true")]
+    #[arg(help_heading = "Checks", hide_short_help = true)]
+    pub tolerate_panics: Option<bool>,
 
     /// Consistency models that transactions must satisfy, separated by commas
     #[arg(
@@ -352,18 +364,18 @@ impl CaseOptions {
     /// # Errors
     /// If the names of the nodes are wrong, or the options do not fit together.
     pub fn to_case(&self) -> Result<Case, String> {
-        if self.eventually.len() > 1 {
-            return Err(
-                "--eventually takes one program; let that program run all checks".to_owned(),
-            );
-        }
-        let last = |programs: &[PathBuf]| programs.last().map(|path| path.display().to_string());
+        let only = |option: &str, programs: &[PathBuf]| match programs {
+            [] | [_] => Ok(programs.first().map(|path| path.display().to_string())),
+            _ => Err(format!(
+                "{option} takes one program; let that program run all checks"
+            )),
+        };
         let faults = self.nemesis.iter().flat_map(Faults::iter);
         Ok(Case {
             program: (&self.program).into(),
             args: [&*self.bare, &self.args].concat(),
-            always: last(&self.always),
-            eventually: last(&self.eventually),
+            always: only("--always", &self.always)?,
+            eventually: only("--eventually", &self.eventually)?,
             choices: self.choose.iter().cloned().collect(),
             nodes: match self.names() {
                 // A replay has its own nodes, and a file of names may exist only on another machine.
@@ -396,6 +408,7 @@ impl CaseOptions {
             recovery_time: self.recovery_time,
             require_progress: self.require_progress,
             require_failover: self.require_failover,
+            tolerate_panics: self.tolerate_panics,
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
             what_if: self.what_if.clone(),
@@ -463,7 +476,7 @@ fn faults_to_choose_from() -> String {
     let faults: Vec<&str> = faults.iter().map(|fault| fault.name()).collect();
     format!(
         "Faults to inject, separated by commas: {}. `network` selects all network faults, and \
-         `all` adds pause and kill",
+         `all` adds pause and kill. For a program that runs under the tracer anyway, `all` also has power-loss",
         faults.join(", ")
     )
 }

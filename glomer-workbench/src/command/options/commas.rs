@@ -1,6 +1,6 @@
 //! Finds lists that have a space in place of a comma, as in `--nemesis partition kill`.
 //!
-//! As under Maelstrom, the word after the space is an argument for the nodes, so the command cannot refuse it.
+//! As under Maelstrom, the word after the space is an argument for the nodes, so the parser accepts it.
 
 use glomer_checkers_core::checker::ConsistencyModel;
 use glomer_runtime::driver::NodeName;
@@ -78,27 +78,16 @@ impl MissingCommas {
         found
     }
 
-    /// Returns the warning before the run.
-    pub(in crate::command) fn warning(&self) -> String {
+    pub(in crate::command) fn error(&self) -> String {
         let MissingCommas {
             words,
             option,
             list,
         } = self;
         format!(
-            "`{words}` is not part of {option}, so it is not tested. Type {option} {list}, with commas and \
+            "`{words}` is not part of {option}, so it would not be tested. Type {option} {list}, with commas and \
              without spaces. If it is an argument for the nodes, put it after `--`."
         )
-    }
-
-    /// Returns the end of "Valid, but …".
-    pub(in crate::command) fn caveat(&self) -> String {
-        let MissingCommas {
-            words,
-            option,
-            list,
-        } = self;
-        format!("`{words}` was not tested: type {option} {list}")
     }
 }
 

@@ -12,6 +12,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
+use glomer_test::internal::case::rules::Rules;
 use glomer_test::internal::case::{Case, Style, numbered_nodes};
 use glomer_test::internal::results::remarks::Remarks;
 use glomer_test::internal::results::tested::Tested;
@@ -190,15 +191,22 @@ impl Folder<'_> {
         if !is_known {
             workloads.add(stand_in::workload(&name, verdict.clone()));
         }
-        let (mut case, mut plan) = match &mut schedule {
-            Some(schedule) => plan_of_schedule(self.dir, schedule, self.given, &workloads)?,
-            None => plan_of_history(&name, Case::default(), &summary, &workloads)?,
+        let rules = summary
+            .findings
+            .as_ref()
+            .map_or(Rules::lenient(), |seen| seen.rules);
+        let given = Case {
+            rules,
+            ..self.given.clone()
+        };
+        let (case, mut plan) = match &mut schedule {
+            Some(schedule) => plan_of_schedule(self.dir, schedule, &given, &workloads)?,
+            None => plan_of_history(&name, given.without_settings(), &summary, &workloads)?,
         };
         let is_scheduled = schedule.is_some();
         let run = self.run(&summary, &recorded, &plan, schedule)?;
 
         let seen = summary.findings.clone().unwrap_or_default();
-        case.rules = seen.rules;
         plan.setting.choices.extend(seen.unused_options);
         let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings = results::warnings(&recorded);
@@ -212,10 +220,13 @@ impl Folder<'_> {
         let is_refuted = seen.epilogue.is_some_and(|epilogue| epilogue.is_refuted);
         let given = self.given.options().join(" ");
         if !given.is_empty() && (!is_known || is_refuted) {
-            warnings.push(format!("{given} has no effect, because only the run itself could check all its operations. To check its history alone, name that file."));
-        } else {
-            warnings.extend(self.given.ignored(&plan, Style::Options));
+            return Err(io::Error::other(format!(
+                "{given} would have no effect, because only the run itself could check all its operations. To check its history alone, name that file"
+            )));
         }
+        self.given
+            .check_effects(&plan, Style::Options)
+            .map_err(io::Error::other)?;
         let remarks = Remarks {
             failed_checks,
             missed_targets: seen.missed_targets,
@@ -290,6 +301,7 @@ fn plan_of_schedule(
     workloads: &Workloads,
 ) -> io::Result<(Case, Plan)> {
     let (workload, mut case) = settings::workload_and_case(dir, schedule, workloads)?;
+    case.rules = given.rules;
     case.availability = given.availability.or(case.availability);
     case.consistency_models = given.consistency_models.clone().or(case.consistency_models);
     // Nothing follows this plan, so it needs no second copy of the operations.

@@ -10,6 +10,7 @@ use std::path::Path;
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_test::internal::case::rules::Rules;
 use glomer_test::internal::case::{Case, Concurrency, forms, options_in};
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::save::JEPSEN_LOG;
@@ -144,6 +145,7 @@ impl CheckOptions {
         Case {
             consistency_models: self.consistency_models.clone(),
             availability: self.availability,
+            rules: Rules::lenient(),
             ..Case::default()
         }
     }

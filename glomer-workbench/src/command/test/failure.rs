@@ -32,6 +32,9 @@ impl Job<'_> {
                 hints.extend(self.way_to_test(shown, &shown_dir));
             }
         }
+        if whole.may_tolerate_errors() && !self.case.rules.requires_replies {
+            hints.push("To accept errors of nodes, add --tolerate-panics.".to_owned());
+        }
         if !smallest.is_none_or(is_complete) && !self.is_interrupted() {
             hints.push(self.way_to_smaller(dir));
         }
@@ -40,9 +43,10 @@ impl Job<'_> {
         let command = if shown.case.rules.role == Role::Search && !shown.has_failed() {
             explain::way_to_all(&shown_dir)
         } else {
-            let command = self.challenge_command(shown);
-            let command = command.unwrap_or_else(|| self.command(shown, &shown_dir));
-            format!("To repeat this run:\n  {command}")
+            format!(
+                "To repeat this run:\n  {}",
+                self.way_to_repeat(shown, &shown_dir)
+            )
         };
         let layout = Layout {
             whole,
@@ -55,6 +59,12 @@ impl Job<'_> {
             breaks_lines: false,
         };
         layout.to_string()
+    }
+
+    /// Returns the command of the run's challenge if it has one, and else that of the run.
+    pub(crate) fn way_to_repeat(&self, tested: &Tested, dir: &Path) -> String {
+        self.challenge_command(tested)
+            .unwrap_or_else(|| self.command(tested, dir))
     }
 
     fn way_to_smaller(&self, dir: &Path) -> String {

@@ -40,8 +40,6 @@ pub(crate) struct Job<'a> {
     pub(crate) challenge: OnceLock<ChallengeSeed>,
     /// Returns whether a run misses a target of that challenge.
     pub(crate) misses_target: &'a (dyn Fn(&Tested) -> bool + Sync),
-    /// What the command line probably meant, and the runs do not test.
-    pub(crate) caveats: Vec<String>,
     /// The file of the case's schedule.
     pub(crate) schedule_file: Option<PathBuf>,
     /// Whether the case comes from a stored run, so that the user may not know its programs.
@@ -122,7 +120,6 @@ impl<'a> Job<'a> {
             kept_options: Vec::new(),
             challenge: OnceLock::new(),
             misses_target: &|_| false,
-            caveats: Vec::new(),
             schedule_file: None,
             is_stored: false,
             other_workloads: None,

@@ -19,15 +19,16 @@ use std::sync::Arc;
 use std::{env, io};
 
 use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_engine::workloads::{Broadcast, Workload};
 use glomer_test::internal::case::rules::Role;
-use glomer_test::internal::case::{Case, Style};
+use glomer_test::internal::case::{Case, DeliveryOrder, Style};
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::schedule::StoredSchedule;
 
 use self::job::{Job, Logs};
 use self::seeds::Seeds;
 use crate::command::options::commas::MissingCommas;
-use crate::command::options::{CaseOptions, DEFAULT_WORKLOAD, Ignored, TestOptions, program};
+use crate::command::options::{DEFAULT_WORKLOAD, Ignored, TestOptions, program};
 use crate::command::stored::home;
 use crate::command::terminal::layout::print_error;
 use crate::command::terminal::shell::shell_command;
@@ -66,7 +67,7 @@ pub fn run(args: Args, workloads: &Workloads) -> io::Result<ExitCode> {
             let lists = MissingCommas::find(&case, &given.bare);
             // A program may have a name that suits a node, but its file exists.
             return Err(io::Error::other(match lists.first() {
-                Some(list) if !Path::new(word).is_file() => list.warning(),
+                Some(list) if !Path::new(word).is_file() => list.error(),
                 _ => usage::with_bin(word),
             }));
         }
@@ -122,6 +123,9 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let typed = &options.given.case;
     let selection = &options.selection;
     let mut given = typed.to_case().map_err(io::Error::other)?;
+    if let Some(list) = MissingCommas::find(&given, &typed.bare).first() {
+        return Err(io::Error::other(list.error()));
+    }
     given.swarm = selection.swarm;
     let file = typed.schedule.as_deref();
     let stored = file.map(StoredSchedule::open).transpose()?;
@@ -150,11 +154,10 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         let words = schedule.command();
         notes.extend(options.unknown_in(&words).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
-        notes.extend(case.lacking(&recorded, case.always.is_some(), Style::Options));
-        let checks = recorded.state_checks().map(|(name, _)| name);
-        case.omitted_checks = checks
-            .filter(|name| given.state_checks().all(|check| check.0 != *name))
-            .collect();
+        notes.extend(
+            case.lacking(&recorded, case.always.is_some(), Style::Options)
+                .map_err(in_file)?,
+        );
         if case.args.is_empty() && !recorded.args.is_empty() {
             notes.push(format!(
                 "the recorded nodes had arguments; if this program needs them, add: {}",
@@ -175,7 +178,15 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     };
     case.rules.tries_neighbours = case.rules.role == Role::Replay && selection.is_series();
     given.rules = case.rules;
+    // People compare the latencies of a single broadcast run with Maelstrom's, which delivers in turn.
+    let is_compared = workload.name() == Broadcast::NAME && !selection.is_series() && !case.swarm;
+    if case.schedule.is_none() && !is_compared {
+        case.delivery.get_or_insert(DeliveryOrder::OnTime);
+    }
     let plan = fit::checked_plan(&case, workload, file)?;
+    given
+        .check_effects(&plan, Style::Options)
+        .map_err(io::Error::other)?;
     if options.output.jobs.is_some() && !case.is_virtual() {
         return Err(fit::needs_virtual_time("--jobs"));
     }
@@ -183,18 +194,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
         notes.extend(fit::size_warning(&plan));
     }
     notes.extend(given.ignored(&plan, Style::Options));
-    notes.extend(
-        MissingCommas::find(&given, &typed.bare)
-            .iter()
-            .map(MissingCommas::warning),
-    );
     notes.extend(ignored_variables());
-    notes.extend(typed.always.iter().rev().skip(1).map(|program| {
-        format!(
-            "--always {} has no effect, because a later --always replaces it",
-            program.display()
-        )
-    }));
     if !selection.allow_unreached.is_empty() && case.rules.role != Role::Search {
         notes
             .push("--allow-unreached has no effect outside of a search in virtual time".to_owned());
@@ -219,21 +219,6 @@ pub(super) fn ignored_variables() -> impl Iterator<Item = String> {
         .chain(home::warning())
 }
 
-/// Returns the caveats for options that the command accepts, but that the user probably meant otherwise.
-fn misspellings(typed: &CaseOptions) -> Result<Vec<String>, String> {
-    let case = typed.to_case()?;
-    let lists = MissingCommas::find(&case, &typed.bare);
-    let mut caveats: Vec<String> = lists.iter().map(MissingCommas::caveat).collect();
-
-    // A schedule has its own nodes.
-    if let (Some(count), None) = (case.count_as_name(), &typed.schedule) {
-        caveats.push(format!(
-            "only one node ran, called `{count}`: type --node-count {count}"
-        ));
-    }
-    Ok(caveats)
-}
-
 fn runs(
     options: &TestOptions,
     workloads: &Workloads,
@@ -254,7 +239,7 @@ fn runs(
         ));
     }
     let is_parallel = seeds.total() != Some(1) && case.is_virtual();
-    let job = Job {
+    let mut job = Job {
         logs: if is_parallel {
             Logs::temporary()?
         } else {
@@ -262,12 +247,12 @@ fn runs(
         },
         jobs: is_parallel.then(|| options.output.threads()),
         kept_options: options.given.others.clone(),
-        caveats: misspellings(&options.given.case).map_err(io::Error::other)?,
         schedule_file: options.given.case.schedule.clone(),
         other_workloads: options.guesses_workload().then_some(workloads),
         interrupt: signals::interrupt()?,
         ..Job::new(workload, case, nodes, options.output.clone())
     };
+    job.complete_faults()?;
     let run = if is_parallel {
         search::run
     } else {

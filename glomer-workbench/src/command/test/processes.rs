@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use std::{fs, io};
 
+use glomer_engine::faults::Faults;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::drivers::run::Run;
@@ -20,12 +21,13 @@ use glomer_test::internal::search::{
 use super::job::{Job, Logs};
 use super::output::live_warnings;
 use crate::command::stored::live;
+use crate::command::stored::scratch::Scratch;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::disks::Disks;
 use crate::drivers::folders::remove;
 use crate::drivers::process::stay_on_one_core;
 use crate::drivers::progress::Progress;
-use crate::drivers::virtual_processes::{self, RunControl, StateUse};
+use crate::drivers::virtual_processes::{self, RunControl, StateUse, only_start};
 use crate::drivers::{NodeKind, node_names, processes};
 
 impl Nodes for Job<'_> {
@@ -90,7 +92,7 @@ impl Nodes for Job<'_> {
     }
 
     fn judge(&self, case: Case, plan: Plan, recording: Recording) -> Tested {
-        self.judge_run(case, plan, recording.run)
+        Tested::of(case, plan, recording.run)
     }
 
     fn keep_logs(&self, thread: usize, repetition: Option<&Tested>) -> io::Result<()> {
@@ -238,19 +240,33 @@ impl Job<'_> {
         if let Some(progress) = progress {
             progress.set_activity("checking the history");
         }
-        let tested = self.judge_run(case, plan, run);
+        let tested = Tested::of(case, plan, run);
         remove_disks(&tested, logs)?;
         Ok(tested)
     }
 
-    fn judge_run(&self, case: Case, plan: Plan, mut run: Run) -> Tested {
-        run.doubts.extend(
-            case.omitted_checks
-                .iter()
-                .map(|option| format!("the replay lacks the recorded --{option}")),
-        );
-        run.doubts.extend_from_slice(&self.caveats);
-        Tested::of(case, plan, run)
+    /// Adds the faults that a set has only for programs that run under the tracer anyway.
+    pub(super) fn complete_faults(&mut self) -> io::Result<()> {
+        let Some(faults) = self.case.nemesis.as_ref().and_then(Faults::under_tracer) else {
+            return Ok(());
+        };
+        if !self.case.is_virtual() || self.case.schedule.is_some() {
+            return Ok(());
+        }
+
+        let (case, plan) = self.input(0).map_err(io::Error::other)?;
+        let logs = Scratch::new()?;
+        self.record(
+            &case,
+            only_start(plan),
+            logs.path(),
+            Purpose::Experiment,
+            None,
+        )?;
+        if case.traced == Some(true) || self.clock.takes_long() {
+            self.case.nemesis = Some(faults);
+        }
+        Ok(())
     }
 
     fn record(

@@ -3,6 +3,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
+use glomer_checkers_core::internal::capital;
 use glomer_test::internal::judge::Shortfall;
 use glomer_test::internal::results::Ending;
 use glomer_test::internal::results::failures::Failures;
@@ -249,6 +250,11 @@ fn totals(summary: &Summary, took: Duration) -> Vec<String> {
     // The first failure may have ended the search before a fault could take effect.
     if summary.failures.is_empty() {
         lines.push(summary.evidence());
+        lines.extend(
+            summary
+                .way_to_services()
+                .map(|advice| format!("{}.", capital(advice))),
+        );
         lines.extend(summary.untested_syncs().map(str::to_owned));
         lines.extend(
             summary

@@ -38,6 +38,9 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     let summary = search.summary();
     if selection.is_series() {
         print_error(&summary);
+        if let (_, Some(shortfall)) = summary.verdict() {
+            print_error(&format!("The series fails because {shortfall}."));
+        }
         if let (Ending::Valid, Some(warning)) = (summary.ending(), summary.unreached_cases()) {
             print_error(&format!("Warning: {warning}"));
         }

@@ -163,17 +163,9 @@ pub fn run_traced(
             progress: None,
             ..control
         };
-        // Starting the nodes shows their kind.
-        let mut start = Plan {
-            time_limit: Duration::ZERO,
-            recovery_time: Duration::ZERO,
-            ..plan.clone()
-        };
-        start.setting.asks = Asks::Nothing;
-        start.setting.requires_progress = false;
         let run = run_any(
             clock,
-            start,
+            only_start(plan.clone()),
             turn_latency,
             launch,
             logs,
@@ -190,6 +182,15 @@ pub fn run_traced(
         _ => ClockSupport::None,
     };
     run_as(support, plan, turn_latency, launch, logs, control, states)
+}
+
+/// Returns a plan that only starts the nodes, which shows how they get their time.
+pub(crate) fn only_start(mut plan: Plan) -> Plan {
+    plan.time_limit = Duration::ZERO;
+    plan.recovery_time = Duration::ZERO;
+    plan.setting.asks = Asks::Nothing;
+    plan.setting.requires_every_node = false;
+    plan
 }
 
 /// Refuses a fault if this machine cannot run the tracer, even for a shell.

@@ -47,6 +47,7 @@ use super::process::{Launch, OneCore, empty_directory};
 use super::progress::Progress;
 use super::spool::Spool;
 
+pub(crate) use self::detect::only_start;
 pub use self::detect::{DetectedClock, run_any, run_traced};
 pub use self::state_checks::StateUse;
 

@@ -106,7 +106,7 @@ fn the_initial_value_may_be_the_word_for_no_value() {
 }
 
 #[test]
-fn options_apply_or_say_that_they_do_not() {
+fn options_apply_or_are_refused() {
     let sequential = "--consistency-models sequential";
     let one = r#"put "value": 1"#;
     let two = r#"put "value": 2"#;
@@ -131,13 +131,13 @@ fn options_apply_or_say_that_they_do_not() {
     expect(
         &counter,
         sequential,
-        VALID,
+        REFUSED,
         "`--consistency-models` has no effect on g-counter",
     );
     expect(
         &counter,
         "--total-amount 5",
-        VALID,
+        REFUSED,
         "an option for banks has no effect",
     );
     expect(

@@ -70,13 +70,13 @@ fn only_a_linearizable_queue_must_keep_its_order() {
     expect(
         &stack,
         "--consistency-models sequential",
-        VALID,
+        REFUSED,
         "no effect on queue, except",
     );
     expect(
         &stack,
         &format!("-w total-queue {ordered}"),
-        VALID,
+        REFUSED,
         "no effect on total-queue",
     );
     expect(&stack, ordered, INVALID, "element 6 overtook element 5");

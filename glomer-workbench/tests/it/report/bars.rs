@@ -70,8 +70,7 @@ fn the_bar_of_a_transaction_has_the_results_that_conflict() {
 
 #[test]
 fn a_client_has_the_name_of_its_lane_and_a_failure_has_one_colour() {
-    let options =
-        "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 --rate 20 --latency 300 --seed 3";
+    let options = "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 --rate 20 --latency 300 --delivery in-turn --seed 3";
     let script = "const isOfClient = [];
         const style = (selector, name) => window.getComputedStyle(find(selector)).getPropertyValue(name);
         const probe = page.body.appendChild(Object.assign(page.createElement('i'), { id: 'probe' }));

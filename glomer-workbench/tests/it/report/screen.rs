@@ -154,7 +154,7 @@ fn a_lost_value_fits_one_screen_whose_panes_follow_one_moment() {
 #[test]
 fn a_run_that_is_not_linearizable_shows_the_conflict_and_its_messages() {
     let options = "-w lin-kv --node-count 2 --concurrency 4 --time-limit 2 \
-                   --rate 20 --latency 300 --seed 3";
+                   --rate 20 --latency 300 --delivery in-turn --seed 3";
     let script = "return [
         unseen('.headline', '.because.current', '.timeline .cursor', '.operation.conflict', '.operation.cited',
             '.lamport .cursor', '.operation-now', '.event pre', '.state-now pre', '.log-now pre'),

@@ -20,9 +20,8 @@ enum Keeps {
     NotDone(&'static str),
     /// Not done, and the stored run lasts one second.
     NotDoneAtOnce,
-    NotDoneUnderPartitions,
 }
-use Keeps::{Caveat, Done, NotDone, NotDoneAtOnce, NotDoneUnderPartitions};
+use Keeps::{Caveat, Done, NotDone, NotDoneAtOnce};
 
 /// What the row is for, the challenge, the node, its variant, and its outcome.
 type Row = (
@@ -36,10 +35,10 @@ type Row = (
 #[rustfmt::skip]
 const EXTRA_RUNS: &[Row] = &[
     ("the short run reports a bug sooner", "3a", CHALLENGER, "forgets", NotDoneAtOnce),
-    ("the sparse run clears a slow start", "3a", CHALLENGER, "rejects-at-first", Caveat("failed as malformed")),
-    ("partitions follow the targets", "3e", CONTRACT, "star", NotDoneUnderPartitions),
-    ("many clients race within a node", "4", CHALLENGER, "counter", Caveat("with many clients, ")),
-    ("many clients lose many races", "4", CHALLENGER, "in-store gives-up", Caveat("with many clients, ")),
+    ("a slow start is no reason to reject", "3a", CHALLENGER, "rejects-at-first", NotDoneAtOnce),
+    ("partitions follow the targets", "3e", CONTRACT, "star", Caveat("under partitions, ")),
+    ("many clients race within a node", "4", CHALLENGER, "counter", NotDone(" too low")),
+    ("many clients lose many races", "4", CHALLENGER, "in-store gives-up", NotDone(" too low")),
     ("a late reply is overtaken", "4", CHALLENGER, "counter in-order", Caveat("with many clients and late messages, ")),
     ("neither run blames a slow node", "4", CHALLENGER, "in-store", Done),
 ];
@@ -81,7 +80,6 @@ fn wrong_result((_, challenge, node, variant, keeps): Row, seed: u64) -> Option<
         Caveat(part) => code == Some(0) && has("caveat", part),
         NotDone(part) => code == Some(1) && has("why", part),
         NotDoneAtOnce => code == Some(1) && schedule["time-limit"] == 1.0,
-        NotDoneUnderPartitions => code == Some(1) && result["under_partitions"].is_string(),
     };
     (!is_kept).then_some(result)
 }

@@ -44,9 +44,13 @@ fn never_goes_back(highest: &mut u64, turn: &Turn<'_, Ids>) {
     *highest = turn.state.last;
 }
 
-fn search() -> Test {
+fn calm() -> Test {
     let test = Test::new(workloads::UniqueIds).nodes(1).rate(20.0);
-    test.time_limit(secs(15)).nemesis_interval(secs(1))
+    test.time_limit(secs(15))
+}
+
+fn search() -> Test {
+    calm().nemesis_interval(secs(1))
 }
 
 fn slow_disk() -> Test {
@@ -137,7 +141,7 @@ fn an_erased_disk_explains_a_duplicate() {
 
 #[test]
 fn a_panic_undoes_its_own_write() {
-    let tests = search().run_with(|_| Ids {
+    let tests = calm().run_with(|_| Ids {
         panics: true,
         ..Ids::default()
     });

@@ -21,13 +21,10 @@ fn test(sandbox: &Sandbox, changes: &[(&str, &str)], options: &str) -> String {
 #[test]
 fn the_saving_message_stands_below_the_reason_that_it_removes() {
     let sandbox = Sandbox::new(GLOMER);
-    let words = "test -w broadcast --node-count 2 --time-limit 2 --nemesis partition --clock virtual --seed 1 --bin /bin/sh -- -c";
-    let node = [
-        "echo 'glomer error: no settings file' >&2; exec \"$0\"",
-        bin("flood"),
-    ];
+    let words = "test -w broadcast --node-count 2 --time-limit 2 --nemesis partition --clock virtual --seed 1 --bin";
+    let node = [bin("flood")];
     let (_, text) = sandbox.glomer(&Vec::from_iter(words.split(' ').chain(node)));
-    let parts = ["is lost", "arrives, the run passes", "no settings file"];
+    let parts = ["is lost", "arrives, the run passes"];
     assert_in_order(text.rsplit_once("Why: ").expect(&text).1, &parts);
     let page: String = sandbox.kept("smallest/index.html");
     let first: &str = page.split("<div class=\"reason\">").nth(1).unwrap();

@@ -101,9 +101,9 @@ fn test_flood(sandbox: &Sandbox, options: &str) -> String {
 #[test]
 fn explain_closes_with_the_caveat_of_the_run() {
     let sandbox = Sandbox::new(GLOMER);
-    let closing = ["Valid, but no node offered the option `bach`."];
+    let closing = ["Valid, but the fault `p-loss` had no effect."];
     assert_in_order(
-        &test_flood(&sandbox, "-w broadcast --choose bach=3"),
+        &test_flood(&sandbox, "-w broadcast --p-loss 0.0001"),
         &closing,
     );
     assert_in_order(&sandbox.glomer(&["explain"]).1, &closing);

@@ -216,15 +216,13 @@ mod beating {
 }
 
 #[test]
-fn the_warning_of_a_search_does_not_take_a_heartbeat_for_the_effect_of_a_request() {
+fn a_search_does_not_take_a_heartbeat_for_the_effect_of_a_request() {
     let test = Test::new(workloads::UniqueIds)
         .nodes(2)
         .rate(20.0)
         .time_limit(secs(2));
-    let warnings = test.seeds(0..2).run::<beating::State>().warnings();
-    let stuck = warnings
-        .iter()
-        .find(|warning| warning.contains("stuck"))
-        .unwrap();
+    let tests = test.seeds(0..2).run::<beating::State>();
+    let stuck = tests.refused().unwrap().why();
+    assert!(stuck.contains("stuck"), "{stuck}");
     assert!(!stuck.contains("beat #"), "{stuck}");
 }

@@ -110,7 +110,12 @@ fn g_counter() -> Test {
 #[test]
 fn explains_a_lost_addition() {
     assert_eq!(
-        why::<Unreliable>(g_counter().nemesis(Loss).seeds([2])),
+        why::<Unreliable>(
+            g_counter()
+                .nemesis(Loss)
+                .nemesis_interval(secs(10))
+                .seeds([2])
+        ),
         "\
 Why: the sum of n1 is 4 too low.
   n1 returned 10 at 15.000 s (operation 49).
@@ -121,7 +126,12 @@ Why: the sum of n1 is 4 too low.
 #[test]
 fn explains_an_addition_that_counted_twice() {
     assert_eq!(
-        why::<Unreliable>(g_counter().nemesis(Duplicate).seeds([3])),
+        why::<Unreliable>(
+            g_counter()
+                .nemesis(Duplicate)
+                .nemesis_interval(secs(10))
+                .seeds([3])
+        ),
         "\
 Why: the sum of n1 is 138 too high.
   n1 returned 586 at 15.000 s (operation 57).

@@ -237,7 +237,7 @@ fn explains_a_node_that_delivers_only_from_the_beginning() {
 #[test]
 fn many_polls_have_messages_at_a_low_rate() {
     let test = kafka(1).concurrency(8).rate(5.0).time_limit(secs(60));
-    let test = test.judge(|tested| {
+    let test = test.probes(false).judge(|tested| {
         let ops = tested.run.history.client_ops();
         let polls = ops.filter(|op| op.f == "poll" && op.kind == OpType::Ok);
         let polls = polls.filter(|op| op.time < 60_000_000_000);

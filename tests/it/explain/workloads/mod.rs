@@ -11,7 +11,7 @@ mod transactions;
 use std::time::Duration;
 
 use glomer_runtime::Init;
-use glomer_runtime::sim::{Latency, secs};
+use glomer_runtime::sim::Latency;
 use glomer_test::Test;
 use glomer_test::verdict::Validity;
 use glomer_test::workloads::Workload;
@@ -21,7 +21,6 @@ fn plain_test(workload: impl Workload) -> Test {
     Test::new(workload)
         .rate(5.0)
         .latency(Latency::default())
-        .nemesis_interval(secs(10))
         .max_writes_per_key(16)
 }
 

@@ -88,10 +88,12 @@ fn check_stuck(trial: &Trial<'_>, mut case: Case, outcome: &Outcome, tally: &mut
             || run.violates_safety()
             || !run.stuck().is_empty() && trial.case.node.has_idle_backups());
     tally.check(Check::StuckIsNamed, holds, || outcome.shown());
+    let is_silent: bool = case.wrapper[1].ends_with("never");
     case.set("require-progress", "true");
     let required = trial.sandbox.run_case(&case);
-    tally.check(Check::StuckFailsIfRequired, required.code == 1, || {
-        required.shown()
+    let fails = required.code == 1 && (outcome.code == 1 || !is_silent);
+    tally.check(Check::StuckFailsIfRequired, fails, || {
+        format!("{}\n{}", outcome.shown(), required.shown())
     });
 }
 

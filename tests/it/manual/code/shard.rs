@@ -5,7 +5,6 @@ fn no_value_is_lost() {
     let first: u64 = std::env::var("FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     Test::new(workloads::Broadcast::default())
         .nemesis(faults::network())
-        .require_progress()
         .seeds(first..first + 1000)
         .run::<State>()
         .assert_valid();

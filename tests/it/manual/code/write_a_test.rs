@@ -73,7 +73,6 @@ fn no_element_is_lost() {
         .nodes(3)
         .time_limit(secs(10))
         .nemesis(faults::network())
-        .require_progress()
         .seeds(0..20)
         .run::<Set>()
         .assert_valid();

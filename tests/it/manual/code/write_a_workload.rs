@@ -94,7 +94,6 @@ fn no_job_is_lost() {
         .nodes(1)
         .concurrency(3)
         .nemesis(glomer_test::faults::Kill)
-        .require_progress()
         .seeds(0..10)
         .run::<Queue>()
         .assert_valid();

@@ -7,8 +7,8 @@
 //! | `exit-codes.txt` | an exit code and a command that ends with it | the command ends with another code |
 //! | `results.txt` | a key of the results as JSON, and the type of its value | no result has the key |
 //!
-//! Never remove or change a line: scripts rely on it. `RELEASE=1 .ci/full released`
-//! adds new options and keys.
+//! Scripts rely on each line. Change one only if users gain, and put the upgrade step into `CHANGELOG.md`.
+//! For a new release, `RELEASE=1 .ci/full released` adds its options and keys.
 
 mod exit_codes;
 mod options;
@@ -44,8 +44,8 @@ fn compare(name: &str, today: &BTreeSet<String>) {
         .collect();
     assert!(
         gone.is_empty(),
-        "released, and now gone or changed:\n  {}\nScripts rely on it: give it back, under its old \
-         name too if it has a new one. Do not remove lines of {name}.",
+        "released, and now gone or changed:\n  {}\nScripts rely on it. If users gain from the \
+         change, edit {name}, and put the upgrade step into CHANGELOG.md.",
         gone.join("\n  ")
     );
     if env::var_os("RELEASE").is_some() {

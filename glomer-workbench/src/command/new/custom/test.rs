@@ -17,7 +17,6 @@ fn no_ticket_is_drawn_twice() {
         .rate(50.0)
         .time_limit(Duration::from_secs(20))
         .nemesis((faults::network(), Pause))
-        .require_progress()
         .seeds(0..20)
         .run::<Machine>()
         .assert_valid();

@@ -62,7 +62,6 @@ mod tests {
             .rate(10.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(faults::network())
-            .require_progress()
             .seeds(0..20)
             .run::<super::State>()
             .assert_valid();

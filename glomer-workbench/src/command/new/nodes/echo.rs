@@ -24,7 +24,6 @@ mod tests {
         Test::new(Echo)
             .nodes(1)
             .time_limit(Duration::from_secs(10))
-            .require_progress()
             .seeds(0..20)
             .run::<()>()
             .assert_valid();

@@ -52,7 +52,6 @@ mod tests {
             // The service would apply the copy of a request again. A consensus protocol should survive
             // `glomer_test::faults::all()`.
             .nemesis(Partition)
-            .require_progress()
             .seeds(0..20)
             .run::<super::State>()
             .assert_valid();

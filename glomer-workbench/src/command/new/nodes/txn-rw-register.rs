@@ -67,7 +67,6 @@ mod tests {
             .rate(20.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Pause)
-            .require_progress()
             .seeds(0..20)
     }
 

@@ -24,12 +24,22 @@ const FORMER_CAVEATS: [&str; 7] = [
     " timed out without a fault; ",
 ];
 
+/// The start of the warning about different values in unwritten registers, which today's checker rejects.
+const FORMER_GARBAGE: &str = "reads returned values that were never written";
+
 /// Completes the record of the run in `dir`. A trial with today's checks shows what else the stored verdict
 /// rests on.
 pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
     let summary = &record.summary;
     let remarks = &mut record.remarks;
     let seen = summary.findings.as_ref();
+    let has_garbage = remarks
+        .warnings
+        .iter()
+        .any(|warning| warning.starts_with(FORMER_GARBAGE));
+    if has_garbage && record.case.rules.is_lenient && remarks.verdict.is_none() {
+        remarks.verdict = Some(results::verdict(&remarks.results, summary));
+    }
     if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
     }
