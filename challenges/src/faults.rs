@@ -126,10 +126,13 @@ pub(crate) fn storm(workload: impl Workload, faults: Faults) -> Test {
         .seeds(0..20)
 }
 
-/// Asserts that at most a tenth of 200 runs of 10 s are inconclusive, with every fault that spares a majority.
+/// Asserts that at most a tenth of 200 runs of 10 s are inconclusive, with these faults.
 #[track_caller]
-pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(workload: impl Workload) {
-    let test = Test::new(workload).nodes(3).nemesis(sparing_a_majority());
+pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(
+    workload: impl Workload,
+    faults: Faults,
+) {
+    let test = Test::new(workload).nodes(3).nemesis(faults);
     // Under faults, Raft may wait 5 s before it founds a cluster.
     let tests = test.time_limit(secs(15)).seeds(0..200).run::<S>();
     println!("{}", tests.evidence());

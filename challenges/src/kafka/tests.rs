@@ -35,6 +35,6 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn few_runs_are_inconclusive() {
-        super::few_runs_are_inconclusive::<State>(Kafka::default());
+        super::few_runs_are_inconclusive::<State>(Kafka::default(), without_disks());
     }
 }

@@ -359,7 +359,7 @@ mod slow {
     #[test]
     #[ignore = "slow"]
     fn few_runs_are_inconclusive() {
-        super::few_runs_are_inconclusive::<State>(LinKv::default());
+        super::few_runs_are_inconclusive::<State>(LinKv::default(), sparing_a_majority());
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
+use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
+use glomer_runtime::sim::Health;
 
 use super::finding::Finding;
 use super::symptom::Symptom;
@@ -44,12 +46,20 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
     })
 }
 
-/// Returns whether the stuck nodes refuse requests while another one serves, as correct followers may, or a panic
-/// ended a node. That has a finding of its own, unless the user tolerates it.
+/// Returns whether correct nodes can be stuck like this: followers may refuse requests while another node serves, and a
+/// cluster that lost durable data may have to stop. A panic that ended a node has a finding of its own.
 fn has_excuse(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
     let may_be_followers = run.epilogue.stuck.len() < plan.setting.client_nodes().len()
         && symptoms.iter().all(|symptom| symptom.is_refused);
-    !plan.setting.requires_every_node && (may_be_followers || !run.node_errors.ended.is_empty())
+    let mut effects = run.schedule.faults.iter().flat_map(|fault| &fault.effects);
+    let may_lack_data = effects.any(|effect| {
+        matches!(
+            effect,
+            Effect::Wipe(_) | Effect::DiskHealth(_, Health::Lying)
+        )
+    });
+    !plan.setting.requires_every_node
+        && (may_be_followers || may_lack_data || !run.node_errors.ended.is_empty())
 }
 
 /// Returns one symptom for each stuck node, in the order of the clients' nodes.

@@ -210,23 +210,20 @@ mod slow {
 
     #[test]
     #[ignore = "slow"]
-    fn the_efficient_broadcasts_must_survive_partitions() {
-        for name in ["3d", "3e"] {
-            let result = failed_challenge(name, "star");
-            assert_eq!(result["verdict"], "invalid", "{result}");
-            let targets = result["targets"].as_array().unwrap();
-            assert!(
-                targets.len() == 3 && targets.iter().all(|target| target["met"] == true),
-                "{result}"
-            );
-            assert!(
-                result["under_partitions"]
-                    .as_str()
-                    .unwrap()
-                    .contains("(partition)"),
-                "{result}"
-            );
-        }
+    fn only_3d_must_survive_partitions() {
+        let result = failed_challenge("3d", "star");
+        assert_eq!(result["verdict"], "invalid", "{result}");
+        let targets = result["targets"].as_array().unwrap();
+        assert!(
+            targets.len() == 3 && targets.iter().all(|target| target["met"] == true),
+            "{result}"
+        );
+        let evidence = result["under_partitions"].as_str().unwrap();
+        assert!(evidence.contains("(partition)"), "{result}");
+
+        let (code, text) = glomer(&Sandbox::new(GLOMER), "challenge 3e", "star");
+        assert_eq!(code, Some(0), "{text}");
+        assert!(text.contains("3e is done, but under partitions"), "{text}");
     }
 
     #[test]

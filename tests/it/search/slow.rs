@@ -214,7 +214,10 @@ fn a_search_counts_warnings_of_valid_runs() {
         "        held.add(",
         "        if me == 'n1' and not held:\n            print('glomer error: `broadcast` at node.py:7: KeyError:', rng.random(), file=sys.stderr)\n        held.add(",
     )]);
-    let output = sandbox.test(&node, "--time-limit 3 --rate 10 --runs 3 --seed 5");
+    let output = sandbox.test(
+        &node,
+        "--time-limit 3 --rate 10 --runs 3 --seed 5 --tolerate-panics",
+    );
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
     let line = "Warning in 3 runs, first with seed 5: n1 reported an error: `broadcast` at node.py:7: KeyError: 0.";

@@ -48,6 +48,12 @@ fn a_cluster_in_which_no_node_serves_is_invalid() {
         1,
         "Why: n0 and n1 are stuck.",
     );
+
+    // A correct cluster may have to stop once it has lost disks.
+    let mistake = r#"reply.update({"id": [message["src"], body["msg_id"]]} if body["msg_id"] < 4 else {"type": "error", "code": 11})"#;
+    let wipes =
+        "-w unique-ids --node-count 2 --time-limit 30 --nemesis wipe --nemesis-interval 1000";
+    assert_ends(mistake, wipes, 0, "Valid, but n0 and n1 are stuck.");
 }
 
 #[test]
@@ -102,6 +108,18 @@ fn a_dropped_request_is_invalid_in_echo_and_in_challenges() {
         "never got a reply",
     );
     sandbox.expect("explain store/latest", 1, "never got a reply");
+}
+
+#[test]
+fn partitions_do_not_hide_dropped_requests_from_a_challenge() {
+    let sandbox = Sandbox::new(GLOMER);
+    let drops = r#"    elif kind == "broadcast" and body["message"] % 7 == 6:
+        return
+    elif kind == "broadcast":"#;
+    let node = sandbox.node(&[(r#"    elif kind == "broadcast":"#, drops)]);
+    let node = node.display();
+    let challenge = format!("challenge 3c --bin {node} --clock virtual --seed 1 --no-shrink");
+    sandbox.expect(&challenge, 1, "a run without partitions failed");
 }
 
 #[test]

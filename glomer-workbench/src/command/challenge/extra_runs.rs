@@ -246,6 +246,16 @@ impl Series<'_> {
                     is_finding: Tested::has_failed,
                 });
             }
+            // Partitions excuse each missing reply.
+            None if self.case().nemesis.is_some() && racing.is_virtual() => runs.push(ExtraRun {
+                name: "without partitions",
+                case: Case {
+                    nemesis: None,
+                    ..self.case()
+                },
+                seed,
+                is_finding: Tested::has_failed,
+            }),
             _ => {}
         }
         runs

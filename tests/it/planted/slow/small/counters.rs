@@ -142,7 +142,7 @@ const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "cannot read in the end",
         at: At::Every,
-        shown: Shown::Unknown("no final read"),
+        shown: Shown::Invalid("are stuck"),
     },
 ];
 

@@ -399,7 +399,7 @@ const MISTAKES: &[Mistake] = &[
     Mistake {
         name: "cannot poll in the end",
         at: At::Every,
-        shown: Shown::Unknown("nobody knows"),
+        shown: Shown::Invalid("are stuck"),
     },
 ];
 
@@ -421,7 +421,7 @@ fn failed_last_polls_show_no_loss_after_partitions() {
         at: At::Every,
         shown: Shown::Unknown("nobody knows"),
     };
-    let test = challenge().rate(20.0).nemesis(Partition);
+    let test = challenge().rate(20.0).nemesis(Partition).probes(false);
     assert_found(&test.nemesis_interval(secs(3)), Logs::new, &[mistake]);
 }
 

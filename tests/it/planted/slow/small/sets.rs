@@ -245,7 +245,7 @@ fn a_search_fails_if_no_run_has_a_final_read() {
         challenge(workloads::Broadcast::default()),
         challenge(GSet::default()),
     ] {
-        assert_found(&test, Set::new, &[mistake]);
+        assert_found(&test.probes(false), Set::new, &[mistake]);
     }
 }
 

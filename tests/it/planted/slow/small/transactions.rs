@@ -370,7 +370,7 @@ fn lists_without_a_write_are_inconclusive() {
         at: At::Every,
         shown: Shown::Unknown("that write succeeded, so the history is inconclusive"),
     };
-    assert_found(&lists(), Lists::new, &[refuses]);
+    assert_found(&lists().probes(false), Lists::new, &[refuses]);
 }
 
 #[test]
@@ -439,6 +439,7 @@ fn correct_registers_are_never_blamed() {
         fault_free
             .clone()
             .nodes(5)
+            .concurrency(10)
             .latency(exponential)
             .nemesis(OneWayPartition)
             .seeds(0..20),
