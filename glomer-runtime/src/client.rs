@@ -55,8 +55,16 @@ pub fn request<M: Message + Serialize>(message: &M) -> Result<Value, Error> {
 /// If the message does not serialize as an object.
 pub fn body<M: Message + Serialize>(message: &M) -> Result<String, Error> {
     let mut line = Vec::new();
-    write::message(&mut line, &Src::new(""), "", M::TYPE, None, message)
-        .map_err(|error| wrong::<M>(&error))?;
+    write::message(
+        &mut line,
+        &Src::new(""),
+        "",
+        M::TYPE,
+        None,
+        message,
+        &|_| false,
+    )
+    .map_err(|error| wrong::<M>(&error))?;
     let line = String::from_utf8(line)?;
     Ok(body_text(&line)?.to_owned())
 }

@@ -21,3 +21,4 @@ pub use crate::sim::program::ProgramExt;
 pub use crate::sim::search::{find_first, find_first_on};
 pub use crate::sim::warning::warn;
 pub use crate::sim::world::World;
+pub use crate::watch::BLOCKS;

@@ -67,7 +67,7 @@
 //! | a known type from a sender that `from = …` excludes | Error 10 not-supported, with the sender. |
 //! | a known type with a wrong body | Error 12 malformed-request, with the field and the expected type. |
 //! | a request before `init` has succeeded | Error 11 temporarily-unavailable. |
-//! | a request whose handler panics | Error 13 crash. The panic and its source location go to standard error. The runtime undoes the writes, messages and [tasks](Context::spawn) since the handler last waited. The node [continues](Context::end_on_panic), unless a part made one of these writes. |
+//! | a request whose handler panics | Error 13 crash. The panic and its source location go to standard error. The runtime undoes the writes, messages and [tasks](Context::spawn) since the handler last waited. The node [continues](Context::end_on_panic), unless it has used its disk. |
 //! | a line that is not a message: invalid JSON or UTF-8, not an object, or without a body | One line on standard error. The node continues. |
 //! | a line longer than the limit | Rejected with a line on standard error. |
 //! | a request to an `async` handler while 65,536 handlers wait, or while the waiting handlers hold 64 MiB of requests | Error 11 temporarily-unavailable. |

@@ -24,8 +24,13 @@ use crate::registry::functions_for;
 
 /// The interval between two checks.
 const INTERVAL: Duration = Duration::from_millis(200);
+/// The unit of processor time in `/proc`.
+const TICK: Duration = Duration::from_millis(10);
 /// The number of checks that find a function blocked before the watchdog reports it.
 const BLOCKED: u32 = 5;
+/// The end of that report.
+pub const BLOCKS: &str = " blocks its thread, and virtual time stands still meanwhile. Use `cx.sleep`, \
+    `cx.rpc` and `cx.disk`, not `std::thread::sleep`, locks, files or the network.";
 /// The environment variable with the time limit of a simulation, in seconds; 0 for no limit.
 const TIMEOUT_VARIABLE: &str = "GLOMER_PATIENCE";
 /// The exit code of a process with failed tests.
@@ -121,22 +126,32 @@ impl WatchedThread {
         thread
     }
 
-    /// Returns whether the thread waits, according to the system.
-    fn is_blocked(&self) -> bool {
-        let state = self.state.as_ref();
-        let stat = state.and_then(|state| fs::read_to_string(state).ok());
-        // The name of the thread comes before it, and may contain parentheses.
-        let state = stat.as_deref().and_then(|stat| stat.rsplit_once(") "));
-        state.is_some_and(|(_, state)| state.starts_with(['S', 'D']))
+    /// Returns what the system says about the thread, if anything.
+    fn activity(&self) -> Option<Activity> {
+        let stat = fs::read_to_string(self.state.as_ref()?).ok()?;
+        // The name of the thread comes before the state, and may contain parentheses.
+        let fields: Vec<&str> = stat.rsplit_once(") ")?.1.split(' ').collect();
+        let ticks = |field: usize| fields.get(field)?.parse::<u32>().ok();
+        Some(Activity {
+            is_blocked: matches!(fields[0], "S" | "D"),
+            processor_time: TICK * (ticks(11)? + ticks(12)?),
+        })
     }
 }
 
+struct Activity {
+    is_blocked: bool,
+    processor_time: Duration,
+}
+
 /// The last observation of a thread.
+#[derive(Default)]
 struct Observation {
     number: u64,
-    /// The number of checks that found this call. Real time alone would count pauses of the whole
-    /// process.
-    looks: u32,
+    /// The time for which the call ran or was blocked. Real time would also count pauses of the whole
+    /// process, and waits for a core.
+    took: Duration,
+    processor_time: Duration,
     is_named: bool,
 }
 
@@ -147,14 +162,10 @@ fn watch(all: &Mutex<Vec<Weak<WatchedThread>>>) {
         thread::sleep(INTERVAL);
         seen.retain(|(thread, _)| thread.strong_count() > 0);
         let new = std::mem::take(&mut *locked(all));
-        seen.extend(new.into_iter().map(|thread| {
-            let seen = Observation {
-                number: 0,
-                looks: 0,
-                is_named: false,
-            };
-            (thread, seen)
-        }));
+        seen.extend(
+            new.into_iter()
+                .map(|thread| (thread, Observation::default())),
+        );
         for (thread, seen) in &mut seen {
             if let Some(thread) = thread.upgrade() {
                 look(&thread, seen, &mut blocked);
@@ -170,22 +181,25 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
         return;
     }
 
+    let activity = thread.activity();
+    let is_blocked = activity.as_ref().is_some_and(|now| now.is_blocked);
     // A wait for a backtrace is not the fault of a handler.
-    let waits = thread.is_blocked() && !panic::is_tracing();
+    let waits = is_blocked && !panic::is_tracing();
     let call = locked(&thread.call);
+    seen.took += match &activity {
+        Some(now) if !is_blocked => now.processor_time.saturating_sub(seen.processor_time),
+        _ => INTERVAL,
+    };
     if call.number != seen.number {
         *seen = Observation {
             number: call.number,
-            looks: 0,
-            is_named: false,
+            ..Observation::default()
         };
     }
-
-    let took = INTERVAL * seen.looks;
-    seen.looks += 1;
-    if took >= call.watch.limit() && !seen.is_named {
+    seen.processor_time = activity.map_or(Duration::ZERO, |now| now.processor_time);
+    if seen.took >= call.watch.limit() && !seen.is_named {
         seen.is_named = true;
-        report_slow(&call, thread, took);
+        report_slow(&call, thread, seen.took);
     }
 
     // The call may have returned since the check of the thread.
@@ -195,11 +209,13 @@ fn look(thread: &WatchedThread, seen: &mut Observation, blocked: &mut BTreeMap<S
     let times = blocked.entry(call.functions()).or_default();
     *times += 1;
     if *times == BLOCKED {
-        report(format_args!(
-            "{}{call} blocks its thread, and virtual time stands still meanwhile. Use `cx.sleep`, \
-             `cx.rpc` and `cx.disk`, not `std::thread::sleep`, locks, files or the network.",
+        // A correct node may block, so this is no error.
+        let prefix = if call.watch.ends_process {
             call.watch.prefix
-        ));
+        } else {
+            "glomer warn: "
+        };
+        report(format_args!("{prefix}{call}{BLOCKS}"));
     }
 }
 

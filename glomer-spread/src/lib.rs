@@ -208,7 +208,7 @@ where
     /// [`insert`](Self::insert), the value is durable on the disk of the node that got it first, and
     /// about a second later on the others. So it survives any crash that leaves the disks intact.
     ///
-    /// A panic that undoes a write of the set ends the node, even if the set is not a `#[part]`.
+    /// A panic then ends the node, like any node with a disk.
     ///
     /// The set uses the disk's log `spread` and its key `spread version`, after the prefix of its part.
     ///

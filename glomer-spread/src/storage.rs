@@ -135,9 +135,6 @@ impl Storage {
 }
 
 fn append(cx: &Context, log: &str, entry: &impl Serialize) {
-    // A panic undoes the write, but the set keeps the values. The runtime stops the node by itself
-    // only if the set is a `#[part]`, so request it here.
-    cx.end_if_step_panics();
     let disk = cx.disk();
     if disk.range(log).end == 0 {
         disk.put(&version_key(log), &VERSION);

@@ -33,6 +33,7 @@ fn main() -> ExitCode {
         "learner" => Stdio::new().run_programs(move |node| learner::program(&first, node)),
         "mirror" => run_with(move |_| mirror::Mirror::with(&first)),
         "planted" => planted::main(),
+        "nobody" => run::<u8>(),
         "probe" => probe::main(),
         "quiet" => run_with(move |_| quiet::Quiet::with(&first)),
         "roles" => roles::main(),

@@ -1,31 +1,49 @@
-//! A node with functions that lack its state as a parameter. With `NOBODY` set, no function is for
-//! the state of the node. With `TEST` set, the program prints the warnings of a `Test`.
+//! A node with functions that lack a state parameter. With `STATELESS` set, its state is `()`.
 //!
-//! It is a program of its own, because all other nodes of a program would warn of these functions.
+//! It is a program of its own, because all other nodes of a program would run these functions.
+
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use glomer_runtime::prelude::*;
-use glomer_test::{Test, workloads};
+
+static HAS_TICKED: AtomicBool = AtomicBool::new(false);
 
 #[derive(Default)]
 struct State;
 
-#[handler("write")]
-fn write(_: &mut State, value: u64) {}
+#[handler("init")]
+fn init(cx: &Context) {
+    cx.log("initialized");
+}
 
-#[handler("read")]
-fn read() {}
+#[every("1ms")]
+fn tick() {
+    HAS_TICKED.store(true, Ordering::Relaxed);
+}
 
-#[every("3600s")]
-fn tidy() {}
+#[handler("await_tick")]
+async fn await_tick(cx: &Context) {
+    while !HAS_TICKED.load(Ordering::Relaxed) {
+        cx.sleep(std::time::Duration::from_millis(1)).await;
+    }
+}
+
+#[handler("who", reply = "state")]
+fn anyone() -> &'static str {
+    "any"
+}
+
+#[handler("who", reply = "state", message = WhoWithState)]
+fn with_state(_: &State) -> &'static str {
+    "own"
+}
+
+#[handler("alone")]
+fn alone(_: &()) {}
 
 fn main() -> std::process::ExitCode {
-    if std::env::var_os("NOBODY").is_some() {
-        return glomer_runtime::run::<u8>();
-    }
-    if std::env::var_os("TEST").is_some() {
-        let test = Test::new(workloads::Echo).nodes(1).rate(0.0).seeds([0]);
-        println!("{}", test.run::<State>().warnings().join("\n"));
-        return std::process::ExitCode::SUCCESS;
+    if std::env::var_os("STATELESS").is_some() {
+        return glomer_runtime::run::<()>();
     }
     glomer_runtime::run::<State>()
 }

@@ -1,6 +1,6 @@
 //! The nodes that tests start, in their own process or with the program `node`.
 //!
-//! Each handler here needs a state parameter, because all nodes of a program would see a handler without one.
+//! Each handler here needs a state parameter, because all nodes of a program would run a handler without one.
 #![allow(
     missing_docs,
     missing_debug_implementations,

@@ -70,7 +70,6 @@ struct Lock {
 /// Loads the locks from the disk. The elapsed time of leases is unknown, so they start again.
 #[handler("init")]
 fn init(server: &mut Server, cx: &Context) -> Result<(), Error> {
-    cx.end_on_panic();
     server.locks = cx.disk().load("locks")?.unwrap_or_default();
     for lock in server.locks.values_mut() {
         lock.leased_until = cx.now() + LEASE;

@@ -31,7 +31,6 @@ struct Node {
 
 #[handler("init")]
 fn init(node: &mut Node, cx: &Context) -> Result<(), Error> {
-    cx.end_on_panic();
     node.round = cx.disk().load("round")?.unwrap_or_default();
     for (key, slot) in cx.disk().load_prefix("slot/")? {
         node.slots.insert(key.parse()?, slot);

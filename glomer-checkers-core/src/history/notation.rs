@@ -21,7 +21,7 @@ use crate::history::{History, Op as Entry, OpType};
 use crate::words::unknown;
 
 /// The form of an operation in a recorded history.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Notation {
     /// The function, `:f`.
     pub f: String,

@@ -28,10 +28,9 @@ pub fn turn_latency(workload: &str, seed: u64) -> Duration {
 }
 
 /// Returns the number of clients for each node: one or two. Only a node with two clients can confuse
-/// them. A workload of another crate may expect one.
-pub fn clients_per_node(workload: &AnyWorkload, seed: u64) -> usize {
-    let has_two = Rng::named(seed, &["clients per node"]).chance(0.5);
-    1 + usize::from(has_two && workload.is_maelstroms())
+/// them.
+pub fn clients_per_node(seed: u64) -> usize {
+    1 + usize::from(Rng::named(seed, &["clients per node"]).chance(0.5))
 }
 
 /// Range of the mean latency in ms. The timeouts of most protocols are in it.
@@ -91,7 +90,7 @@ pub struct SearchSettings {
     /// Average number of operations per second.
     pub rate: f64,
     /// Clients of each node, with a workload of this crate.
-    clients: usize,
+    pub clients: usize,
     /// Whether node faults target at most a minority, as they do for 7 of 10 seeds.
     pub keeps_majority: bool,
     /// Whether the run begins fault-free, and its faults share their time.
@@ -145,15 +144,6 @@ impl SearchSettings {
                 rng("kinds").range(2..5) as usize
             },
             seed,
-        }
-    }
-
-    /// Returns the number of clients for each node. A workload of another crate may expect one.
-    pub fn clients_per_node(&self, workload: &AnyWorkload) -> usize {
-        if workload.is_maelstroms() {
-            self.clients
-        } else {
-            1
         }
     }
 
@@ -288,7 +278,7 @@ impl SearchSettings {
     }
 }
 
-/// Returns whether the user has asked for crashes of a single node. A custom workload may expect one client.
+/// Returns whether the user has asked for crashes of a single node. A custom workload may not cope with the load of such a run.
 fn tests_storage(plan: &Plan) -> bool {
     let is_named_kill =
         |fault: &Arc<dyn Fault>| fault.cut_kind() == Some(CutKind::Kill) && !fault.is_of_set();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget, is_self_waking};
+use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
     Crash, DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
@@ -108,7 +108,6 @@ pub fn run_observed(
         violation: None,
         first_error: None,
         unsettled: None,
-        checks_states: true,
         aims_faults: plan.schedule.is_none() && plan.faults.iter().any(|fault| fault.is_aimed()),
     };
     let mut engine = Engine::new(plan);
@@ -119,9 +118,9 @@ pub fn run_observed(
     for errors in nodes.errors {
         node_errors.causes.extend(errors.causes);
         node_errors.others.extend(errors.others);
-        for warning in errors.unused_functions {
-            if is_self_waking(&warning) && !node_errors.unused_functions.contains(&warning) {
-                node_errors.unused_functions.push(warning);
+        for warning in errors.wasteful {
+            if !node_errors.wasteful.contains(&warning) {
+                node_errors.wasteful.push(warning);
             }
         }
     }
@@ -188,7 +187,6 @@ struct InProcess<'a> {
     violation: Option<(Duration, Incident)>,
     first_error: Option<(Duration, Incident)>,
     unsettled: Option<Unsettled>,
-    checks_states: bool,
     /// Whether faults choose their targets by the states of nodes.
     aims_faults: bool,
 }
@@ -311,7 +309,7 @@ impl VirtualNodes for InProcess<'_> {
         let mut checked = Ok(());
         for node in &nodes {
             self.forward_output(now, *node, outlet);
-            if self.checks_states && checked.is_ok() {
+            if checked.is_ok() {
                 checked = self.check_invariants(now, *node);
             }
         }
@@ -329,7 +327,6 @@ impl VirtualNodes for InProcess<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
-        self.checks_states = engine.checks_states();
         if self.aims_faults {
             engine.aim_faults(&self.host);
         }

@@ -19,14 +19,14 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::internal::is_self_waking;
+use glomer_runtime::internal::{BLOCKS, is_self_waking};
 use glomer_runtime::log::CaughtPanic;
 use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
 
 /// Start of a line that reports an error.
 const MARK: &str = "glomer error: ";
-/// Start of a warning of a Glomer node, and the words of a warning about a function that never runs.
-const UNUSED: [&str; 2] = ["glomer warn: ", " never runs, because "];
+/// Start of a warning of a Glomer node.
+const WARNING: &str = "glomer warn: ";
 /// Maximum number of causes of a node. Further ones are counted together.
 const MAX_CAUSES: usize = 20;
 /// Maximum number of bytes that are read of a line.
@@ -44,12 +44,12 @@ pub struct NodeErrors {
     pub causes: Vec<Cause>,
     /// The other lines, by node.
     pub others: Vec<OtherLines>,
-    /// The warnings of nodes about functions that never run or that keep waking themselves, each once.
-    pub unused_functions: Vec<String>,
+    /// The warnings of nodes about functions that keep waking themselves or block their thread, each once.
+    pub wasteful: Vec<String>,
     /// For each source location, the first panic that a handler or its library caught, with the
     /// node's name.
     pub caught_panics: Vec<(String, CaughtPanic)>,
-    /// The nodes in this process that ended after a panic, as `end_on_panic` or a write of a part demands. A
+    /// The nodes in this process that ended after a panic, as their disk, `end_on_panic` or a part demands. A
     /// process that ends so ends its run.
     pub ended: Vec<String>,
 }
@@ -142,14 +142,13 @@ impl NodeErrors {
     /// Adds a line that reports no error.
     #[doc(hidden)]
     pub fn note(&mut self, node: &str, line: &str) {
-        let [mark, words] = UNUSED;
         if let Some(warning) = line
-            .strip_prefix(mark)
-            .filter(|text| text.contains(words) || is_self_waking(text))
-            && self.unused_functions.len() < MAX_CAUSES
-            && !self.unused_functions.iter().any(|known| known == warning)
+            .strip_prefix(WARNING)
+            .filter(|text| is_self_waking(text) || text.ends_with(BLOCKS))
+            && self.wasteful.len() < MAX_CAUSES
+            && !self.wasteful.iter().any(|known| known == warning)
         {
-            self.unused_functions.push(warning.to_owned());
+            self.wasteful.push(warning.to_owned());
         }
         let known = self.others.iter().position(|lines| lines.node == node);
         let index = known.unwrap_or_else(|| {

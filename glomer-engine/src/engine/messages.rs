@@ -12,7 +12,7 @@ use super::journal::EventKind;
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
 use super::watch::Event;
-use super::{Action, Engine, NodeState, Work, nanos, wire};
+use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
 use crate::faults::LinkKind;
 use crate::workloads::client_task::{ClientEvent, ClientRequest};
 use crate::workloads::received::ReceivedReply;
@@ -93,6 +93,8 @@ impl Engine {
             .count(chosen, &self.names, (src, dest), &body);
         let id = if is_prompt {
             self.network.send_promptly(now, src, dest, body.clone())
+        } else if self.loses_reply(now, dest) {
+            self.network.send_lost(now, src, dest, body.clone())
         } else if self.faults.last_single_message().is_none() {
             self.network.send(now, src, dest, body.clone())
         } else {
@@ -115,6 +117,20 @@ impl Engine {
             body,
         };
         self.watch.observe(now, &self.network, event);
+    }
+
+    /// Returns whether the loss of messages drops a reply to this client, which no other fault reaches.
+    fn loses_reply(&self, now: Duration, client: Address) -> bool {
+        let is_exposed = self.plan.setting.loses_replies && matches!(self.phase, Phase::Load);
+        if is_exposed
+            && !self.workload.clients_retry()
+            && let Some(Owner::Thread(thread)) = self.clients.owner(client)
+        {
+            let [thread, time] = [thread as i64, self.history_time(now)].map(|n| n.to_string());
+            let rng = Rng::named(self.plan.seed, &["replies", &thread, &time]);
+            return rng.chance(self.network.loss());
+        }
+        false
     }
 
     pub(super) fn record(

@@ -138,7 +138,15 @@ impl Engine {
     pub(super) fn enter(&mut self, now: Duration, phase: Phase) {
         self.phase = phase;
         let clients = self.threads.count();
-        self.phase_length = PhaseLength::new(now, clients, self.load.entries(), self.history_bytes);
+        // Only in a built-in final phase does each client read all that the run has written.
+        let readers = if self.workload.rereads() { clients } else { 1 };
+        let (entries, bytes) = (self.load.entries(), self.history_bytes);
+        self.phase_length = PhaseLength::new(
+            now,
+            clients,
+            entries * readers,
+            bytes.saturating_mul(readers + 1),
+        );
     }
 
     fn heals_before_epilogue(&self) -> bool {
@@ -186,7 +194,8 @@ impl Engine {
             && phase.threads.iter().all(|(_, next)| next.is_none())
             && self.threads.all_free()
         {
-            let next = self.close_history(now);
+            let is_empty = phase.threads.iter().all(|(done, _)| *done == 0);
+            let next = self.end_final_phase(now, is_empty);
             self.enter(now, next);
         }
         progressed
@@ -195,6 +204,7 @@ impl Engine {
     /// Returns whether every thread has completed the final phase.
     pub(super) fn check_final_phase_ended(&mut self, problem: &Problem) -> bool {
         let phase = match &self.phase {
+            Phase::Recovering(_) | Phase::Final(_) if self.epilogue.cut.is_some() => return true,
             Phase::Final(phase) => phase,
             // A value that the final reads lack may only be late, unless a node ends the run.
             Phase::Probing(probing) if probing.step() != Step::Reread => return true,

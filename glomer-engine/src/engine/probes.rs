@@ -27,8 +27,7 @@ impl Engine {
         }
 
         let nodes = self.cast.client_nodes().len();
-        let has_final_phase = self.workload.has_final_phase();
-        let mut probing = Probing::new(step, &self.plan, nodes, healed, has_final_phase);
+        let mut probing = Probing::new(step, &self.plan, nodes, healed, self.workload.rereads());
 
         for thread in 0..self.nodes_with_clients() {
             let node = self.cast.node_index(thread);

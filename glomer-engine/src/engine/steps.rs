@@ -11,6 +11,7 @@
 //! 4. If failover is required, cut off each node in turn, and probe the others. If they fail, heal the
 //!    network and probe again, to learn whether the lost node was the cause.
 //! 5. If the faults may kill all nodes at once, write, kill all nodes, restart them, and read.
+//! 6. If the workload has a final phase of its own, let the nodes recover, and repeat that phase.
 //!
 //! # Invariants
 //!
@@ -36,11 +37,6 @@ use crate::workloads::Asks;
 const FAILOVER_SAMPLES: usize = 4;
 
 impl Engine {
-    /// Returns whether the user's checks of states see the current moment.
-    pub fn checks_states(&self) -> bool {
-        self.epilogue.cut.is_none() || self.plan.setting.requires_progress
-    }
-
     /// Checks the history, and returns the next phase. The run continues only if there are reads to
     /// retry, nodes to probe or replies to wait for.
     pub(super) fn close_history(&mut self, now: Duration) -> Phase {
@@ -117,15 +113,6 @@ impl Engine {
             && self.replies.has_overdue()
     }
 
-    /// Returns whether the workload's checker gets the probes. A custom checker may not expect them.
-    fn checks_probes(&self) -> bool {
-        if self.workload.has_final_phase() {
-            self.workload.reads_back()
-        } else {
-            !self.plan.workload.is_custom() || self.plan.setting.requires_progress
-        }
-    }
-
     /// Injects or ends the failure that a step needs.
     pub(super) fn prepare_step(&mut self, now: Duration, step: Step) {
         match step {
@@ -175,14 +162,37 @@ impl Engine {
         {
             return self.begin_step(now, next);
         }
-        if self.epilogue.has_probed && !has_final_phase && self.checks_probes() {
-            self.check_probes();
+        match (self.epilogue.has_probed, has_final_phase) {
+            (true, false) => self.check_probes(),
+            (true, true) if !is_stuck && !self.workload.rereads() => {
+                return Phase::Recovering(now + self.plan.recovery_time);
+            }
+            _ => {}
+        }
+        Phase::Over
+    }
+
+    /// Checks the history after a final phase, which may have had no operation. Returns the next phase.
+    pub(super) fn end_final_phase(&mut self, now: Duration, is_empty: bool) -> Phase {
+        if self.epilogue.cut.is_none() {
+            return self.close_history(now);
+        }
+        if !is_empty {
+            let verdict = self.workload.check_second_end();
+            self.epilogue.refuted = self.refutation(verdict);
+            return Phase::Over;
+        }
+        self.check_probes();
+        if self.epilogue.refuted.is_some() {
+            let advice = "`final_step` returned only `Done` after the probes; if `check` needs that phase to \
+                          follow all writes, let it begin again when `cx.done` is 0";
+            self.warn(advice.to_owned());
         }
         Phase::Over
     }
 
     fn step_after(&self, step: Step) -> Option<Step> {
-        let reads_back = self.workload.has_final_phase();
+        let reads_back = self.workload.rereads();
         let failover = self.next_failover();
         let failover = failover.map(|lost| Step::Failover { lost, round: 0 });
         match step {
@@ -217,7 +227,7 @@ impl Engine {
     fn last_write(&self) -> Option<Step> {
         let nodes_with_clients = self.nodes_with_clients();
         let crash = self.final_crash()?;
-        self.checks_probes().then(|| Step::LastWrite {
+        Some(Step::LastWrite {
             crash,
             writer: self
                 .cast
@@ -226,10 +236,15 @@ impl Engine {
     }
 
     fn check_probes(&mut self) {
-        if self.main_validity() == Some(Validity::False) && self.epilogue.accepted.is_none() {
-            return;
-        }
         let verdict = self.workload.check(Vec::new());
+        self.epilogue.refuted = self.refutation(verdict);
+    }
+
+    /// Returns the verdict if the epilogue's operations are why it is invalid.
+    fn refutation(&self, verdict: Verdict) -> Option<Verdict> {
+        if self.main_validity() == Some(Validity::False) && self.epilogue.accepted.is_none() {
+            return None;
+        }
         // A probe's write that never shows is a lack of progress. An older write is lost, and so is
         // one that did not survive an outage.
         let stuck = &self.epilogue.stuck;
@@ -237,8 +252,7 @@ impl Engine {
             || !self.workload.has_final_phase()
             || self.has_lost_old_write(&verdict)
             || self.epilogue.had_outage() && stuck.iter().any(|stuck| stuck.lacks.is_some());
-        self.epilogue.refuted =
-            Some(verdict).filter(|verdict| counts && verdict.validity() == Validity::False);
+        Some(verdict).filter(|verdict| counts && verdict.validity() == Validity::False)
     }
 
     /// Returns whether the last reads lack a write from before the epilogue.

@@ -82,10 +82,6 @@ impl Workload for Broadcast {
         }
     }
 
-    fn has_final_phase(&self) -> bool {
-        true
-    }
-
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         FinalStep::once(&cx, Op::Read)
     }

@@ -4,7 +4,7 @@
 use glomer_checkers_core::checker::Onlooker;
 use glomer_checkers_core::history::typed::{Moment, Operation, TypedHistory};
 use glomer_checkers_core::internal::{Cast, TypedHistoryExt};
-use glomer_checkers_core::verdict::Verdict;
+use glomer_checkers_core::verdict::{Validity, Verdict};
 
 use super::cast::SettingExt;
 use super::{Setting, Workload};
@@ -16,7 +16,7 @@ pub(super) struct Checking<W: Workload> {
     checker: W,
     cast: Cast,
     is_skipped: bool,
-    /// A verdict uses up an onlooker that cannot be copied, so the probes need a second one.
+    /// A verdict uses up an onlooker that cannot be copied, so each verdict needs its own.
     onlookers: Vec<Box<dyn Onlooker<W::Op, W::Output>>>,
     ended: Vec<Ended<W>>,
     /// The number of operations of the main phase, once it is over. Onlookers see the later ones only for
@@ -32,8 +32,9 @@ impl<W: Workload> Checking<W> {
         let mut checker = workload.clone();
         checker.begin(setting);
         let mut onlookers: Vec<_> = workload.onlooker().into_iter().collect();
-        if setting.requires_progress && !checker.has_final_phase() {
+        if matches!(&onlookers[..], [first] if first.boxed_copy().is_none()) {
             onlookers.extend(workload.onlooker());
+            onlookers.extend(workload.onlooker().filter(|_| checker.has_final_phase()));
         }
         Checking {
             checker,
@@ -107,6 +108,27 @@ impl<W: Workload> Checking<W> {
         };
         self.ended = history.into_operations();
         verdict
+    }
+
+    /// Returns the verdict after the probes and a second final phase.
+    ///
+    /// A checker expects one final phase. It needs the first if that consumed something, and must not get it if
+    /// its reads have to show all writes. So one of the two histories must be valid.
+    pub(super) fn verdict_on_second_end(&mut self) -> Verdict {
+        let first = self.main.unwrap_or(0)..self.judged.unwrap_or(0);
+        let whole = self.verdict(Vec::new());
+        if whole.validity() != Validity::False {
+            return whole;
+        }
+        let outdated: Vec<Ended<W>> = self.ended.drain(first).collect();
+        let is_outdated = |index: &usize| outdated.iter().any(|op| op.invoked.index == *index);
+        let mut cited = whole
+            .reasons()
+            .iter()
+            .flat_map(|reason| reason.operations());
+        let last = self.verdict(Vec::new());
+        let is_last_better = last.validity() != Validity::False || cited.any(is_outdated);
+        if is_last_better { last } else { whole }
     }
 }
 

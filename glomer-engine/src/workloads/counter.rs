@@ -62,10 +62,6 @@ macro_rules! counter {
                 perform(op, client, "delta", &READ_OK).await
             }
 
-            fn has_final_phase(&self) -> bool {
-                true
-            }
-
             fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<AddOrRead> {
                 FinalStep::once(&cx, AddOrRead::Read)
             }

@@ -29,9 +29,6 @@ const INNER: &str = "inner-";
 /// The choice of the next thread, the timeout, the final phase and the probes are those of the first. If
 /// [its clients retry](Workload::clients_retry), network faults also reach the requests of the second.
 ///
-/// **Set the concurrency.** Seeds do not draw it, because the second workload may expect one client for each
-/// node. With so few clients, a node seldom handles two requests at once.
-///
 /// ```
 /// use glomer_test::prelude::*;
 /// use glomer_test::workloads::{Extended, LinKv};

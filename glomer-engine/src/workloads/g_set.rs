@@ -53,10 +53,6 @@ impl Workload for GSet {
         perform(op, client, "element", &READ_OK).await
     }
 
-    fn has_final_phase(&self) -> bool {
-        true
-    }
-
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<AddOrRead> {
         FinalStep::once(&cx, AddOrRead::Read)
     }

@@ -238,10 +238,6 @@ impl Workload for Kafka {
         self.unseen.note(&sent, &polled);
     }
 
-    fn has_final_phase(&self) -> bool {
-        true
-    }
-
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         let finale = self.finale.get_or_insert_with(|| FinalPolls {
             threads: vec![FinalReader::new(&self.highest); self.cast.threads()],

@@ -121,6 +121,7 @@ mod unique_ids;
 mod unique_numbers;
 
 use std::any::Any;
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
 use std::future::Future;
@@ -130,6 +131,7 @@ use glomer_checkers_core::checker::{Availability, ConsistencyModel, Onlooker};
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::typed::{Operation, TypedHistory};
 use glomer_checkers_core::verdict::Verdict;
+use glomer_runtime::sim::catch_failure;
 use glomer_runtime::{Error, Rng};
 
 use self::experiment::Experiment;
@@ -230,19 +232,33 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// Receives every operation that ended.
     fn completed(&mut self, _: &Operation<Self::Op, Self::Output>) {}
 
-    /// Returns whether the run has a final phase. That phase starts after the faults have ended and
-    /// the nodes had time to recover. If a run stops before the end of the phase, an invalid
-    /// verdict becomes unknown, because missing data may still have been in flight. Default:
-    /// `false`.
+    /// Returns whether the run has a final phase. Default: whether the workload implements
+    /// [`final_step`](Workload::final_step).
     fn has_final_phase(&self) -> bool {
-        false
+        let is_default = Cell::new(false);
+        let cx = FinalContext {
+            thread: 0,
+            done: 0,
+            elapsed: Duration::ZERO,
+            rng: &Rng::seeded(0),
+            session: &Self::Session::default(),
+            is_default: &is_default,
+        };
+        // An implementation may rely on an earlier operation, and panic without it.
+        let _ = catch_failure(|| drop(self.clone().final_step(cx)));
+        !is_default.get()
     }
 
-    /// Returns the next step of a free thread in the final phase.
+    /// Returns the next step of a free thread in the *final phase*. Default: the run has no such phase.
+    ///
+    /// The phase starts after the faults have ended and the nodes had time to recover. If a run stops before its
+    /// end, an invalid verdict becomes unknown, because missing data may still have been in flight. A run with
+    /// [probes](Workload::probe) has the phase once more after them.
     ///
     /// The phase ends when each thread is [`Done`](FinalStep::Done). All threads together may take 100,000 steps,
     /// and more after a long main phase. Beyond that, or if the results fill 128 MiB, the run ends without a verdict.
-    fn final_step(&mut self, _: FinalContext<'_>) -> FinalStep<Self::Op> {
+    fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Self::Op> {
+        cx.is_default.set(true);
         FinalStep::Done
     }
 
@@ -254,10 +270,11 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     /// of operation, in a way that can succeed after any history and with an empty session. A replay does not call
     /// [`next`](Workload::next). A run ends without a verdict after about 10,000 probes in one round.
     ///
-    /// [`check`](Workload::check) gets the history without the probes. If the test requires progress and the
-    /// workload has no final phase, a second call also gets the probes, marked as final.
+    /// [`check`](Workload::check) first gets the history without the probes. A second call also gets the probes,
+    /// marked as final. If the workload has a final phase, that phase follows them again, and has this mark in their
+    /// place. The history then needs to be valid only with or only without the first final phase.
     ///
-    /// A test that requires progress may repeat the probes, with `done` starting at 0 again: for each failover,
+    /// A run may repeat the probes, with `done` starting at 0 again: for each failover,
     /// and before and after the [kill of all nodes](crate::faults::Kill). To expose lost data, begin with a read, and
     /// end with a write.
     fn probe(&mut self, _node: usize, _done: usize) -> Option<Self::Op> {
@@ -287,7 +304,7 @@ pub trait Workload: Clone + Send + Sync + Sized + 'static {
     }
 
     /// Returns whether clients retry their requests, so that the nodes must cope with copies. Default: `false`;
-    /// as under Maelstrom, the messages of clients then arrive at once, and exactly once.
+    /// the messages of clients then arrive at once, and never twice. Only [loss](crate::faults::Loss) drops replies.
     ///
     /// If clients retry, their requests and replies have the latency of the nodes' messages, and network
     /// faults lose, copy and delay them. In a partition, a client is on the side of one node: for half of
@@ -427,6 +444,8 @@ pub struct Setting {
     pub links: LinkKind,
     /// Whether a node that a partition cuts off from a majority also loses the services.
     pub partitions_services: bool,
+    /// Whether the loss of messages also drops replies to clients that do not [retry](Workload::clients_retry).
+    pub loses_replies: bool,
     /// The timeout of requests in the main phase, in place of the [workload's](Workload::timeout).
     pub client_timeout: Option<Duration>,
     /// Whether the run ends all faults and lets the nodes recover on a healed network, even if the
@@ -479,6 +498,7 @@ impl Setting {
             consistency_models: vec![ConsistencyModel::STRICT_SERIALIZABLE],
             links: LinkKind::Unordered,
             partitions_services: false,
+            loses_replies: false,
             client_timeout: None,
             calms_down: false,
             requires_progress: false,
@@ -599,6 +619,8 @@ pub struct FinalContext<'a> {
     pub rng: &'a Rng,
     /// A type parameter would break each existing signature of `final_step`.
     session: &'a dyn Any,
+    /// Whether the default of `final_step` got this context.
+    is_default: &'a Cell<bool>,
 }
 
 impl<'a> FinalContext<'a> {

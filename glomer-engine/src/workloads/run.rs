@@ -1,6 +1,7 @@
 //! A workload during a run: it chooses operations, performs them, and checks the results.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
+use std::collections::HashSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,8 +23,8 @@ use super::received::MalformedReply;
 use super::request_error::RequestError;
 use super::threads::Threads;
 use super::{
-    FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback, Setting, Stage,
-    Unseen, Workload,
+    AnyWorkload, FinalContext, FinalStep, Notation, NotedOp, NotedOutput, OpContext, Readback,
+    Setting, Stage, Unseen, Workload,
 };
 
 const IDLE: &str = "the thread performs no operation";
@@ -139,8 +140,8 @@ pub(crate) trait WorkloadRun {
     /// Prepares another round of probes.
     fn repeat_probes(&mut self, rng: &Rng);
 
-    /// Returns whether the workload can read what its probes wrote.
-    fn reads_back(&self) -> bool;
+    /// Returns whether the workload retries its final reads, and reads in the same way what its probes wrote.
+    fn rereads(&self) -> bool;
 
     /// Returns what the final reads of a thread have not shown yet.
     fn unseen(&self, thread: usize) -> Option<Unseen>;
@@ -180,6 +181,9 @@ pub(crate) trait WorkloadRun {
     /// that have not ended: the thread, its process, and when the operation started.
     fn check(&mut self, unfinished: Vec<(usize, u64, Moment)>) -> Verdict;
 
+    /// Checks them again after a second final phase.
+    fn check_second_end(&mut self) -> Verdict;
+
     fn keeps_clients(&self) -> bool;
 
     fn clients_retry(&self) -> bool;
@@ -189,12 +193,15 @@ pub(crate) trait WorkloadRun {
 
 pub(super) struct TypedRun<W: Workload> {
     workload: W,
+    has_final_phase: bool,
     nodes: Rc<[String]>,
     cast: Cast,
     threads: Vec<ClientThread<W>>,
     set_ups: Vec<Option<ClientTask<()>>>,
     checking: Checking<W>,
     readback: Option<Box<dyn Readback<W::Op, W::Output>>>,
+    /// The writes that a custom workload has taken from a schedule.
+    replayed: Option<HashSet<Notation>>,
 }
 
 struct ClientThread<W: Workload> {
@@ -228,6 +235,10 @@ impl<W: Workload> TypedRun<W> {
         let mut workload = workload.clone();
         workload.begin(setting);
         TypedRun {
+            has_final_phase: workload.has_final_phase(),
+            replayed: AnyWorkload::new(workload.clone())
+                .is_custom()
+                .then(HashSet::new),
             workload,
             nodes: setting.nodes.as_slice().into(),
             cast: setting.cast(),
@@ -259,7 +270,7 @@ impl<W: Workload> TypedRun<W> {
             Stage::Main => false,
             Stage::Final => W::MARKS_FINAL,
             // The checker of a final phase takes a final operation for a read.
-            Stage::Probe => !self.workload.has_final_phase(),
+            Stage::Probe => !self.has_final_phase,
         };
         let notation = op
             .note()
@@ -384,6 +395,9 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     fn scheduled(&mut self, thread: usize, notation: &Notation) -> Result<Invocation, String> {
         let op = W::Op::read(notation)
             .map_err(|error| format!("the schedule has an invalid operation: {error}"))?;
+        if let Some(replayed) = self.replayed.as_mut().filter(|_| W::is_write(&op)) {
+            replayed.insert(notation.clone());
+        }
         self.choose(thread, op, Stage::Main)
     }
 
@@ -393,7 +407,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn has_final_phase(&self) -> bool {
-        self.workload.has_final_phase()
+        self.has_final_phase
     }
 
     fn final_step(
@@ -411,6 +425,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
             elapsed,
             rng,
             session: &*session.borrow(),
+            is_default: &Cell::default(),
         });
         Ok(match step {
             FinalStep::Invoke(op) => FinalChoice::Op(self.choose(thread, op, Stage::Final)?),
@@ -424,7 +439,19 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
     }
 
     fn probe(&mut self, thread: usize, done: usize) -> Result<Option<Invocation>, String> {
-        let op = self.workload.probe(self.cast.node_index(thread), done);
+        let node = self.cast.node_index(thread);
+        let mut op = self.workload.probe(node, done);
+        // A replay does not call `next`. So a probe that takes new values from the same counter skips the recorded ones.
+        if let Some(replayed) = &self.replayed
+            && let is_new = (|op: &W::Op| !op.note().is_ok_and(|op| replayed.contains(&op)))
+            && !op.as_ref().is_none_or(is_new)
+        {
+            let mut ahead = self.workload.clone();
+            let mut later = replayed.iter().map_while(|_| ahead.probe(node, done));
+            if let Some(new) = later.find(is_new) {
+                (op, self.workload) = (Some(new), ahead);
+            }
+        }
         op.map(|op| self.choose(thread, op, Stage::Probe))
             .transpose()
     }
@@ -442,8 +469,8 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         }
     }
 
-    fn reads_back(&self) -> bool {
-        self.readback.is_some()
+    fn rereads(&self) -> bool {
+        self.has_final_phase && self.readback.is_some()
     }
 
     fn unseen(&self, thread: usize) -> Option<Unseen> {
@@ -599,7 +626,7 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
         if let Some(readback) = &mut self.readback {
             readback.note(thread, stage, &operation);
         }
-        if operation.output().is_some() && self.workload.has_final_phase() {
+        if operation.output().is_some() && self.rereads() {
             // A write outdates all final reads, and a read those of its thread.
             let count = self.threads.len() as u64;
             self.checking
@@ -616,6 +643,10 @@ impl<W: Workload> WorkloadRun for TypedRun<W> {
                 Some(operation.ended(process, invoked, None))
             });
         self.checking.verdict(unfinished.collect())
+    }
+
+    fn check_second_end(&mut self) -> Verdict {
+        self.checking.verdict_on_second_end()
     }
 
     fn keeps_clients(&self) -> bool {

@@ -110,12 +110,12 @@ pub(crate) fn submit(registration: TokenStream) -> TokenStream {
     }
 }
 
-/// Makes the compiler check that the state type is not an alias of a type of the runtime, or notes that
-/// the function names no state.
+/// Makes the compiler check that the state type is not an alias of a type of the runtime, or gives
+/// a function without a state to every node.
 fn state_check(callee: &Callee) -> TokenStream {
     match &callee.state {
         Some(ty) => quote!(.check(__private::as_state!(#ty))),
-        None => quote!(.without_state_parameter()),
+        None => quote!(.for_every_node()),
     }
 }
 

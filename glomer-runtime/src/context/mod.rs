@@ -21,7 +21,7 @@ pub use self::retry::Backoff;
 pub use self::rpc::Rpc;
 pub use self::shared::{Shared, Until};
 pub use self::timer::{Sleep, Timer};
-use crate::core::{Actor, Core, Fatal, RequestHeader, WHOLE};
+use crate::core::{Actor, Core, RequestHeader, WHOLE};
 use crate::message::{Error, Message};
 use crate::rng::Rng;
 
@@ -172,7 +172,8 @@ impl Context {
     ///
     /// # Panics
     ///
-    /// If the message does not serialize as a struct or a map.
+    /// If the message does not serialize as a struct or a map, has a float that is not finite, or has a
+    /// [field of the header](crate::Body).
     #[track_caller]
     pub fn send<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) {
         let dest = dest.as_ref();
@@ -223,7 +224,8 @@ impl Context {
     ///
     /// # Panics
     ///
-    /// If the message does not serialize as a struct or a map.
+    /// If the message does not serialize as a struct or a map, has a float that is not finite, or has a
+    /// [field of the header](crate::Body).
     #[track_caller]
     pub fn rpc<M: Message + Serialize>(&self, dest: impl AsRef<str>, message: M) -> Rpc<M> {
         let dest = dest.as_ref();
@@ -267,7 +269,8 @@ impl Context {
     ///
     /// # Panics
     ///
-    /// If the message does not serialize as a struct or a map.
+    /// If the message does not serialize as a struct or a map, has a float that is not finite, or has a
+    /// [field of the header](crate::Body).
     #[track_caller]
     pub fn after<M: Message + Serialize>(&self, delay: Duration, message: M) {
         self.timer(delay, message).keep();
@@ -309,7 +312,8 @@ impl Context {
     ///
     /// # Panics
     ///
-    /// If the message does not serialize as a struct or a map.
+    /// If the message does not serialize as a struct or a map, has a float that is not finite, or has a
+    /// [field of the header](crate::Body).
     #[track_caller]
     pub fn timer<M: Message + Serialize>(&self, delay: Duration, message: M) -> Timer {
         let kind = self
@@ -413,16 +417,14 @@ impl Context {
         self.core.log.say(&text);
     }
 
-    /// Makes the node end when a handler panics, from now on. Call it in the `init` handler.
+    /// Makes the node end when a handler panics, from now on. A node that has used its [disk](Self::disk)
+    /// does so without this call.
     ///
     /// When a handler panics, the runtime undoes what it did since it last waited: its writes to the
     /// disk, its messages and its [tasks](Self::spawn). Then it replies with error 13. It cannot undo
     /// changes in memory, so the state may be inconsistent. A [`Timer`] in the state stays set.
-    /// So a node with a disk should call this: otherwise, it may act on a vote or a value that its
-    /// disk lacks. After a restart, it reads its state from the disk.
+    /// If your node must not continue with such a state, call this in the `init` handler.
     /// No handler, task or periodic function runs after the panic.
-    ///
-    /// A node also ends without this call if the panic undoes a write of a [part](macro@crate::Parts).
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -442,11 +444,11 @@ impl Context {
     /// of a handler, or the code of an `async` handler up to its next wait.
     ///
     /// A [part](macro@crate::Parts) calls it before a change of its memory that a panic must not leave
-    /// half done. A write of a part to the disk has the same effect.
+    /// half done.
     #[track_caller]
     pub fn end_if_step_panics(&self) {
         let call = std::panic::Location::caller();
-        self.core.life.end_if_step_panics(Fatal::Asked(call));
+        self.core.life.end_if_step_panics(call);
     }
 }
 

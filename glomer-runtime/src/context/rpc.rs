@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::task::{self, Poll};
 use std::time::Duration;
 
-use crate::core::{Core, Warning};
+use crate::core::Core;
 use crate::hooks::TraceEvent;
 use crate::message::decode::decode_reply;
 use crate::message::read::KeptReply;
@@ -100,9 +100,7 @@ impl<M: Message<Reply: ReadReply>> Rpc<M> {
                 && let Ok(contents) = decode_reply::<M>(&reply.body())
             {
                 let warning = format_args!("accepted a {text}");
-                self.core
-                    .log
-                    .warn_once(Warning::UnlistedReply, kind, warning);
+                self.core.log.warn_once(kind, warning);
                 return Ok(contents);
             }
         }

@@ -54,11 +54,18 @@ struct Claim {
 #[derive(Default)]
 pub(crate) struct Claims {
     by_kind: [BTreeMap<Box<str>, Claim>; 2],
-    /// The names that the whole state read during `init`. They are no claims, because an owner may
+    /// The names that the whole state read during `init`, and those that any scope listed. They are no claims, because an owner may
     /// read the data of its parts.
-    read_by_whole: [BTreeSet<Box<str>>; 2],
-    /// The names that parts with a prefix read during `init`, and that the disk lacked.
+    seen: [BTreeSet<Box<str>>; 2],
+    /// The names that parts read during `init`, and that the disk lacked.
     missing: Vec<(usize, NameKind, Box<str>, Lookup)>,
+}
+
+/// Data under a prefix that no part has.
+pub(super) struct Lost {
+    pub(super) text: String,
+    /// The names that parts lacked, and then created.
+    pub(super) defaults: Vec<(NameKind, Box<str>)>,
 }
 
 /// Whether a part asked for one name, or for all names that start with it.
@@ -69,57 +76,64 @@ enum Lookup {
 }
 
 impl Claims {
-    /// Notes a read during `init`, in a node with prefixes.
+    /// Notes a read during `init`, in a node with parts.
     pub(crate) fn note_load(
         &mut self,
-        scopes: &Scopes,
         contents: &Contents,
         (kind, name): (NameKind, &str),
         scope: usize,
     ) {
         if scope == WHOLE {
-            self.read_by_whole[kind as usize].insert(name.into());
-        } else if !scopes.prefix(scope).is_empty() && !contents.has(kind, name) {
+            self.seen[kind as usize].insert(name.into());
+        } else if !contents.has(kind, name) {
             self.missing.push((scope, kind, name.into(), Lookup::Exact));
         }
     }
 
-    /// Notes that a part with a prefix found no key with this start during `init`.
-    pub(crate) fn note_no_keys(&mut self, part: usize, start: &str) {
-        self.missing
-            .push((part, NameKind::Key, start.into(), Lookup::Start));
+    /// Notes the keys with this start that a scope found during `init`.
+    pub(crate) fn note_keys(&mut self, scope: usize, start: &str, keys: &[&str]) {
+        self.seen[NameKind::Key as usize].extend(keys.iter().map(|key| Box::from(*key)));
+        if keys.is_empty() && scope != WHOLE {
+            let entry = (scope, NameKind::Key, start.into(), Lookup::Start);
+            self.missing.push(entry);
+        }
     }
 
-    /// Returns a warning for each part whose data seems to be on the disk under another prefix.
-    pub(crate) fn end_init(&mut self, scopes: &Scopes, contents: &Contents) -> Vec<String> {
-        let mut warnings = BTreeMap::new();
-        for (part, kind, name, lookup) in std::mem::take(&mut self.missing) {
-            let bare = &name[scopes.prefix(part).len()..];
+    /// Finds a part that lacked data which the disk has under another prefix.
+    pub(super) fn lost_data(&self, scopes: &Scopes, contents: &Contents) -> Option<Lost> {
+        let text = self.missing.iter().find_map(|(part, kind, name, lookup)| {
+            let bare = &name[scopes.prefix(*part).len()..];
             let is_lost = |other: &&str| {
                 let prefix = match lookup {
                     Lookup::Exact => other.strip_suffix(bare),
                     Lookup::Start => other.split_once(bare).map(|(prefix, _)| prefix),
                 };
                 prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
-                    && !self.is_used(kind, other)
+                    && contents.has(*kind, other) && !self.is_used(*kind, other)
+                    // Another part may read its own names later.
+                    && name.starts_with(scopes.prefix_of_name(other))
             };
-            if !warnings.contains_key(&part)
-                && let Some(other) = contents.names(kind).find(is_lost)
-            {
-                let text = format!(
-                    "{} finds no {kind} `{name}`, but the disk has `{other}`, which no `init` \
-                     reads; if the part stored it, restore the prefix that the part had then",
-                    scopes.describe(part)
-                );
-                warnings.insert(part, text);
-            }
-        }
-        warnings.into_values().collect()
+            let other = contents.names(*kind).find(is_lost)?;
+            Some(format!(
+                "{} finds no {kind} `{name}`, but the disk has `{other}`, which no `init` reads. If the part \
+                 stored it, restore the prefix that the part had then, or move the data in the `init` of \
+                 {}: read `{other}`, let the part store it, and remove it. Otherwise, only read it there",
+                scopes.describe(*part),
+                scopes.describe(WHOLE)
+            ))
+        })?;
+        let missing = self
+            .missing
+            .iter()
+            .map(|(_, kind, name, _)| (*kind, name.clone()));
+        let defaults = missing
+            .filter(|(kind, name)| contents.has(*kind, name))
+            .collect();
+        Some(Lost { text, defaults })
     }
 
     fn is_used(&self, kind: NameKind, name: &str) -> bool {
-        self.by_kind[kind as usize].contains_key(name)
-            || self.read_by_whole[kind as usize].contains(name)
+        self.by_kind[kind as usize].contains_key(name) || self.seen[kind as usize].contains(name)
     }
 
     /// Checks the first write to a name. If only a part loads the name, under its prefix, then the

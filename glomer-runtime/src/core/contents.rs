@@ -256,7 +256,7 @@ impl Contents {
     pub(super) fn has(&self, kind: NameKind, name: &str) -> bool {
         match kind {
             NameKind::Key => self.values.contains_key(name),
-            NameKind::Log => self.logs.contains_key(name),
+            NameKind::Log => !self.range(name).is_empty(),
         }
     }
 

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 use std::cell::{Cell, OnceCell, RefCell};
+use std::panic::Location;
 use std::rc::Rc;
 
-use super::fatal::Fatal;
 use super::identity::Identity;
 use super::request::RequestHeader;
 use crate::message::write::Src;
@@ -27,8 +27,8 @@ pub(crate) struct Life {
     joined: RefCell<Vec<Rc<RequestHeader>>>,
     is_ready: Cell<bool>,
     ends_on_panic: Cell<bool>,
-    /// Set if a panic in the current step ends the node.
-    fatal: Cell<Option<Fatal>>,
+    /// The call that makes a panic in the current step end the node.
+    fatal: Cell<Option<&'static Location<'static>>>,
     is_over: Cell<bool>,
 }
 
@@ -124,19 +124,16 @@ impl Life {
         self.ends_on_panic.set(true);
     }
 
-    /// Makes a panic in the current step end the node. The log will name an explicit request, or else the first write.
-    pub(crate) fn end_if_step_panics(&self, why: Fatal) {
-        if matches!(why, Fatal::Asked(_)) || self.fatal.get().is_none() {
-            self.fatal.set(Some(why));
-        }
+    pub(crate) fn end_if_step_panics(&self, call: &'static Location<'static>) {
+        self.fatal.set(Some(call));
     }
 
     pub(super) fn begin_step(&self) {
         self.fatal.set(None);
     }
 
-    /// Ends the node if it cannot continue after a panic. Returns the reason, if that lies in this step.
-    pub(super) fn abort_step(&self) -> Option<Fatal> {
+    /// Ends the node if it cannot continue after a panic. Returns the call in this step that demands it, if any.
+    pub(super) fn abort_step(&self) -> Option<&'static Location<'static>> {
         let fatal = self.fatal.take();
         if fatal.is_some() || self.ends_on_panic.get() {
             self.is_over.set(true);

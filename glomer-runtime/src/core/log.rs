@@ -12,14 +12,6 @@ use crate::message::Error;
 /// never take the log.
 const MAX_BYTES: usize = 4 * 1024 * 1024;
 
-/// A problem of which a node warns once for each type of message.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Warning {
-    LostFloat,
-    ReplacedField,
-    UnlistedReply,
-}
-
 /// The log of a node. It has no record that its level hides, and `size` is the sum of the waiting records.
 #[derive(Default)]
 pub(crate) struct Log {
@@ -28,7 +20,7 @@ pub(crate) struct Log {
     size: Cell<usize>,
     /// The number of dropped records since the driver last took the log.
     dropped: Cell<u64>,
-    warned: RefCell<BTreeSet<(Warning, String)>>,
+    warned: RefCell<BTreeSet<String>>,
 }
 
 impl Log {
@@ -51,8 +43,8 @@ impl Log {
     }
 
     /// Logs a warning, unless messages of this type have caused it before.
-    pub(crate) fn warn_once(&self, warning: Warning, kind: &str, text: impl Display) {
-        if self.warned.borrow_mut().insert((warning, kind.to_owned())) {
+    pub(crate) fn warn_once(&self, kind: &str, text: impl Display) {
+        if self.warned.borrow_mut().insert(kind.to_owned()) {
             self.warn(text);
         }
     }

@@ -5,12 +5,10 @@
 
 mod claims;
 mod contents;
-mod fatal;
 mod held;
 mod identity;
 mod life;
 mod log;
-mod losses;
 mod origin;
 mod outbox;
 mod output;
@@ -30,13 +28,12 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use self::claims::Lost;
 pub(crate) use self::claims::{Access, Clash, NameKind};
 pub use self::contents::{Contents, Write};
-pub(crate) use self::fatal::Fatal;
 pub(crate) use self::identity::Identity;
 use self::life::Life;
 use self::log::Log;
-pub(crate) use self::log::Warning;
 pub(crate) use self::origin::{Origin, OriginKind};
 use self::outbox::Outbox;
 pub use self::output::{Action, Batch, Outgoing, Output, Writes};
@@ -50,7 +47,7 @@ pub(crate) use self::timers::{ReleasedTimers, TimerAction, TimerKey, Timers};
 pub(crate) use self::unsealed::FunctionLines;
 use crate::hooks::{Hooks, TraceEvent};
 use crate::log::self_waking;
-use crate::message::Message;
+use crate::message::{Error, Message};
 use crate::panic;
 use crate::rng::{RandomStream, Rng};
 
@@ -132,11 +129,28 @@ impl Core {
     pub(crate) fn become_ready(&self) {
         self.life.become_ready();
         self.timers.resume();
-        if let Some(contents) = self.storage.contents() {
-            for warning in self.storage.claims().end_init(&self.scopes, &contents) {
-                self.log.warn(warning);
-            }
+    }
+
+    /// Fails at the end of `init` if a part started empty beside its data.
+    pub(crate) fn check_prefixes(&self) -> Result<(), Error> {
+        let contents = self.storage.contents();
+        let lost =
+            contents.and_then(|contents| self.storage.claims().lost_data(&self.scopes, &contents));
+        let Some(Lost { text, defaults }) = lost else {
+            return Ok(());
+        };
+        // They would hide the old data from the next start.
+        for (kind, name) in &defaults {
+            self.write_to_disk(&match kind {
+                NameKind::Key => Write::Remove { key: name },
+                NameKind::Log => Write::Cut {
+                    log: name,
+                    keep: 0..0,
+                },
+            });
         }
+        self.log.error(&text);
+        Err(Error::crash(text))
     }
 
     // Steps.
@@ -182,8 +196,11 @@ impl Core {
         self.storage.abort_step();
 
         self.log.error(format_args!("{what} {report}"));
-        if let Some(fatal) = self.life.abort_step() {
-            self.log.warn(fatal.explain(&self.scopes));
+        if let Some(call) = self.life.abort_step() {
+            let (file, line) = (call.file(), call.line());
+            self.log.warn(format_args!(
+                "the panic ends the node, as `end_if_step_panics` at {file}:{line} demands"
+            ));
         }
     }
 

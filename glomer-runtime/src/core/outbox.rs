@@ -5,6 +5,7 @@ use std::cell::{Cell, Ref, RefCell};
 use std::time::Duration;
 
 use serde::Serialize;
+use serde_json::Value;
 
 use super::held::{HeldMessages, MAX_HELD_BYTES};
 use super::{Core, Output, RequestHeader, TimerAction, TimerKey, Write};
@@ -132,16 +133,27 @@ impl Core {
         let src = self.life.src();
         let write = |output: &mut Output| {
             output.message(dest, [kind, ""], |lines| {
-                write::message(lines, &src, dest, kind, msg_id, message)
+                let is_forwarded = |own: &[_]| self.is_forwarded(own, request);
+                write::message(lines, &src, dest, kind, msg_id, message, &is_forwarded)
             })
         };
-        let losses = if self.outbox.is_holding() {
-            self.hold_or_send(dest, write)?
+        if self.outbox.is_holding() {
+            self.hold_or_send(dest, write)
         } else {
-            self.send_now(write)?
-        };
-        self.warn_of_losses(&losses, request, kind, msg_id);
-        Ok(())
+            self.send_now(write)
+        }
+    }
+
+    /// Returns whether these fields are the header of a message to this node. That may be an earlier
+    /// message, which has waited in the state.
+    fn is_forwarded(&self, own: &[(String, Value)], request: &RequestHeader) -> bool {
+        own.iter().any(|(name, value)| match name.as_str() {
+            "type" => value
+                .as_str()
+                .is_some_and(|kind| self.scopes.may_handle(kind)),
+            "msg_id" => request.msg_id() == Some(&value.to_string()),
+            _ => false,
+        })
     }
 
     /// Delivers a message to the node itself after `delay`.
@@ -154,8 +166,16 @@ impl Core {
     ) -> serde_json::Result<TimerKey> {
         let me = self.life.node_id();
         let mut line = Vec::new();
-        let losses = write::message(&mut line, &self.life.src(), me, kind, None, message)?;
-        self.warn_of_losses(&losses, request, kind, None);
+        let is_forwarded = |own: &[_]| self.is_forwarded(own, request);
+        write::message(
+            &mut line,
+            &self.life.src(),
+            me,
+            kind,
+            None,
+            message,
+            &is_forwarded,
+        )?;
 
         let due = self.now.get().saturating_add(delay);
         Ok(self.timers.set(due, TimerAction::Handle(line)))
@@ -171,9 +191,7 @@ impl Core {
     ) -> serde_json::Result<()> {
         let src = self.life.src();
         let write = |lines: &mut Vec<u8>| write::reply(lines, &src, dest, header, only, value);
-        let lost_float = self.send_now(|output| output.message(dest, header.kind, write))?;
-        self.warn_of_float(lost_float, header.kind);
-        Ok(())
+        self.send_now(|output| output.message(dest, header.kind, write))
     }
 
     fn send_now<T, E>(&self, write: impl FnOnce(&mut Output) -> Result<T, E>) -> Result<T, E> {

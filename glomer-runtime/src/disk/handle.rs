@@ -24,6 +24,7 @@ impl Context {
     #[track_caller]
     pub fn disk(&self) -> Disk<'_> {
         self.core.storage.require();
+        self.end_on_panic();
         Disk {
             core: &self.core,
             actor: self.actor,
@@ -51,8 +52,8 @@ impl Context {
 /// The keys and logs of a [part](macro@crate::Parts) begin with its prefix. A write panics if the name
 /// belongs to another part.
 ///
-/// A panic undoes the writes of its step, but not the changes in memory. So call
-/// [`end_on_panic`](Context::end_on_panic) in `init`.
+/// A panic undoes the writes of its step, but not the changes in memory. So a node that has used its disk
+/// [ends after a panic](Context::end_on_panic): it might act on a vote or a value that its disk lacks.
 ///
 /// ```
 /// use glomer_runtime::prelude::*;
@@ -64,7 +65,6 @@ impl Context {
 ///
 /// #[handler("init")]
 /// fn init(state: &mut Register, cx: &Context) -> Result<(), Error> {
-///     cx.end_on_panic();
 ///     state.value = cx.disk().load("value")?.unwrap_or_default();
 ///     Ok(())
 /// }

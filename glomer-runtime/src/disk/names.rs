@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::panic::Location;
 
 use super::handle::Disk;
-use crate::core::{Access, Clash, Fatal, NameKind, WHOLE};
+use crate::core::{Access, Clash, NameKind, WHOLE};
 
 impl Disk<'_> {
     /// Returns the name with its prefix.
@@ -20,12 +20,6 @@ impl Disk<'_> {
     pub(super) fn name_to_write<'n>(&self, kind: NameKind, name: &'n str) -> Cow<'n, str> {
         let name = self.name(name);
         if self.core.scopes().has_parts() {
-            // A refused write counts, too: the part may have changed its memory already.
-            if let Some(fatal) =
-                Fatal::from_write(self.core.scopes(), self.actor, Location::caller())
-            {
-                self.core.life.end_if_step_panics(fatal);
-            }
             self.claim(kind, &name, true);
         }
         name
@@ -43,10 +37,10 @@ impl Disk<'_> {
         if self.actor.scope != WHOLE {
             self.claim(kind, &name, false);
         }
-        if core.scopes().has_prefixes() {
+        if core.scopes().has_parts() {
             let mut claims = core.storage.claims();
             let contents = self.contents();
-            claims.note_load(core.scopes(), &contents, (kind, &name), self.actor.scope);
+            claims.note_load(&contents, (kind, &name), self.actor.scope);
         }
         name
     }
@@ -57,16 +51,17 @@ impl Disk<'_> {
         let scope = self.actor.scope;
         let prefix = core.scopes().prefix(scope);
         let start = self.name(start);
-        let keys: Vec<_> = self
-            .contents()
+        let contents = self.contents();
+        let keys: Vec<&str> = contents
             .keys_starting_with(&start)
             .filter(|key| core.scopes().prefix_of_name(key) == prefix)
-            .map(|key| key[prefix.len()..].to_owned())
             .collect();
-        if keys.is_empty() && !prefix.is_empty() && !core.life.is_ready() {
-            core.storage.claims().note_no_keys(scope, &start);
+        if core.scopes().has_parts() && !core.life.is_ready() {
+            core.storage.claims().note_keys(scope, &start, &keys);
         }
-        keys
+        keys.iter()
+            .map(|key| key[prefix.len()..].to_owned())
+            .collect()
     }
 
     #[track_caller]

@@ -3,7 +3,7 @@
 use serde::ser::{Error as _, Serialize};
 use serde_json::{Error, Result};
 
-use crate::message::floats::FloatCheck;
+use crate::message::floats::Finite;
 
 /// The deepest nesting of arrays and objects that `serde_json` reads.
 const MAX_DEPTH: usize = 127;
@@ -13,8 +13,7 @@ const RESERVED: &str = r#"{"$serde_json::private::RawValue":"#;
 
 /// Returns the JSON of a value that a node can load again.
 pub(super) fn json<T: Serialize + ?Sized>(value: &T) -> Result<String> {
-    let floats = FloatCheck::default();
-    let json = serde_json::to_string(&floats.wrap(value))?;
+    let json = serde_json::to_string(&Finite(value))?;
 
     if json.len() > 2 * MAX_DEPTH && depth(&json) > MAX_DEPTH {
         return Err(Error::custom(format_args!(
@@ -26,11 +25,6 @@ pub(super) fn json<T: Serialize + ?Sized>(value: &T) -> Result<String> {
         return Err(Error::custom(
             "it has a key that `serde_json` reserves, so the node could not load it",
         ));
-    }
-    if let Some(number) = floats.lost() {
-        return Err(Error::custom(format_args!(
-            "JSON cannot hold the number {number}; store a finite number, or its `to_bits()`"
-        )));
     }
     Ok(json)
 }

@@ -66,7 +66,7 @@ impl<S: 'static> Node<S> {
             Ok(Target::Init) => self.init(envelope),
             Ok(Target::Handler(handler)) => {
                 self.context.enter(handler.scope);
-                let state = &*self.states[handler.scope];
+                let state = handler.state(&self.states);
                 // This calls the code of `#[handler]`, which continues in `call.rs`.
                 self.run_function(handler.function.origin(), || {
                     handler.function.call(&self.context, state, body);

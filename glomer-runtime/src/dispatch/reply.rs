@@ -41,7 +41,12 @@ impl Core {
             return;
         }
 
-        let result = result.and_then(|value| self.reply_ok::<M>(request, &value));
+        let result = result.and_then(|value| {
+            if M::TYPE == Init::TYPE && !self.life.is_ready() {
+                self.check_prefixes()?;
+            }
+            self.reply_ok::<M>(request, &value)
+        });
         if let Err(error) = &result {
             self.reply_with_error(request, error);
         }
@@ -104,7 +109,6 @@ impl Core {
         };
         let sent = self.send_reply(src, &header, None, &body);
         sent.expect("an error body is JSON");
-        self.warn_of_float(body.fields.lost_float, header.kind);
     }
 
     /// Notes that the `init` handler has ended, with this error if it failed.

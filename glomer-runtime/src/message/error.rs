@@ -215,7 +215,8 @@ impl Error {
     ///
     /// # Panics
     ///
-    /// If `fields` is neither an enum variant nor a JSON object, or has a field that the runtime writes:
+    /// If `fields` is neither an enum variant nor a JSON object, has a float that is not finite, or has a field
+    /// that the runtime writes:
     /// `type`, `msg_id`, `in_reply_to`, `code`, `text` or `definite`.
     #[must_use]
     #[track_caller]

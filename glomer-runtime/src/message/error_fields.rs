@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use super::decode::decode_fields;
 use super::error::Error;
-use super::floats::FloatCheck;
+use super::floats::Finite;
 use super::read::{RawBody, Shown, cause, is_header};
 use super::write::unit_variant;
 
@@ -17,9 +17,6 @@ use super::write::unit_variant;
 #[serde(transparent)]
 pub(crate) struct ErrorFields {
     values: BTreeMap<String, Box<RawValue>>,
-    /// A float that has become `null`. The node warns of it when it sends the error.
-    #[serde(skip)]
-    pub(crate) lost_float: Option<f64>,
 }
 
 fn is_reserved(name: &str) -> bool {
@@ -29,12 +26,10 @@ fn is_reserved(name: &str) -> bool {
 impl ErrorFields {
     pub(super) const NONE: Self = Self {
         values: BTreeMap::new(),
-        lost_float: None,
     };
 
     pub(super) fn new(fields: &impl Serialize) -> Result<Self, String> {
-        let floats = FloatCheck::default();
-        let json = serde_json::to_string(&floats.wrap(fields));
+        let json = serde_json::to_string(&Finite(fields));
         let mut json = json.map_err(|error| cause(&error))?;
         if json.starts_with('"') {
             json = unit_variant(fields).unwrap_or(json);
@@ -43,12 +38,11 @@ impl ErrorFields {
         let values: BTreeMap<String, _> = serde_json::from_str(&json).map_err(|_| {
             "it does not serialize as a JSON object; use a struct, a map, or an enum without `#[serde(untagged)]`"
         })?;
-        let lost_float = floats.lost();
         match values.keys().find(|name| is_reserved(name)) {
             Some(name) => Err(format!(
                 "the runtime writes the field `{name}` itself; rename it"
             )),
-            None => Ok(Self { values, lost_float }),
+            None => Ok(Self { values }),
         }
     }
 
@@ -62,7 +56,6 @@ impl ErrorFields {
         });
         Self {
             values: entries.collect(),
-            lost_float: None,
         }
     }
 

@@ -1,41 +1,27 @@
-//! Notices floats that JSON cannot hold. `serde_json` silently writes an infinity or a NaN as `null`.
+//! Refuses floats that JSON cannot hold. `serde_json` silently writes an infinity or a NaN as `null`.
 //!
 //! The check wraps the serializer that writes the value. A second pass would be simpler, but some values
 //! serialize only once, such as those that consume an iterator.
 
-use std::cell::Cell;
 use std::fmt::Display;
 
 use serde::ser::{self, Serialize, Serializer};
 
-/// Remembers the first float that is not finite.
-#[derive(Default)]
-pub(crate) struct FloatCheck(Cell<Option<f64>>);
+/// Wraps a value, a serializer, or the serializer of a value's members. They fail at a float that is not finite.
+pub(crate) struct Finite<T>(pub(crate) T);
 
-impl FloatCheck {
-    /// Returns a value that serializes as `value` does, and has its floats checked meanwhile.
-    pub(crate) fn wrap<T>(&self, value: T) -> Checked<'_, T> {
-        Checked(value, self)
+fn check<E: ser::Error>(number: f64) -> Result<(), E> {
+    if number.is_finite() {
+        return Ok(());
     }
-
-    /// Returns the first float that has become `null`.
-    pub(crate) fn lost(&self) -> Option<f64> {
-        self.0.get()
-    }
-
-    fn note(&self, number: f64) {
-        if !number.is_finite() && self.lost().is_none() {
-            self.0.set(Some(number));
-        }
-    }
+    Err(E::custom(format_args!(
+        "JSON cannot hold the number {number}; use a finite number, `None`, or the number's `to_bits()`"
+    )))
 }
 
-/// Wraps a value, a serializer, or the serializer of a value's members.
-pub(crate) struct Checked<'a, T>(T, &'a FloatCheck);
-
-impl<T: Serialize + ?Sized> Serialize for Checked<'_, &T> {
+impl<T: Serialize + ?Sized> Serialize for Finite<&T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.serialize(self.1.wrap(serializer))
+        self.0.serialize(Finite(serializer))
     }
 }
 
@@ -50,19 +36,19 @@ macro_rules! forward {
     };
     (one_value: $($method:ident($($argument:ident: $Type:ty),*))*) => {
         $(fn $method<T: Serialize + ?Sized>(self, $($argument: $Type,)* value: &T) -> Result<S::Ok, S::Error> {
-            self.0.$method($($argument,)* &self.1.wrap(value))
+            self.0.$method($($argument,)* &Finite(value))
         })*
     };
     (members: $($method:ident($($argument:ident: $Type:ty),*) -> $Members:ident)*) => {
-        $(type $Members = Checked<'a, S::$Members>;
+        $(type $Members = Finite<S::$Members>;
 
         fn $method(self, $($argument: $Type),*) -> Result<Self::$Members, S::Error> {
-            Ok(self.1.wrap(self.0.$method($($argument),*)?))
+            Ok(Finite(self.0.$method($($argument),*)?))
         })*
     };
 }
 
-impl<'a, S: Serializer> Serializer for Checked<'a, S> {
+impl<S: Serializer> Serializer for Finite<S> {
     type Ok = S::Ok;
     type Error = S::Error;
 
@@ -93,12 +79,12 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
     }
 
     fn serialize_f32(self, number: f32) -> Result<S::Ok, S::Error> {
-        self.1.note(number.into());
+        check(number.into())?;
         self.0.serialize_f32(number)
     }
 
     fn serialize_f64(self, number: f64) -> Result<S::Ok, S::Error> {
-        self.1.note(number);
+        check(number)?;
         self.0.serialize_f64(number)
     }
 
@@ -110,13 +96,13 @@ impl<'a, S: Serializer> Serializer for Checked<'a, S> {
 /// Implements the traits for values with members, which wrap each member.
 macro_rules! wrap_members {
     ($($Trait:ident { $($method:ident($($key:ident)?))* })*) => {
-        $(impl<S: ser::$Trait> ser::$Trait for Checked<'_, S> {
+        $(impl<S: ser::$Trait> ser::$Trait for Finite<S> {
             type Ok = S::Ok;
             type Error = S::Error;
 
             $(#[inline]
             fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), S::Error> {
-                self.0.$method($($key,)? &self.1.wrap(value))
+                self.0.$method($($key,)? &Finite(value))
             })*
 
             fn end(self) -> Result<S::Ok, S::Error> {

@@ -116,8 +116,8 @@ impl<M: Message> Message for &M {
 /// The runtime writes them in the same way.
 ///
 /// When a node sends a `T`, the runtime omits its fields with these names and writes its own. If that
-/// replaces a different value, the node logs a warning, once for each type of message. A forwarded
-/// request gets no warning: it has the `msg_id` of the current request, or a `type` that the node handles.
+/// would replace a different value, the call panics. A forwarded
+/// request is an exception: it has the `msg_id` of the current request, or a `type` that the node handles.
 ///
 /// A reply with such a field is an error, since its value would be lost. The exceptions are whole
 /// bodies: a map that repeats the header of the request or of the reply, as in the example, and a

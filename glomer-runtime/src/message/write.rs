@@ -7,7 +7,7 @@ use serde::ser::{Error as _, Serialize, SerializeMap, SerializeStruct, Serialize
 use serde_json::Value;
 use serde_json::ser::Formatter;
 
-use super::floats::FloatCheck;
+use super::floats::Finite;
 use super::read::{RawBody, Shown, is_header};
 use super::{Message, tag};
 
@@ -21,16 +21,11 @@ impl Src {
     }
 }
 
-/// What a message has lost on the way to its line.
-pub(crate) struct Losses {
-    /// The first float that has become `null`.
-    pub(crate) float: Option<f64>,
-    /// The fields that the header has replaced.
-    pub(crate) fields: Vec<(String, Value)>,
-}
+/// The name and the value of a field.
+type Field = (String, Value);
 
 /// Appends the line of a message, with a `msg_id` if it expects a reply. The message must serialize as a
-/// struct, a map or nothing.
+/// struct, a map or nothing. The header may replace its fields only if `is_forwarded` holds for them.
 ///
 /// Appends nothing on an error, or when a `Serialize` implementation panics.
 pub(crate) fn message<M: Message + Serialize>(
@@ -40,16 +35,16 @@ pub(crate) fn message<M: Message + Serialize>(
     kind: &str,
     msg_id: Option<u64>,
     message: &M,
-) -> serde_json::Result<Losses> {
+    is_forwarded: &dyn Fn(&[Field]) -> bool,
+) -> serde_json::Result<()> {
     let draft = Draft::begin(out, src, dest, [kind, ""])?;
     if let Some(msg_id) = msg_id {
         draft.out.extend_from_slice(b",\"msg_id\":");
         msg_id.serialize(&mut json(draft.out))?;
     }
 
-    let floats = FloatCheck::default();
-    let omitted = append(draft.out, &floats.wrap(message))?;
-    let mut fields: Vec<(String, Value)> = Vec::new();
+    let omitted = append(draft.out, &Finite(message))?;
+    let mut fields: Vec<Field> = Vec::new();
     for (name, json) in omitted.fields {
         fields.push((name, serde_json::from_str(&json).unwrap_or_default()));
     }
@@ -60,10 +55,20 @@ pub(crate) fn message<M: Message + Serialize>(
     {
         tag::check(message, kind)?;
     }
+    let is_lost = |(name, value): &&Field| match name.as_str() {
+        _ if value.is_null() => false,
+        "type" => value != kind,
+        "msg_id" => *value != Value::from(msg_id),
+        _ => true,
+    };
+    if let Some((name, _)) = fields.iter().find(is_lost)
+        && !is_forwarded(&fields)
+    {
+        return Err(taken(name));
+    }
 
     draft.finish();
-    let float = floats.lost();
-    Ok(Losses { float, fields })
+    Ok(())
 }
 
 /// The header of a reply.
@@ -76,7 +81,7 @@ pub(crate) struct ReplyHeader<'a> {
 }
 
 /// Appends the line of a reply, as [`message`] does. With `only`, the reply has this one field, which holds
-/// `value`. Returns the first float that has become `null`.
+/// `value`.
 pub(crate) fn reply(
     out: &mut Vec<u8>,
     src: &Src,
@@ -84,7 +89,7 @@ pub(crate) fn reply(
     header: &ReplyHeader<'_>,
     only: Option<&'static str>,
     value: &impl Serialize,
-) -> serde_json::Result<Option<f64>> {
+) -> serde_json::Result<()> {
     let draft = Draft::begin(out, src, dest, header.kind)?;
     let out = &mut *draft.out;
     out.extend_from_slice(b",\"in_reply_to\":");
@@ -93,8 +98,7 @@ pub(crate) fn reply(
         out.extend_from_slice(b",\"holds_messages\":true");
     }
 
-    let floats = FloatCheck::default();
-    let value = floats.wrap(value);
+    let value = Finite(value);
     match only {
         Some(field) if is_header(field) => return Err(taken(field)),
         Some(field) => {
@@ -107,7 +111,7 @@ pub(crate) fn reply(
     }
 
     draft.finish();
-    Ok(floats.lost())
+    Ok(())
 }
 
 /// Appends a short string. Copying those without escapes saves 3 % of the instructions of an echo.

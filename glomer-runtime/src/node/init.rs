@@ -75,7 +75,7 @@ impl<S: 'static> Node<S> {
             self.context.enter(init.scope);
             let context = &self.context;
             self.run_step(init.function, Some(&context.request), || {
-                let state = &*self.states[init.scope];
+                let state = init.state(&self.states);
                 init.function.call(context, state, &envelope.body);
             });
             if !life.take_next_init_due() {

@@ -25,7 +25,7 @@ use crate::core::{Contents, Core, Output};
 use crate::log::{Level, Record, excerpt};
 use crate::message::read::Room;
 use crate::message::{Error, Init};
-use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table, without_paths};
+use crate::registry::{AnyShared, Part, Registry, StartError, StateType, Table};
 
 /// The maximum number of polls of tasks between two lines, in addition to one for each due timer.
 /// So tasks that wake each other forever cannot keep the node from its input.
@@ -36,7 +36,7 @@ const MAX_STATE_BYTES: usize = 16 << 10;
 
 /// The error of a driver that ends a node because it [is over](Node::is_over).
 pub(crate) const OVER: &str = "exiting: a handler panicked and may have left the state \
-                               inconsistent (required by `end_on_panic` or a `#[part]`)";
+                               inconsistent (required by its disk, `end_on_panic` or a `#[part]`)";
 
 /// A node with the state type `S`, without I/O.
 ///
@@ -487,9 +487,8 @@ impl<S: 'static> Node<S> {
         }
     }
 
-    /// Returns whether the node has ended itself: a handler panicked after
-    /// [`Context::end_on_panic`] or [`Context::end_if_step_panics`], or the panic
-    /// undid a write of a [part](macro@crate::Parts). The driver
+    /// Returns whether the node has ended itself: a handler panicked after a call of [`Context::disk`],
+    /// [`Context::end_on_panic`] or [`Context::end_if_step_panics`]. The driver
     /// does what the output says, and ends the node.
     pub fn is_over(&self) -> bool {
         self.core.life.is_over()
@@ -570,8 +569,8 @@ impl<S: 'static> Node<S> {
 
 // Plumbing for Glomer's drivers.
 impl<S: 'static> Node<S> {
-    /// Warns of every function in this program that uses another state type, such as a handler
-    /// without a state parameter. Leaves out nodes that the program has in other modules.
+    /// Warns of every function in this program that uses another state type. Leaves out nodes that the
+    /// program has in other modules.
     ///
     /// This is for drivers that run the only node of a process. Tests may run nodes of several
     /// state types.
@@ -588,26 +587,6 @@ impl<S: 'static> Node<S> {
                 self.registry.state.name
             ));
         }
-        for warning in self.stateless_functions(false) {
-            self.core.log.warn(warning);
-        }
-    }
-
-    /// Returns a warning for each function without a state parameter, which this node never runs.
-    /// With `only_nearby`, the function must be in the folder of one of this node's functions, or below it.
-    pub(crate) fn stateless_functions(&self, only_nearby: bool) -> Vec<String> {
-        let state = without_paths(self.registry.state.name);
-        let others = self.registry.others();
-        let others = others.filter(|function| !only_nearby || self.registry.is_nearby(function));
-        let stateless = others.filter_map(|function| function.without_state());
-        let warning = |function| {
-            format!(
-                "{function} never runs, because it has no state parameter; add the parameter \
-                 `_: &{state}` before all others, or `_: &Shared<{state}>` in an `async fn`; \
-                 if it is for another node, whose state is `()`, add `_: &()` or `_: &Shared<()>`"
-            )
-        };
-        stateless.map(warning).collect()
     }
 
     pub(crate) fn state_type(&self) -> StateType {

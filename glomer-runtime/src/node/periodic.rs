@@ -64,7 +64,8 @@ impl<S: 'static> Node<S> {
         self.context.enter(scope);
         self.run_function(function.origin(), || {
             let last_run = &self.schedules[index].last_run;
-            function.call(&self.context, &*self.states[scope], last_run);
+            let state = self.registry.every[index].state(&self.states);
+            function.call(&self.context, state, last_run);
         });
         // The run may have changed its period.
         if function.fixed_period().is_none() {
@@ -76,12 +77,11 @@ impl<S: 'static> Node<S> {
         if self.is_over() {
             return;
         }
-        let Bound {
-            function, scope, ..
-        } = self.registry.every[index];
+        let every = &self.registry.every[index];
+        let (function, state) = (every.function, every.state(&self.states));
 
         self.core.begin_step();
-        let computed = self.core.catch(|| function.period(&*self.states[scope]));
+        let computed = self.core.catch(|| function.period(state));
         let (mut period, jitter) = computed.unwrap_or_else(|report| {
             let what = format!("the period of {function}");
             self.panicked(&what, &report, None);

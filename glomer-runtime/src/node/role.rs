@@ -13,7 +13,6 @@ pub(crate) struct Role {
     pub(crate) node: AnyNode,
     /// Whether memory is its disk.
     pub(crate) forgets: bool,
-    pub(crate) warnings: Vec<String>,
 }
 
 pub(super) type ChooseRole = Box<dyn Fn(&Init) -> Result<Role, Error>>;
@@ -41,11 +40,7 @@ impl<S: 'static> Node<S> {
         };
         let chosen = self.core.catch(|| choose(init));
         let chosen = chosen.unwrap_or_else(|report| Err(Error::crash(report.to_string())));
-        let Role {
-            mut node,
-            forgets,
-            warnings,
-        } = chosen.inspect_err(|error| {
+        let Role { mut node, forgets } = chosen.inspect_err(|error| {
             self.core
                 .log
                 .error(format_args!("this node has no program: {}", error.text()));
@@ -64,7 +59,7 @@ impl<S: 'static> Node<S> {
         if forgets {
             self.use_memory_for_disk();
         }
-        for warning in warnings.into_iter().chain(self.registry.explain_generic()) {
+        if let Some(warning) = self.registry.explain_generic() {
             self.core.log.warn(warning);
         }
         Ok(())

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use super::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 use super::registration::{Function, GenericType, PartField, Project, React, Registration, Table};
-use crate::context::Context;
+use crate::context::{Context, Shared};
 use crate::core::{FunctionLines, Scope, Scopes, WHOLE};
 use crate::hooks::Shown;
 use crate::message::{Init, Message};
@@ -54,6 +54,17 @@ pub(crate) struct Bound<F: ?Sized + 'static> {
     /// The index in [`Registry::split`]: 0 for the whole state, or that of a part.
     pub(crate) scope: usize,
     registration: &'static Registration,
+}
+
+impl<F: ?Sized> Bound<F> {
+    /// Returns the function's state among those of [`Registry::split`].
+    pub(crate) fn state<'a>(&self, states: &'a [Box<dyn AnyShared>]) -> &'a dyn AnyShared {
+        if self.registration.is_for_every_node {
+            &*states[states.len() - 1]
+        } else {
+            &*states[self.scope]
+        }
+    }
 }
 
 /// The functions of nodes with one state type, including those of its parts.
@@ -102,7 +113,10 @@ impl Registry {
         let mut scopes = vec![new_scope(state, None, String::new(), String::new())];
         registry.add_last_scope(&mut scopes, state.id, table)?;
         registry.scopes = Rc::new(Scopes(scopes));
-        if registry.handlers.is_empty() && registry.inits.is_empty() && registry.every.is_empty() {
+        // A state that no function uses is a mistake, unless the program's functions need no state at all.
+        let has_state = |function: &Registration| !function.is_for_every_node;
+        let needs_none = state.id == TypeId::of::<()>() || !registered().into_iter().any(has_state);
+        if !registry.functions().any(|own| needs_none || has_state(own)) {
             let generic = registry.explain_generic();
             let text = generic.unwrap_or_else(|| nothing_for(state.name, &registered()));
             return Err(StartError(text));
@@ -141,9 +155,21 @@ impl Registry {
             self.reactions.extend(reaction);
         }
 
-        let free = inventory::iter::<Registration>().filter(|function| (function.state)().id == id);
+        let free = || inventory::iter::<Registration>();
+        let is_own = |free: &&Registration| !free.is_for_every_node && (free.state)().id == id;
         let methods = table.iter().flat_map(|table| table.methods);
-        let mut functions: Vec<_> = free.chain(methods).collect();
+        let mut functions: Vec<_> = free().filter(is_own).chain(methods).collect();
+        if index == WHOLE {
+            // A handler of the state or of one of its parts wins over one without a state.
+            let is_handled = |message: &str| {
+                self.handlers.contains_key(message)
+                    || functions.iter().any(|own| own.message == Some(message))
+            };
+            let stateless: Vec<_> = free()
+                .filter(|free| free.is_for_every_node && !free.message.is_some_and(is_handled))
+                .collect();
+            functions.extend(stateless);
+        }
         functions.sort_by_key(|function| (function.location.file, function.location.line));
         for function in functions {
             let lines = function.location.line..=function.last_line;
@@ -205,7 +231,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Returns the whole state and each of its parts, by their scopes. Notes their addresses.
+    /// Returns the whole state and each of its parts, by their scopes, and at last `()`. Notes their addresses.
     pub(crate) fn split(&self, whole: Box<dyn AnyShared>) -> Vec<Box<dyn AnyShared>> {
         let mut states = vec![whole];
         for (owner, project) in &self.projections {
@@ -215,6 +241,7 @@ impl Registry {
             scope.address.set(state.address());
             scope.state.get_or_init(|| state.downgrade());
         }
+        states.push(Box::new(Shared::new(())));
         states
     }
 
@@ -245,18 +272,22 @@ impl Registry {
         if let Some(table) = self.table {
             return table.show.show(state, limit);
         }
-        // Without a table, there are no parts, so all functions have this state.
+        // Without a table, there are no parts, so all functions have this state or none.
+        let mut functions = self.functions();
+        functions.find_map(|function| function.show.show(state, limit))
+    }
+
+    fn functions(&self) -> impl Iterator<Item = &'static Registration> {
         let handlers = self.handlers.values().chain(&self.inits);
         let every = self.every.iter().map(|every| every.registration);
-        let mut functions = handlers.map(|handler| handler.registration).chain(every);
-        functions.find_map(|function| function.show.show(state, limit))
+        handlers.map(|handler| handler.registration).chain(every)
     }
 
     /// Returns the functions of this program that belong neither to the state nor to a part.
     pub(crate) fn others(&self) -> impl Iterator<Item = &'static Registration> {
-        let is_own = |id| self.types.contains(&id);
-        let registered = registered().into_iter();
-        registered.filter(move |function| !is_own((function.state)().id))
+        registered().into_iter().filter(|function| {
+            !function.is_for_every_node && !self.types.contains(&(function.state)().id)
+        })
     }
 
     /// Returns the functions with another state type that are probably meant for this node.
@@ -274,20 +305,6 @@ impl Registry {
         };
         self.others()
             .filter(move |function| !is_node((function.state)()))
-    }
-
-    /// Returns whether a function is in the folder of one of this node's functions, or below it.
-    pub(crate) fn is_nearby(&self, other: &Registration) -> bool {
-        let mut functions = registered()
-            .into_iter()
-            .filter(|function| (function.state)().id == self.state.id);
-        functions.any(|function| {
-            let folder = function
-                .location
-                .file
-                .trim_end_matches(|c| c != '/' && c != '\\');
-            other.location.file.starts_with(folder)
-        })
     }
 
     /// Explains that this node has no handler for a message: lists the types that it handles, and
@@ -325,7 +342,7 @@ impl Registry {
                 "; if the state has a field of the type `{part}`, {MARK_PART}"
             ));
         }
-        if others.iter().any(|other| other.without_state().is_none()) || !parts.is_empty() {
+        if !others.is_empty() || !parts.is_empty() {
             text.push_str(
                 "; if that type is another role, name the nodes that serve clients: `--client-nodes`, \
                  or `.client_nodes` in a test",
@@ -381,7 +398,7 @@ fn describe(scopes: &[Scope], handler: &Bound<dyn AnyHandler>) -> String {
 /// Returns the remedy for two handlers of one type in these scopes.
 fn way_out(scopes: &[Scope], first: usize, second: usize) -> String {
     if first == second {
-        return "remove one, or give it another type".to_owned();
+        return "remove one, or give it another message type or state parameter".to_owned();
     }
     // A part comes after its owner.
     format!(
@@ -417,7 +434,7 @@ fn short_name(type_name: &str) -> &str {
 }
 
 /// Returns a type as code names it. The paths in a `type_name` may be private, or lack their crate.
-pub(crate) fn without_paths(type_name: &str) -> String {
+fn without_paths(type_name: &str) -> String {
     type_name
         .split_inclusive(['<', '(', '[', '&', ' '])
         .filter_map(|path| path.rsplit("::").next())
@@ -438,10 +455,7 @@ fn nothing_for(state: &str, registered: &[&Registration]) -> String {
         text.push_str(&format!("\nif a field has the handlers, {MARK_PART}"));
     }
 
-    // Functions without a parameter for the state have the state type `()`.
-    let with_state = registered
-        .iter()
-        .find(|function| (function.state)().name != "()");
+    let with_state = registered.iter().find(|function| !function.is_stateless());
     text.push_str(&match with_state.or(registered.first()) {
         None => "\nwrite `#[handler(\"…\")]` on a function; if your handlers are in a library, \
                  link it with `use the_library as _;`"

@@ -10,7 +10,7 @@ mod registration;
 
 pub use self::alias::{AnyType, Type};
 pub use self::collect::StartError;
-pub(crate) use self::collect::{Bound, Registry, functions_for, without_paths};
+pub(crate) use self::collect::{Bound, Registry, functions_for};
 pub(crate) use self::erased::{AnyEvery, AnyHandler, AnyShared, StateType};
 pub use self::function::{Every, Handler, Location, Period, Senders};
 pub use self::parameter::{OtherParameter, Parameter};

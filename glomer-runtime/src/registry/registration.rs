@@ -16,8 +16,8 @@ pub struct Registration {
     pub(super) name: &'static str,
     pub(super) location: Location,
     pub(super) last_line: u32,
-    /// Whether the state type is `()` only because the function has no parameter for it.
-    lacks_state_parameter: bool,
+    /// Whether the function has no state parameter. Its state type is `()` then.
+    pub(super) is_for_every_node: bool,
     pub(super) state: fn() -> StateType,
     pub(super) show: &'static dyn AnyShow,
 }
@@ -50,7 +50,7 @@ impl Registration {
             location: handler.location,
             last_line: handler.end.line,
             show: &handler.show,
-            lacks_state_parameter: false,
+            is_for_every_node: false,
             state: StateType::of::<S>,
         }
     }
@@ -65,10 +65,10 @@ impl Registration {
         }
     }
 
-    /// Notes that the function has no state parameter, which its author may have forgotten.
+    /// Lets nodes of all state types run the function, which has no state parameter.
     #[must_use]
-    pub const fn without_state_parameter(mut self) -> Self {
-        self.lacks_state_parameter = true;
+    pub const fn for_every_node(mut self) -> Self {
+        self.is_for_every_node = true;
         self
     }
 
@@ -81,7 +81,7 @@ impl Registration {
             location: every.location,
             last_line: every.end.line,
             show: &every.show,
-            lacks_state_parameter: false,
+            is_for_every_node: false,
             state: StateType::of::<S>,
         }
     }
@@ -91,12 +91,6 @@ impl Registration {
     /// Returns whether the function is for nodes with the state `()`.
     pub(crate) fn is_stateless(&self) -> bool {
         (self.state)().id == TypeId::of::<()>()
-    }
-
-    /// Returns the name and the position of a function that has no state parameter.
-    pub(crate) fn without_state(&self) -> Option<String> {
-        self.lacks_state_parameter
-            .then(|| format!("`{}` at {}", self.name, self.location))
     }
 }
 

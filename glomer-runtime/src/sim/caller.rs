@@ -49,7 +49,9 @@ impl Caller {
         let mut line = Vec::new();
         let msg_id = Some(self.next_msg_id);
         let src = Src::new(&self.name);
-        if let Err(error) = write::message(&mut line, &src, node, M::TYPE, msg_id, message) {
+        if let Err(error) =
+            write::message(&mut line, &src, node, M::TYPE, msg_id, message, &|_| false)
+        {
             panic!("the message `{}` cannot be sent: {error}", M::TYPE);
         }
         (line, Rc::clone(&self.name))

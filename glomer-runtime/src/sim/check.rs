@@ -41,7 +41,7 @@ pub fn state_budget() -> StateBudget {
 /// ```
 ///
 /// # Panics
-/// If the test panics for a seed, if there are no seeds, or if `GLOMER_SEED` is not a number.
+/// If the test panics for a seed, if a call such as `drop_next` matches a message with no seed, if there are no seeds, or if `GLOMER_SEED` is not a number.
 #[track_caller]
 pub fn check<I>(seeds: I, test: impl Fn(u64) + Sync)
 where
@@ -65,7 +65,7 @@ where
     });
     let Some((seed, report)) = failed else {
         let effects = effects.into_inner().unwrap_or_else(PoisonError::into_inner);
-        return effects.warn();
+        return effects.report("in all seeds, ");
     };
 
     eprintln!(

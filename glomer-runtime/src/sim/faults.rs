@@ -131,7 +131,7 @@ impl<S> Cluster<S> {
 /// # Faults of single messages
 impl<S> Cluster<S> {
     /// Drops the next message of this type on a link, independently of other faults. If no such message
-    /// follows, the cluster prints a warning at its end.
+    /// follows, the cluster panics at its end. In [`check`](super::check), one seed with such a message is enough.
     ///
     /// ```
     /// use glomer_runtime::prelude::*;
@@ -186,8 +186,7 @@ impl<S> Cluster<S> {
         self.arrange(from, to, kind, Handling::Hold)
     }
 
-    /// Delivers a held message now. If the message has not been sent yet, the network will not hold
-    /// it.
+    /// Delivers a held message now. If the message has not been sent yet, the hold has matched no message.
     pub fn release(&mut self, held: Held) {
         self.simulation.network.release(self.simulation.now, held);
         self.simulation.fault("release".to_owned());

@@ -1,9 +1,10 @@
 //! Finds the faults of a cluster that had no effect.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::check::chosen_seed;
 use super::host::Host;
 use super::passage::{Address, Dropped, Fate, Passage};
 use super::search::searching;
@@ -144,19 +145,32 @@ impl IdleFaults {
         }
     }
 
-    /// Warns of the faults without an effect. In a search, keeps them for [`Effects::take`] instead,
-    /// because a fault may miss with some seeds.
-    pub(super) fn finish(&mut self, host: &Host) {
+    /// Reports the faults without an effect, and the `handlings` of single messages that have a complaint. In a
+    /// search, keeps them for [`Effects::take`] instead, because a fault may miss with some seeds.
+    pub(super) fn finish(
+        &mut self,
+        host: &Host,
+        handlings: impl Iterator<Item = (String, Option<String>)>,
+    ) {
         self.note_writes(host);
         let pending = self.pending.iter();
-        let idle = pending.map(|fault| (fault.method, fault.awaited.warning(fault.method)));
-        if !searching() {
-            return idle.for_each(|(_, warning)| warn(&warning));
-        }
-        let effects = Effects {
+        let idle = pending.map(|fault| (fault.method.into(), fault.awaited.warning(fault.method)));
+        let mut effects = Effects {
             idle: idle.collect(),
-            effective: std::mem::take(&mut self.effective),
+            ..Effects::default()
         };
+        let mut matched: Vec<String> = Vec::new();
+        for (name, complaint) in handlings {
+            match complaint {
+                Some(complaint) => _ = effects.unmatched.insert((name, complaint)),
+                None => matched.push(name),
+            }
+        }
+        if !searching() {
+            return effects.report("");
+        }
+        let methods = self.effective.iter().map(|method| (*method).to_owned());
+        effects.effective = methods.chain(matched).collect();
         THREAD_EFFECTS.with_borrow_mut(|all| all.add(effects));
     }
 }
@@ -169,8 +183,10 @@ thread_local! {
 #[derive(Default)]
 pub(super) struct Effects {
     /// A warning for each method that had no effect in some cluster.
-    idle: BTreeMap<&'static str, String>,
-    effective: BTreeSet<&'static str>,
+    idle: BTreeSet<(String, String)>,
+    /// The same for the handlings of single messages. A test names these because it depends on them.
+    unmatched: BTreeSet<(String, String)>,
+    effective: BTreeSet<String>,
 }
 
 impl Effects {
@@ -181,15 +197,21 @@ impl Effects {
 
     pub(super) fn add(&mut self, other: Effects) {
         self.idle.extend(other.idle);
+        self.unmatched.extend(other.unmatched);
         self.effective.extend(other.effective);
     }
 
-    /// Warns of the methods that had an effect in no cluster.
-    pub(super) fn warn(&self) {
-        for (method, warning) in &self.idle {
-            if !self.effective.contains(method) {
-                warn(&format!("in all seeds, {warning}"));
-            }
+    /// Warns of the faults that had an effect in no cluster, and panics for such a handling.
+    #[track_caller]
+    pub(super) fn report(&self, scope: &str) {
+        let is_idle = |(name, _): &&(String, String)| !self.effective.contains(name);
+        for (_, warning) in self.idle.iter().filter(is_idle) {
+            warn(&format!("{scope}{warning}"));
+        }
+        for (_, complaint) in self.unmatched.iter().filter(is_idle) {
+            // The message may come with another seed.
+            assert!(chosen_seed().is_some(), "{scope}{complaint}");
+            warn(complaint);
         }
     }
 }

@@ -131,8 +131,8 @@
 //! | a node crashes and loses its state | [`crash`](Cluster::crash) | [`restart`](Cluster::restart) |
 //! | a node's disk is slow, full, or lies | [`set_disk_latency`](Cluster::set_disk_latency), [`set_disk_health`](Cluster::set_disk_health) | the same with no latency, or [`Health::Well`] |
 //!
-//! Faults do not affect the messages of clients. A fault that does nothing, such as a `drop_next` that
-//! matches no message, prints a warning, even if the test passes.
+//! Faults do not affect the messages of clients. A call such as `drop_next` that matches no message fails the
+//! test. Any other fault that does nothing prints a warning, even if the test passes.
 //!
 //! # Many seeds
 //!

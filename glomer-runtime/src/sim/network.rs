@@ -429,22 +429,24 @@ impl<T> Network<T> {
         self.changes.drop_unused();
     }
 
-    /// Describes the [arranged](Network::arrange) handlings that matched no message.
-    pub(super) fn unused_handlings(&self) -> impl Iterator<Item = String> {
-        let arranged = self.interceptions.iter();
-        let unused = arranged.filter(|rule| rule.message.is_none() && rule.how != Handling::Usual);
-        unused.map(|Interception { link, kind, how, .. }| {
-            let method = match how {
+    /// Returns each [arranged](Network::arrange) handling, as its method with the type, and a complaint if it
+    /// matched no message.
+    pub(super) fn handlings(&self) -> impl Iterator<Item = (String, Option<String>)> {
+        self.interceptions.iter().map(|rule| {
+            let method = match rule.how {
                 Handling::Drop => "drop_next",
                 Handling::Delay(_) => "delay_next",
                 Handling::Hold | Handling::Usual => "hold_next",
             };
-            let src = self.name(link.0);
-            let dest = self.name(link.1);
-            format!(
+            let [src, dest] = [rule.link.0, rule.link.1].map(|end| self.name(end));
+            let kind = &rule.kind;
+            let complaint = format!(
                 "`{method}` matched no message: after the call, {src} sent no message of the type \
-                 {kind:?} to {dest}"
-            )
+                 {kind:?} to {dest}; correct the type or the link, or remove the call"
+            );
+            // A release before the message has made its handling the usual one.
+            let has_missed = rule.message.is_none() || rule.how == Handling::Usual;
+            (format!("{method} {kind}"), has_missed.then_some(complaint))
         })
     }
 
@@ -1010,6 +1012,20 @@ impl<T: Clone> Network<T> {
             let [from, to] = [src, dest].map(|address| &*self.endpoints[address.index()].name);
             self.changes.count(id, from, to);
         }
+        id
+    }
+
+    /// Sends a message that gets lost.
+    #[doc(hidden)]
+    pub fn send_lost(
+        &mut self,
+        now: Duration,
+        src: Address,
+        dest: Address,
+        message: T,
+    ) -> MessageId {
+        let id = self.send_with_handling(now, src, dest, message, Handling::Drop);
+        self.last.is_lost = true;
         id
     }
 

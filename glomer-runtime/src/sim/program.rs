@@ -58,7 +58,6 @@ impl Program {
         Ok(Role {
             node: (own.make)(0).map_err(|error| Error::crash(error.to_string()))?,
             forgets: own.forgets,
-            warnings: Program::stateless_functions((0..node_ids.len()).map(program)),
         })
     }
 }
@@ -73,10 +72,6 @@ impl fmt::Debug for Program {
 pub trait ProgramExt {
     /// Like [`Program::with`], for a state type with `#[handlers]` that may be generic.
     fn of_part<S: Part>(make: impl Fn(&Init) -> S + Clone + 'static) -> Program;
-
-    /// Returns a warning for each function that no node of these programs runs, because it has no state
-    /// parameter. Functions in other folders may belong to the nodes of other tests.
-    fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String>;
 }
 
 impl ProgramExt for Program {
@@ -85,14 +80,5 @@ impl ProgramExt for Program {
             make: Rc::new(move |seed| AnyNode::from_part(seed, make.clone())),
             forgets: false,
         }
-    }
-
-    fn stateless_functions(programs: impl IntoIterator<Item = Program>) -> Vec<String> {
-        let nodes = programs
-            .into_iter()
-            .filter_map(|program| (program.make)(0).ok());
-        // A node without a state runs these functions, and has no warnings.
-        let warnings = nodes.map(|node| node.stateless_functions(true));
-        warnings.min_by_key(Vec::len).unwrap_or_default()
     }
 }

@@ -755,10 +755,8 @@ impl Drop for Simulation {
             eprintln!("warning: {unused}");
         }
         if !std::thread::panicking() {
-            self.network
-                .unused_handlings()
-                .for_each(|warning| warn(&warning));
-            self.idle_faults.finish(&self.host);
+            self.idle_faults
+                .finish(&self.host, self.network.handlings());
         }
 
         if std::thread::panicking() && !search::searching() && self.recorder.count() > 0 {

@@ -86,6 +86,7 @@ fn a_value_beyond_the_limit_is_refused_in_the_form_that_travels() {
         let error = cluster.call("n0", Force { note }).unwrap_err();
         assert_eq!(error.code(), Error::CRASH, "{error}");
 
+        cluster.restart("n0");
         cluster.call("n0", Offer { note: 7.into() }).unwrap();
         settle(&mut cluster);
         cluster.restart("n0");

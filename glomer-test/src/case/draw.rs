@@ -43,7 +43,7 @@ impl Case {
             drawn.rate = Some(settings.rate);
         }
         if self.concurrency.is_none() {
-            let fewest = Concurrency::fewest(&plan, settings.clients_per_node(workload));
+            let fewest = Concurrency::fewest(&plan, settings.clients);
             let count = fewest.map_or(plan.setting.concurrency, |clients| {
                 clients.total(plan.setting.client_nodes().len())
             });

@@ -116,7 +116,7 @@ impl Case {
         let is_other_than = |users: &[&str]| is_other_than(plan, users);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
         let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_custom();
-        let rules: [Rule; 9] = [
+        let rules: [Rule; 10] = [
             (
                 given!(self: nemesis_targets),
                 has_faults && !is_replay && plan.keeps_majority && !targets_nodes(plan),
@@ -131,6 +131,11 @@ impl Case {
                 given!(self: partition_services),
                 self.partition_services == Some(true) && !is_replay && !self.faults().any(may_partition),
                 "without the fault partition or one-way-partition".to_owned(),
+            ),
+            (
+                given!(self: lose_replies),
+                self.lose_replies == Some(true) && !is_replay && !self.has_loss(),
+                "without the fault loss".to_owned(),
             ),
             (
                 given!(self: topology),

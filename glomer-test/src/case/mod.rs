@@ -88,6 +88,7 @@ table! {
     nemesis_targets: NemesisTargets, listed(), Faults, |plan, value| plan.keeps_majority = value == NemesisTargets::Minority;
     nemesis_timing: NemesisTiming, listed(), Faults, |plan, value| { plan.setting.faults_share_time = value != NemesisTiming::Separate; plan.setting.faults_in_rounds = value == NemesisTiming::Rounds };
     partition_services: bool, BOOL, Applies, |plan, value| plan.setting.partitions_services = value;
+    lose_replies: bool, BOOL, Applies, |plan, value| plan.setting.loses_replies = value;
     p_loss: f64, PROBABILITY, Applies, |plan, value| plan.p_loss = Some(value);
     p_duplicate: f64, PROBABILITY, Applies, |plan, value| plan.p_duplicate = Some(value);
 

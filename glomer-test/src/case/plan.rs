@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::faults::{Fault, Faults, Needs};
+use glomer_engine::faults::{Fault, Faults, Loss, Needs};
 use glomer_engine::internal::{AnyWorkload, drivers};
 
 use super::rules::Role;
@@ -60,6 +60,11 @@ impl Case {
         setting.calms_down = self.calms_down || self.eventually.is_some();
         setting.faults_share_time = self.faults().any(|fault| fault.is_of_set());
         setting.requires_progress = self.probes != Some(false) && !self.rules.is_lenient;
+        // No node stays available without its replies. A schedule has recorded this setting.
+        setting.loses_replies = workload.is_custom()
+            && self.has_loss()
+            && self.availability.or(workload.availability()).is_none()
+            && self.schedule.is_none();
         self.apply_to(&mut plan);
         plan.setting.requires_progress |= plan.setting.requires_every_node;
         plan.faults = self
@@ -68,7 +73,7 @@ impl Case {
             .cloned()
             .collect();
         if self.concurrency.is_none() {
-            let clients = Concurrency::fewest(&plan, drivers::clients_per_node(workload, seed));
+            let clients = Concurrency::fewest(&plan, drivers::clients_per_node(seed));
             let nodes = plan.setting.client_nodes().len();
             plan.setting.concurrency = clients.map_or(nodes, |clients| clients.total(nodes));
         }
@@ -85,6 +90,11 @@ impl Case {
     /// Returns the faults that the user asked for.
     pub fn faults(&self) -> impl Iterator<Item = &Arc<dyn Fault>> {
         self.nemesis.iter().flat_map(Faults::iter)
+    }
+
+    /// Returns whether the network loses messages at random.
+    pub(super) fn has_loss(&self) -> bool {
+        self.has_fault(Loss.name()) || self.p_loss.is_some()
     }
 
     /// Returns whether a run lacks this fault of a set, because the fault needs virtual time.

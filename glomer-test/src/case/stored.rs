@@ -23,6 +23,7 @@ impl Case {
     pub fn to_record(&self, plan: &Plan) -> Case {
         Case {
             turn_latency: self.turn_latency_of(plan),
+            lose_replies: plan.setting.loses_replies.then_some(true),
             choices: BTreeMap::new(),
             ..self.clone().without_size()
         }

@@ -5,7 +5,6 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_engine::internal::engine::stderr::Panic;
 use glomer_runtime::Error;
-use glomer_runtime::internal::is_self_waking;
 
 use super::finding::{Finding, Kind};
 
@@ -44,12 +43,6 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             all.extend(idle.map(Finding::UnreadableState));
         } else {
             all.extend(idle.map(Finding::IdleInvariant));
-        }
-    }
-    for warning in &run.node_errors.unused_functions {
-        // A long computation wakes itself, too, so that warning is no caveat.
-        if !is_self_waking(warning) {
-            all.push(reported(warning));
         }
     }
     for warning in run.epilogue.former_doubts.iter().flatten() {

@@ -1,7 +1,7 @@
 //! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
-use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::NamedEffect;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::sim::Health;
 
@@ -55,7 +55,7 @@ fn has_excuse(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
     let may_lack_data = effects.any(|effect| {
         matches!(
             effect,
-            Effect::Wipe(_) | Effect::DiskHealth(_, Health::Lying)
+            NamedEffect::Wipe(_) | NamedEffect::DiskHealth(_, Health::Lying)
         )
     });
     !plan.setting.requires_every_node

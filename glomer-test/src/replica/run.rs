@@ -21,6 +21,7 @@ use super::edits::{Draw, Edits};
 use super::failure::Kind;
 use super::replicas::Replicas;
 use super::{Replica, ReplicaNode, Rng};
+use crate::case::Concurrency;
 use crate::test::Programs;
 use crate::{Test, Tests};
 
@@ -32,6 +33,9 @@ impl Test {
         let new = || Test::new(Edits::default());
         let mut test = new();
         test.defaults = new().nodes(3).time_limit(Duration::from_secs(10)).case;
+        // A client stands for the one user of a replica, who is no part of the network.
+        test.defaults.concurrency = Some(Concurrency::PerNode(1));
+        test.defaults.lose_replies = Some(false);
         test
     }
 

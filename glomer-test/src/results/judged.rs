@@ -3,7 +3,6 @@
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_runtime::internal::is_self_waking;
 
 use super::error_codes;
 use super::remarks::Remarks;
@@ -115,19 +114,18 @@ impl Judged {
         };
         let ended = ended.iter().map(|node| {
             format!(
-                "{node} ended after a panic, as `end_on_panic` or a part demands; it stays down \
+                "{node} ended after a panic, as its disk, `end_on_panic` or a part demands; it stays down \
                  unless a fault restarts it, and checks of states skip it"
             )
         });
-        let logged = run.node_errors.unused_functions.iter();
-        let self_waking = logged.filter(|text| is_self_waking(text)).cloned();
+        let wasteful = run.node_errors.wasteful.iter().cloned();
         let codes = error_codes::warnings(run, plan);
         // Any other run has this in its explanation.
         let shortcuts = match self.judgement.validity {
             Validity::True => self.suspected_shortcuts(run, plan),
             _ => None,
         };
-        self_waking
+        wasteful
             .chain(ended)
             .chain(caveats)
             .chain(shortcuts.map(sentences::shortcut_advice))

@@ -205,7 +205,7 @@ impl Test {
 
 /// # Faults
 impl Test {
-    /// Sets the faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
+    /// Adds faults to inject: a set such as [`faults::all()`](crate::faults::all), one fault, or a tuple
     /// of these. Default: none.
     ///
     /// Each seed takes some of the faults. In about half of the seeds, partitions and kills come in
@@ -214,14 +214,8 @@ impl Test {
     /// own times.
     #[doc(alias = "faults")]
     pub fn nemesis(mut self, faults: impl Into<Faults>) -> Test {
-        let faults: Faults = faults.into();
-        let earlier = self.case.faults().map(|fault| fault.name());
-        for name in earlier.filter(|name| faults.named(name).is_none()) {
-            self.replaced.push(format!(
-                "a later `nemesis` replaced the fault `{name}`; to have both, pass a tuple"
-            ));
-        }
-        self.case.nemesis = Some(faults);
+        let earlier = self.case.nemesis.take().unwrap_or_default();
+        self.case.nemesis = Some((earlier, faults).into());
         self
     }
 
@@ -259,6 +253,13 @@ impl Test {
     /// neither availability nor failover. Otherwise, nodes always reach the services, as under Maelstrom.
     pub fn partition_services(mut self, is_cut_off: bool) -> Test {
         self.case.partition_services = Some(is_cut_off);
+        self
+    }
+
+    /// Sets whether [`Loss`](crate::faults::Loss) and [`p_loss`](Test::p_loss) also drop replies to clients that
+    /// do not declare retries. Default: for a custom workload, unless the test requires availability.
+    pub fn lose_replies(mut self, are_lost: bool) -> Test {
+        self.case.lose_replies = Some(are_lost);
         self
     }
 }
@@ -328,7 +329,7 @@ impl Test {
     }
 
     /// Accepts runs in which a node reported an error: a handler panicked, or a reply could not be
-    /// written. The node continues in any case, as under Maelstrom, unless it called
+    /// written. The node continues, as under Maelstrom, unless it has used its disk or called
     /// [`end_on_panic`](glomer_runtime::Context::end_on_panic). Then it stays down, and the test warns.
     pub fn tolerate_panics(mut self) -> Test {
         self.case.tolerate_panics = Some(true);

@@ -162,7 +162,6 @@ impl Test {
         case.swarm = false;
         // The few operations need not include all functions, as in a replay.
         case.rules.role = Role::Replay;
-        case.probes = case.probes.or(Some(case.requires_every_node()));
         case.concurrency = case
             .concurrency
             .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Write};
 use std::panic::{self, Location};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::{env, io, thread};
 
 use glomer_checkers_core::internal::without_numbers;
@@ -32,6 +34,9 @@ const SINGLE_REPLAY: &str = "one replay may pass with the bug still there; to tr
     `schedule_file` with `regression`";
 
 /// The results of a [`Test`](super::Test).
+///
+/// Dropping failed results fails the test like [`assert_valid`](Tests::assert_valid), unless it has read the
+/// verdict with [`count`](Tests::count), [`refused`](Tests::refused) or [`smallest`](Tests::smallest).
 #[must_use = "call `assert_valid` to check the verdicts"]
 pub struct Tests {
     pub(super) name: &'static str,
@@ -48,6 +53,18 @@ pub struct Tests {
     pub(super) refused: Option<Box<Tested>>,
     /// The result of shrinking, if the test tried it.
     pub(super) shrunk: Option<Box<Smallest>>,
+    /// Whether the test has asked for the verdict.
+    pub(super) is_read: AtomicBool,
+}
+
+impl Drop for Tests {
+    fn drop(&mut self) {
+        let has_failed = self.refused.is_some() || self.summary.verdict().1.is_some();
+        if has_failed && !*self.is_read.get_mut() && !thread::panicking() {
+            eprintln!("The test dropped these results without calling `assert_valid`.");
+            self.report();
+        }
+    }
 }
 
 impl Tests {
@@ -81,18 +98,21 @@ impl Tests {
     /// Returns the number of runs with this verdict. Some runs after the first one that is not
     /// valid may be missing.
     pub fn count(&self, validity: Validity) -> usize {
+        self.is_read.store(true, Relaxed);
         self.summary.count(validity)
     }
 
     /// Returns the run with the smallest seed that is not valid.
     #[doc(alias = "first_failure")]
     pub fn refused(&self) -> Option<&Tested> {
+        self.is_read.store(true, Relaxed);
         self.refused.as_deref()
     }
 
     /// Returns the smallest run that fails in the same way as [`refused`](Tests::refused), if
     /// shrinking found a smaller one.
     pub fn smallest(&self) -> Option<&Shrunk<Tested>> {
+        self.is_read.store(true, Relaxed);
         self.shrunk.as_deref()?.as_ref().ok()
     }
 
@@ -106,6 +126,11 @@ impl Tests {
     /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
     pub fn assert_valid(self) {
+        self.report();
+    }
+
+    #[track_caller]
+    fn report(&self) {
         let Some(tested) = &self.refused else {
             // Programs may expect that `warnings` is empty for nodes that need no network.
             for warning in self
@@ -238,8 +263,8 @@ fn fail(text: &str, fitted: Option<&str>) -> ! {
 /// Shows the number of runs with each verdict.
 impl fmt::Display for Tests {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [valid, unknown, invalid] =
-            [Validity::True, Validity::Unknown, Validity::False].map(|verdict| self.count(verdict));
+        let [valid, unknown, invalid] = [Validity::True, Validity::Unknown, Validity::False]
+            .map(|verdict| self.summary.count(verdict));
         let total = valid + unknown + invalid;
         let runs = if total == 1 { "run" } else { "runs" };
         write!(

@@ -6,7 +6,7 @@ use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
-use glomer_runtime::internal::{ProgramExt, chosen_seed};
+use glomer_runtime::internal::chosen_seed;
 use glomer_runtime::sim::{Latency, Program};
 
 use super::keep::{Recipe, StateType};
@@ -80,10 +80,7 @@ impl Test {
                  --clock virtual`"
             ));
         }
-        let mut warnings = Program::stateless_functions(
-            (0..plan.setting.nodes.len()).map(|node| programs().for_node(node)),
-        );
-        warnings.extend(self.case.ignored(&plan, Style::Calls));
+        let mut warnings = self.case.ignored(&plan, Style::Calls);
         warnings.extend(of_schedule.into_iter().chain(self.replaced.clone()));
         let changes = MessageChange::of_test(&plan.setting.nodes);
         if let Some(schedule) = &mut case.schedule {
@@ -264,6 +261,7 @@ impl Test {
             strength: None,
             refused: refused.map(Box::new),
             shrunk: shrunk.flatten().map(Box::new),
+            is_read: false.into(),
         })
     }
 }

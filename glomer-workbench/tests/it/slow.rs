@@ -237,10 +237,9 @@ const CASES: &[Case] = &[
         "txn.py list empty",
         &[("/workload/anomaly-types", "\"altered-result")],
     ),
-    // An anomaly that read-committed allows.
+    // An anomaly that read-committed allows. This node never shows its last writes, so it would be stuck.
     valid("txn-list-append", TXN_READ_COMMITTED, "txn.py list gsingle"),
-    // Nodes with malformed or missing replies. An indeterminate echo is valid, but causes a
-    // warning.
+    // Nodes with malformed or missing replies.
     invalid(
         "echo",
         SETS,
@@ -258,13 +257,13 @@ const CASES: &[Case] = &[
     },
     Case {
         prints: &["its type should be \"echo_ok\""],
-        ..valid("echo", SETS, "broken.py wrong-type")
+        ..invalid("echo", SETS, "broken.py wrong-type", &[])
     },
     Case {
         prints: &["unexpected field \"more\""],
-        ..valid("echo", SETS, "broken.py extra-field")
+        ..invalid("echo", SETS, "broken.py extra-field", &[])
     },
-    valid("echo", SETS, "broken.py hangs"),
+    invalid("echo", SETS, "broken.py hangs", &[]),
     invalid(
         "unique-ids",
         "--node-count 2 --time-limit 2 --rate 20 --availability total",
@@ -345,7 +344,7 @@ const FAULTY_NETWORK: &str = "--nemesis loss,duplicate,slow,partition --node-cou
 const KV_KILL: &str = "--nemesis kill --node-count 3 --concurrency 2n --time-limit 6 --rate 60 \
     --nemesis-interval 1";
 const TXN_READ_COMMITTED: &str = "--node-count 2 --concurrency 2n --time-limit 4 --rate 100 \
-    --consistency-models read-committed";
+    --consistency-models read-committed --require-progress false";
 
 /// Runs a case and returns its differences from the expected outcome.
 fn run(case: &Case, number: usize, python: &str, store: &Path) -> Result<(), String> {

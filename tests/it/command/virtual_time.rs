@@ -528,10 +528,6 @@ mod slow {
             .unwrap();
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(0), "{printed}");
-        assert!(
-            printed.contains("n0 reported an error: `echo` at "),
-            "{printed}"
-        );
         assert!(printed.contains("on n0 blocks its thread"), "{printed}");
     }
 }

@@ -278,6 +278,7 @@ impl Case {
         let later = &Rng::named(self.seed, &["network"]);
         self.maybe(later, 0.25, "partition-services", "true true false");
         self.maybe(later, 0.15, "client-timeout", "2.5 7");
+        self.maybe(later, 0.1, "lose-replies", "true true false");
     }
 
     fn draw_faults(&mut self, rng: &Rng) {

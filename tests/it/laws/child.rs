@@ -142,6 +142,7 @@ fn with_option(test: Test, case: &Case, option: &str, value: &str) -> Test {
         "delivery" => test.delivery(Delivery::OnTime),
         "links" => test.links(value.parse().unwrap()),
         "partition-services" => test.partition_services(value == "true"),
+        "lose-replies" => test.lose_replies(value == "true"),
         "client-timeout" => test.client_timeout(seconds()),
         "turn-latency" => test.turn_latency(millis()),
         "nemesis" => test.nemesis(nemesis(value)),

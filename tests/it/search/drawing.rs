@@ -26,13 +26,19 @@ fn flood(sandbox: &Sandbox, options: &str) -> (Option<i32>, String) {
     (code, in_one_line(&text))
 }
 
+fn with_any_verdict(test: Test) -> Tests {
+    let tests = test.run::<Flood>();
+    tests.refused();
+    tests
+}
+
 /// Runs a test, and returns a value for each seed.
 fn per_seed<T: Send + 'static>(test: Test, value: fn(&Tested) -> T) -> (BTreeMap<u64, T>, Tests) {
     let values = Arc::new(Mutex::new(BTreeMap::new()));
     let seen = Arc::clone(&values);
     let note = move |tested: &Tested| drop(seen.lock().unwrap().insert(tested.seed, value(tested)));
     let test = test.judge(note).shrink(Duration::ZERO);
-    let tests = test.run::<Flood>();
+    let tests = with_any_verdict(test);
     let values = std::mem::take(&mut *values.lock().unwrap());
     (values, tests)
 }
@@ -99,7 +105,7 @@ fn the_evidence_names_the_faults_of_a_set_that_had_no_effect() {
     let test = Test::new(Broadcast::default()).nodes(3).rate(5.0);
     let test = test.links(LinkKind::Ordered).nemesis(faults::network());
     let test = test.time_limit(secs(5)).tolerate_unknown().seeds(3..4);
-    let evidence = test.shrink(Duration::ZERO).run::<Flood>().evidence();
+    let evidence = with_any_verdict(test.shrink(Duration::ZERO)).evidence();
     let (_, idle) = evidence.split_once("`duplicate`").expect(&evidence);
     assert!(idle.contains(" affected nothing"), "{evidence}");
 }
@@ -125,7 +131,7 @@ fn the_evidence_names_the_faults_that_no_seed_drew() {
         let is_named = left_out.contains(&format!("`{name}`"));
         assert_eq!(is_named, !runs[&0].contains(&name), "{evidence}");
     }
-    let evidence = test.seeds(0..9).run::<Flood>().evidence();
+    let evidence = with_any_verdict(test.seeds(0..9)).evidence();
     assert!(!evidence.contains("no seed drew"), "{evidence}");
 }
 

@@ -199,65 +199,41 @@ fn a_node_with_two_handlers_for_one_type_does_not_start() {
     assert_eq!(stderr.matches("ambiguous.rs:").count(), 2, "{stderr}");
 }
 
-/// Returns the log lines that name a function for another state, with its source location.
-fn lines_about<'a>(text: &'a str, function: &str) -> Vec<&'a str> {
-    let name = format!("`{function}` at ");
-    text.lines().filter(|line| line.contains(&name)).collect()
-}
-
 #[test]
-fn functions_for_another_state_are_named_at_start_and_in_errors() {
-    let mut node = Process::start(env!("CARGO_BIN_EXE_stateless"), &[]);
-    node.init();
-    node.send(json!({"type": "read", "msg_id": 2}));
-    let answer = node.receive_type("error");
-    let text = answer["text"].as_str().unwrap();
-    assert!(
-        text.starts_with("no handler for `read`; this node handles write; `read` at "),
-        "{text}"
-    );
-    assert!(text.ends_with(" uses the state type `()`"), "{text}");
+fn functions_without_a_state_run_in_every_node() {
+    for (environment, state, alone) in [
+        (&[][..], "own", "error"),
+        (&[("STATELESS", "1")], "any", "alone_ok"),
+    ] {
+        let mut node = Process::start(env!("CARGO_BIN_EXE_stateless"), environment);
+        node.init();
+        node.send(json!({"type": "await_tick", "msg_id": 2}));
+        node.receive_type("await_tick_ok");
+        node.send(json!({"type": "who", "msg_id": 3}));
+        assert_eq!(node.receive_type("who_ok")["state"], state);
+        node.send(json!({"type": "alone", "msg_id": 4}));
+        node.receive_type(alone);
 
-    let (status, _, stderr) = node.finish();
-    assert!(status.success());
-    for function in ["read", "tidy"] {
-        let [line] = lines_about(&stderr, function)[..] else {
-            panic!("not one warning for {function}: {stderr}");
-        };
-        assert!(line.starts_with("glomer warn: "), "{line}");
-        assert!(line.contains("stateless.rs:"), "{line}");
-        let remedy = "it has no state parameter; add the parameter `_: &State` before all \
-                      others, or `_: &Shared<State>` in an `async fn`; if it is for another node, \
-                      whose state is `()`, add `_: &()` or `_: &Shared<()>`";
-        assert!(line.ends_with(remedy), "{line}");
+        let (status, _, stderr) = node.finish();
+        assert!(
+            status.success() && stderr.contains("initialized"),
+            "{stderr}"
+        );
+        assert!(!stderr.contains("`tick`"), "{stderr}");
     }
-    assert!(lines_about(&stderr, "write").is_empty(), "{stderr}");
 }
 
 #[test]
 fn a_node_without_handlers_does_not_start() {
-    let node = Process::start(env!("CARGO_BIN_EXE_stateless"), &[("NOBODY", "1")]);
-    let (status, output, stderr) = node.finish();
+    let (status, output, stderr) = Process::start(bin("nobody"), &[]).finish();
     assert_eq!(status.code(), Some(1));
     assert!(output.is_empty(), "{output:?}");
-    assert!(
-        stderr.contains("no `#[handler]` uses the state type `u8`"),
-        "{stderr}"
-    );
-    assert!(
-        stderr.contains("write `run::<State>()` in `main`"),
-        "{stderr}"
-    );
-    for (function, state) in [
-        ("write", "stateless::State"),
-        ("read", "()"),
-        ("tidy", "()"),
+    for part in [
+        "no `#[handler]` uses the state type `u8`",
+        ">()` in `main`",
+        "`echo` at challenges/src/echo.rs:",
     ] {
-        let [line] = lines_about(&stderr, function)[..] else {
-            panic!("{function} is not named once: {stderr}");
-        };
-        assert!(line.contains("stateless.rs:"), "{line}");
-        assert!(line.ends_with(&format!("`{state}`")), "{line}");
+        assert!(stderr.contains(part), "{stderr}");
     }
 }
 

@@ -10,13 +10,12 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{Partition, Pause};
 use glomer_test::internal::case::Case;
 use glomer_test::{Test, Tests, workloads};
-use glomer_test_support::{Sandbox, stdout, with_clock_protocol};
+use glomer_test_support::{Sandbox, with_clock_protocol};
 use glomer_tests::scenarios::{Broadcast, Scenario};
 
 use crate::{GLOMER, bin};
 
 const REFERENCE: &str = include_str!("table.md");
-const FORGETFUL: &str = env!("CARGO_BIN_EXE_stateless");
 
 /// The options of challenge 3a.
 const OPTIONS: &str = "--node-count 1 --time-limit 20 --rate 10 --clock virtual --no-shrink";
@@ -275,24 +274,6 @@ fn the_printed_command_repeats_a_run_of_a_search() {
     assert_eq!(
         (sandbox.stored_runs(), sandbox.kept("history.edn")),
         (2, history)
-    );
-}
-
-#[test]
-fn functions_without_a_state_are_named_with_the_remedy() {
-    let parts = [
-        "`tidy` at ",
-        "never runs, because it has no state parameter; add the parameter `_: &State`",
-    ];
-    let options =
-        "test -w echo --node-count 1 --rate 0 --time-limit 1 --probes false --clock virtual --bin";
-    let (_, text) =
-        Sandbox::new(GLOMER).glomer(&options.split(' ').chain([FORGETFUL]).collect::<Vec<_>>());
-    assert_has(&text, &parts);
-    assert_has(&text, &["\nValid, but `read` at "]);
-    assert_has(
-        &stdout(&Command::new(FORGETFUL).env("TEST", "").output().unwrap()),
-        &parts,
     );
 }
 

@@ -95,7 +95,6 @@ fn address(node: &str) -> SocketAddr {
 
 #[handler("init")]
 fn init(node: &mut Node, cx: &Context) -> Result<(), Error> {
-    cx.end_on_panic();
     let generation = cx.disk().append("starts", &());
     let own = address(cx.node_id());
     let config = ChitchatConfig {

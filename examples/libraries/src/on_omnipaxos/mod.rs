@@ -97,7 +97,6 @@ impl fmt::Debug for Node {
 
 #[handler("init")]
 fn init(node: &mut Node, cx: &Context) {
-    cx.end_on_panic();
     USES_SNAPSHOTS.set(cx.choose("snapshots", [false, true]));
     let cluster = ClusterConfig {
         configuration_id: 1,

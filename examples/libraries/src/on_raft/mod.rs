@@ -65,7 +65,6 @@ impl fmt::Debug for Node {
 
 #[handler("init")]
 fn init(node: &mut Node, cx: &Context) -> Result<(), Error> {
-    cx.end_on_panic();
     let storage = DiskStorage::open(cx)?;
     let id = node_number(cx.node_id());
     restore(node, &storage.snapshot(0, id).expect("it is in memory"));

@@ -11,7 +11,6 @@ struct State {
 
 #[handler("init")]
 fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
-    cx.end_on_panic();
     state.by_term = cx.disk().load("votes")?.unwrap_or_default();
     Ok(())
 }

@@ -87,7 +87,7 @@ impl Probing {
         plan: &Plan,
         nodes: usize,
         healed: Duration,
-        has_final_phase: bool,
+        rereads: bool,
     ) -> Probing {
         let patience = PATIENCE + plan.given_recovery_time().unwrap_or_default();
         let duration = match step {
@@ -101,7 +101,7 @@ impl Probing {
         };
         let prober = Prober {
             // The probes of such a workload only write.
-            must_read: matches!(step, Step::Failover { .. } | Step::Control) && has_final_phase,
+            must_read: matches!(step, Step::Failover { .. } | Step::Control) && rereads,
             ..Prober::default()
         };
         Probing {

@@ -423,6 +423,9 @@ impl Impact {
                 hits.delayed += u64::from(is_delayed);
                 hits.duplicated += u64::from(got.is_duplicated || got.is_copied);
             }
+            EventKind::Send if network.last_treatment().is_lost => {
+                self.credit(|kind| *kind == TrapKind::Loss);
+            }
             // No fault drops a reply to a client that has timed out.
             EventKind::Drop(why) if !is_to_client || why != Dropped::Down => {
                 hits.dropped += 1;

@@ -9,7 +9,7 @@ use std::time::Duration;
 pub(crate) const MAX_FINAL_STEPS: u64 = 100_000;
 /// The operations that any round of probes may take.
 pub(crate) const MAX_PROBES: u64 = 10_000;
-/// The operations that each client adds to these limits, beside two for each one of the main phase.
+/// The operations that each client adds to these limits.
 const STEPS_PER_CLIENT: u64 = 100;
 /// The memory that the results of any phase may take, in bytes.
 const MAX_BYTES: usize = 128 << 20;
@@ -23,7 +23,7 @@ const MAX_OVERDUE_TURNS: u64 = 5_000_000;
 pub(crate) struct PhaseLength {
     start: Duration,
     steps: u64,
-    /// A longer run allows more, since each client may read all that the run has written.
+    /// A longer run allows more.
     extra_steps: u64,
     /// The size of the history at which the phase ends.
     max_bytes: usize,
@@ -32,17 +32,12 @@ pub(crate) struct PhaseLength {
 }
 
 impl PhaseLength {
-    /// Begins a phase. The load has made this many `entries` in the history, whose values take this many `bytes`.
-    pub(crate) fn new(
-        start: Duration,
-        clients: usize,
-        entries: usize,
-        bytes: usize,
-    ) -> PhaseLength {
+    /// Begins a phase that gets this many further `steps`, and in which the history may grow to these further `bytes`.
+    pub(crate) fn new(start: Duration, clients: usize, steps: usize, bytes: usize) -> PhaseLength {
         PhaseLength {
             start,
-            extra_steps: clients as u64 * (entries as u64 + STEPS_PER_CLIENT),
-            max_bytes: bytes.saturating_mul(clients + 1).saturating_add(MAX_BYTES),
+            extra_steps: clients as u64 * STEPS_PER_CLIENT + steps as u64,
+            max_bytes: bytes.saturating_add(MAX_BYTES),
             ..PhaseLength::default()
         }
     }

@@ -75,12 +75,15 @@ fn each_part_sees_and_claims_only_its_own_keys() {
 }
 
 #[test]
-fn keys_under_another_prefix_get_a_warning_at_the_start() {
-    for (key, warns) in [("item/x", true), ("old.item/x", true), ("ab.item/x", false)] {
+fn keys_under_another_prefix_fail_the_start() {
+    for (key, fails) in [("item/x", true), ("old.item/x", true), ("ab.item/x", false)] {
         let mut cluster = Cluster::<Store>::new(1).start();
         cluster.call("n0", Put { key: key.into() }).unwrap();
-        cluster.restart("n0");
-        let is_named = cluster.log().any(|(.., record)| record.text.contains(key));
-        assert_eq!(is_named, warns, "{key}");
+        let start = glomer_runtime::sim::catch_failure(|| cluster.restart("n0"));
+        assert_eq!(
+            start.is_err_and(|(text, _)| text.contains(key)),
+            fails,
+            "{key}"
+        );
     }
 }

@@ -105,8 +105,8 @@ fn a_turn_that_panics_writes_and_sends_nothing() {
         let mut node = Node::<Voter>::new(0).unwrap();
         node.set_disk(started());
         node.handle(ms(0), &init(1));
-        node.handle(ms(0), &line(json!({"type": kind, "msg_id": 2})));
         node.handle(ms(0), &line(json!({"type": "whole", "msg_id": 3})));
+        node.handle(ms(0), &line(json!({"type": kind, "msg_id": 2})));
         node.tick(ms(5));
 
         let mut durable = started();

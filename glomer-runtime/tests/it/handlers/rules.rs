@@ -319,11 +319,9 @@ mod parameters {
     }
 
     #[test]
-    fn without_a_state_are_for_nodes_without_state() {
+    fn without_a_state_are_for_every_node() {
         assert_eq!(Running::<()>::start().call("none", json!({})), json!({}));
-        let (code, text) = Running::<State>::start().fail("none", json!({}));
-        assert_eq!(code, 10);
-        assert!(text.contains("`none`"), "{text}");
+        assert_eq!(Running::<State>::start().call("none", json!({})), json!({}));
     }
 }
 

@@ -1,4 +1,4 @@
-//! A float that is not finite becomes `null` in a message, and the node warns of it.
+//! A float that is not finite would become `null`, so its message is an error.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -86,20 +86,13 @@ fn emit(_: &State, cx: &Context, how: String, number: String) -> Result<(), Erro
 }
 
 #[test]
-fn a_reply_has_null_and_one_warning_with_its_type() {
+fn a_reply_becomes_an_error() {
     for number in ["inf", "-inf", "NaN"] {
         let mut node = start::<State>();
-        for _ in 0..2 {
-            let reply = ask(&mut node, "c1", json!({"type": "cost", "number": number}));
-            assert_eq!(
-                reply,
-                json!({"type": "cost_ok", "in_reply_to": 7, "cost": null})
-            );
-        }
-
+        let reply = ask(&mut node, "c1", json!({"type": "cost", "number": number}));
+        assert_eq!(reply["code"], 13, "{reply}");
         let log = log(&mut node);
-        assert_eq!(log.lines().count(), 1, "{log}");
-        assert!(log.contains("`cost_ok`") && log.contains(number), "{log}");
+        assert!(log.contains("cost") && log.contains(number), "{log}");
     }
 }
 
@@ -112,48 +105,30 @@ fn a_null_of_the_user_has_no_warning() {
 }
 
 #[test]
-fn each_way_to_send_a_float_warns_once_unless_it_is_finite() {
-    for (how, kind) in [
-        ("send", "note"),
-        ("rpc", "note"),
-        ("timer", "note"),
-        ("service", "write"),
-        ("error", "error"),
-        ("f32", "note"),
-        ("nested", "note"),
-        ("tuple struct", "note"),
-        ("newtype variant", "note"),
-        ("tuple variant", "note"),
-        ("struct variant", "note"),
-        ("flattened", "note"),
-        ("once", "note"),
+fn no_way_to_send_a_float_turns_it_into_null() {
+    for how in [
+        "send",
+        "rpc",
+        "timer",
+        "service",
+        "error",
+        "f32",
+        "nested",
+        "tuple struct",
+        "newtype variant",
+        "tuple variant",
+        "struct variant",
+        "flattened",
+        "once",
     ] {
-        let mut node = start::<State>();
-        for (number, count) in [("1.5", 0), ("inf", 1), ("NaN", 0)] {
+        for (number, is_error) in [("1.5", false), ("inf", true), ("NaN", true)] {
+            let mut node = start::<State>();
             let request = json!({"type": "emit", "msg_id": 7, "how": how, "number": number});
-            feed(&mut node, "c1", request);
+            let sent = format!("{:?}", feed(&mut node, "c1", request));
 
+            assert!(!sent.contains("Null"), "{how}: {sent}");
             let log = log(&mut node);
-            assert_eq!(log.lines().count(), count, "{how}, {number}: {log}");
-            assert!(
-                log.lines().all(|line| line.contains(&format!("`{kind}`"))),
-                "{how}: {log}"
-            );
+            assert_eq!(log.contains(number), is_error, "{how}, {number}: {log}");
         }
     }
-}
-
-#[test]
-fn each_type_has_its_own_warning_even_if_the_node_holds_the_message() {
-    let mut node = start::<State>();
-    ask(&mut node, "c1", json!({"type": "cost", "number": "inf"}));
-    node.hold_messages();
-    let sent = feed(
-        &mut node,
-        "n1",
-        json!({"type": "emit", "how": "send", "number": "inf"}),
-    );
-
-    assert!(sent.is_empty(), "{sent:?}");
-    assert_eq!(log(&mut node).lines().count(), 2);
 }

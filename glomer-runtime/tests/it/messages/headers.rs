@@ -1,4 +1,4 @@
-//! A node warns if the header of a message replaces a value of the user.
+//! It is an error if the header of a message would replace a value of the user.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ fn emit(_: &State, cx: &Context, how: String, body: Value) {
 }
 
 /// Sends a body twice, for requests with the `msg_id` 7.
-fn warnings(how: &str, body: &Value) -> String {
+fn errors(how: &str, body: &Value) -> String {
     let mut node = start::<State>();
     for _ in 0..2 {
         feed(
@@ -48,7 +48,7 @@ fn warnings(how: &str, body: &Value) -> String {
 }
 
 #[test]
-fn a_lost_value_has_one_warning_with_its_field_and_handler() {
+fn a_value_that_would_be_lost_is_an_error_with_its_field_and_handler() {
     for (how, field, value) in [
         ("struct", "msg_id", json!(777)),
         ("send", "msg_id", json!("a")),
@@ -57,8 +57,8 @@ fn a_lost_value_has_one_warning_with_its_field_and_handler() {
         ("timer", "in_reply_to", json!(7)),
         ("send", "type", json!("urgent")),
     ] {
-        let log = warnings(how, &json!({field: value}));
-        assert_eq!(log.lines().count(), 1, "{how}: {log}");
+        let log = errors(how, &json!({field: value}));
+        assert_eq!(log.matches("cannot be sent").count(), 2, "{how}: {log}");
         assert!(
             log.contains(&format!("`{field}`")) && log.contains("`emit` at "),
             "{log}"
@@ -67,7 +67,7 @@ fn a_lost_value_has_one_warning_with_its_field_and_handler() {
 }
 
 #[test]
-fn a_forwarded_request_has_no_warning_even_if_it_has_waited() {
+fn a_forwarded_request_is_no_error_even_if_it_has_waited() {
     for (how, body) in [
         ("struct", json!({"msg_id": 7})),
         ("struct", json!({"msg_id": null})),
@@ -75,6 +75,6 @@ fn a_forwarded_request_has_no_warning_even_if_it_has_waited() {
         ("raw", json!({"type": "note", "msg_id": 3})),
         ("send", json!({"type": "emit"})),
     ] {
-        assert_eq!(warnings(how, &body), "", "{how}: {body}");
+        assert_eq!(errors(how, &body), "", "{how}: {body}");
     }
 }

@@ -198,8 +198,11 @@ fn location(code: &str) -> String {
 
 #[test]
 fn a_write_to_a_name_of_a_part_is_refused_with_both_locations() {
-    let node = &mut start::<Owner>();
-    ask(node, "c1", json!({"type": "write", "value": 7}));
+    let written = || {
+        let mut node = start::<Owner>();
+        ask(&mut node, "c1", json!({"type": "write", "value": 7}));
+        node
+    };
     let clashes = [
         (
             json!({"type": "put", "key": "value"}),
@@ -213,18 +216,20 @@ fn a_write_to_a_name_of_a_part_is_refused_with_both_locations() {
         ),
     ];
     for (request, part_code, owner_code) in clashes {
+        let node = &mut written();
         assert_eq!(ask(node, "c1", request)["code"], Error::CRASH);
         let log = log(node);
         let part = format!("the part `register` writes it at {}", location(part_code));
         let owner = format!("Owner` writes it at {}", location(owner_code));
         assert!(log.contains(&part) && log.contains(&owner), "{log}");
+        node.disk(|disk| {
+            assert_eq!(
+                (disk.value("value"), disk.range("history")),
+                (Some("7"), 0..1)
+            )
+        });
     }
-    node.disk(|disk| {
-        assert_eq!(
-            (disk.value("value"), disk.range("history")),
-            (Some("7"), 0..1)
-        )
-    });
+    let node = &mut written();
     // Keys and logs have separate names.
     let reply = ask(node, "c1", json!({"type": "put", "key": "history"}));
     assert_eq!(reply["type"], "put_ok");

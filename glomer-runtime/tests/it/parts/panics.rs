@@ -1,4 +1,4 @@
-//! A panic that undoes a write of a part ends the node.
+//! A panic ends a node that has used its disk.
 
 use glomer_runtime::prelude::*;
 use serde_json::json;
@@ -50,49 +50,38 @@ async fn fail(owner: &Shared<Owner>, cx: &Context, after: String) {
         "method" => owner.journal.push(cx, 1.0),
         "other method" => owner.journal.push_zero(cx),
         "own write" => cx.disk().put("own", &true),
+        "request" => cx.end_if_step_panics(),
         _ => {}
     });
     panic!("in a handler");
 }
 
 #[test]
-fn a_node_ends_if_a_panic_undoes_or_refuses_a_write_of_a_part() {
+fn a_node_ends_if_a_panic_follows_a_write_or_a_request_to_end() {
     for request in [
         json!({"type": "push", "divisor": 2}),
         json!({"type": "push", "divisor": 0}),
         json!({"type": "fail", "after": "method"}),
         json!({"type": "fail", "after": "other method"}),
+        json!({"type": "fail", "after": "own write"}),
+        json!({"type": "fail", "after": "request"}),
+        json!({"type": "write_and_fail"}),
     ] {
         let node = &mut start::<Owner>();
         assert_eq!(ask(node, "c1", request.clone())["code"], Error::CRASH);
         assert!(node.is_over(), "{request}");
-        let cause = format!("the panic undid the write at {}", file!());
-        assert!(log(node).contains(&cause), "{request}");
     }
 }
 
 #[test]
-fn without_a_seal_a_node_continues_after_a_panic_that_undoes_no_write_of_a_part() {
+fn a_node_continues_after_a_panic_until_it_has_used_its_disk() {
     let node = &mut start::<Owner>();
-    for (after, ends) in [
-        ("nothing", false),
-        ("own write", false),
-        ("other method", true),
-    ] {
-        let reply = ask(node, "c1", json!({"type": "push", "divisor": 1}));
-        assert_eq!(reply["type"], "push_ok");
-        let reply = ask(node, "c1", json!({"type": "fail", "after": after}));
+    for has_used_disk in [false, true] {
+        if has_used_disk {
+            ask(node, "c1", json!({"type": "push", "divisor": 1}));
+        }
+        let reply = ask(node, "c1", json!({"type": "fail", "after": "nothing"}));
         assert_eq!(reply["code"], Error::CRASH);
-        assert_eq!(node.is_over(), ends, "{after}");
-        assert_eq!(log(node).contains("`#[handlers(sealed)]`"), ends);
+        assert_eq!(node.is_over(), has_used_disk, "{}", log(node));
     }
-}
-
-/// The runtime must know where the method ends. The same span keeps generated code out of an editor's hovers.
-#[test]
-fn a_write_in_a_handler_method_is_the_owners() {
-    let node = &mut start::<Owner>();
-    let reply = ask(node, "c1", json!({"type": "write_and_fail"}));
-    assert_eq!(reply["code"], Error::CRASH);
-    assert!(!node.is_over(), "{}", log(node));
 }

@@ -96,24 +96,61 @@ fn an_owner_and_its_prefixed_part_may_use_the_same_names() {
     }
 }
 
-/// Returns the log of a node that starts with this key on its disk.
-fn log_of_a_start_with(key: &str) -> Vec<String> {
-    let mut cluster = Cluster::<Owner>::new(1).start();
-    cluster.call("n0", Write { by: key.into() }).unwrap();
+/// Returns the log of a node that starts twice with this key on its disk, and whether it then serves.
+fn starts_with(key: &str) -> (Vec<String>, bool) {
+    let mut cluster = Cluster::<Owner>::new(1).tolerate_panics().start();
+    let write = || Write { by: key.into() };
+    cluster.call("n0", write()).unwrap();
     let before = cluster.log().count();
-    cluster.restart("n0");
+    for _ in 0..2 {
+        let _ = glomer_runtime::sim::catch_failure(|| cluster.restart("n0"));
+    }
     let records = cluster.log().skip(before);
-    records.map(|(_, _, record)| record.text.clone()).collect()
+    let log = records.map(|(_, _, record)| record.text.clone()).collect();
+    (log, cluster.call("n0", write()).is_ok())
 }
 
 #[test]
-fn data_under_another_prefix_gets_a_warning_at_the_start() {
+fn data_under_another_prefix_fails_the_start() {
     for key in ["count", "old.count"] {
-        let log = log_of_a_start_with(key);
+        let (log, serves) = starts_with(key);
         let text = format!("the part `counter` finds no key `c.count`, but the disk has `{key}`");
-        assert!(log.len() == 1 && log[0].contains(&text), "{log:?}");
+        assert!(!serves && log[0].contains(&text), "{log:?}");
+        assert!(log[0].contains("move the data"), "{log:?}");
     }
     for key in ["c.count", "total", "discount"] {
-        assert_eq!(log_of_a_start_with(key), [""; 0], "{key}");
+        assert_eq!(starts_with(key), (Vec::new(), true), "{key}");
+    }
+}
+
+/// Moves the count that its part stored without a prefix.
+#[derive(Default, Parts)]
+struct Moving {
+    #[part(prefix = "c")]
+    counter: Counter,
+}
+
+#[handler("init")]
+fn move_count(owner: &mut Moving, cx: &Context) -> Result<(), Error> {
+    if let Some(count) = cx.disk().load("count")? {
+        owner.counter.0 = count;
+        owner.counter.save(cx);
+        cx.disk().remove("count");
+    }
+    Ok(())
+}
+
+#[handler("write_as_before")]
+fn write_as_before(_: &Moving, cx: &Context) {
+    put(cx, "count");
+}
+
+#[test]
+fn an_owner_can_move_the_data_of_its_part() {
+    let mut cluster = Cluster::<Moving>::new(1).start();
+    cluster.call("n0", WriteAsBefore {}).unwrap();
+    for _ in 0..2 {
+        cluster.restart("n0");
+        assert_eq!(cluster.state("n0", |owner| owner.counter.0), 1);
     }
 }

@@ -32,8 +32,6 @@ fn act(bank: &Bank, cx: &Context, steps: Vec<String>) {
             "save" => bank.0.save(cx),
             "save a clone" => bank.0.clone().save(cx),
             "append" => _ = cx.disk().append("v.visits", &9),
-            "ask" => cx.end_if_step_panics(),
-            "panic" => panic!("a bug in the owner"),
             key => cx.disk().put(key, &9),
         }
     }
@@ -45,20 +43,20 @@ fn succeeds(node: &mut Node<Bank>, steps: &[&str]) -> bool {
 
 #[test]
 fn a_write_to_a_name_that_the_part_loaded_or_wrote_is_refused_with_both_locations() {
-    let node = &mut start::<Bank>();
     for (step, verb) in [
         ("v.gold", "reads"),
         ("v.gold", "writes"),
         ("append", "writes"),
     ] {
+        let node = &mut start::<Bank>();
+        assert!(verb == "reads" || succeeds(node, &["save"]));
         assert!(!succeeds(node, &[step]));
         let log = log(node);
         let part = format!("the part `0` {verb} it at {}", file!());
         let owner = format!("Bank` writes it at {}", file!());
         assert!(log.contains(&part) && log.contains(&owner), "{log}");
-        assert!(succeeds(node, &["save"]));
+        node.disk(|disk| assert_eq!(disk.range("v.visits").end, u64::from(verb == "writes")));
     }
-    node.disk(|disk| assert_eq!(disk.range("v.visits"), 0..3));
 }
 
 #[test]
@@ -74,14 +72,4 @@ fn a_clone_cannot_write_without_the_prefix() {
     let node = &mut start::<Bank>();
     assert!(!succeeds(node, &["save a clone"]));
     assert!(log(node).contains("call it on the field of the part"));
-}
-
-#[test]
-fn a_panic_ends_the_node_only_in_a_step_in_which_the_part_wrote_or_code_asked() {
-    for (step, ends) in [("own", false), ("save", true), ("ask", true)] {
-        let node = &mut start::<Bank>();
-        assert!(succeeds(node, &["save", "ask"]));
-        assert!(!succeeds(node, &[step, "own", "panic"]));
-        assert_eq!(node.is_over(), ends, "{step}");
-    }
 }

@@ -136,9 +136,6 @@ fn a_check_names_only_the_faults_that_did_nothing_in_all_seeds() {
 fn faults_that_did_nothing_are_named_although_the_test_passes() {
     let warnings = warnings_of("idle_faults");
     for warning in [
-        r#"`drop_next` matched no message: after the call, n0 sent no message of the type "Double" to n1"#,
-        "`delay_next` matched no message",
-        "`hold_next` matched no message",
         "`partition` affected no message",
         "`partition_one_way` affected no message",
         "`set_loss` affected no message",
@@ -157,6 +154,59 @@ fn faults_that_did_nothing_are_named_although_the_test_passes() {
     assert!(!warnings.contains("double_ok"), "{warnings}");
 }
 
+fn panic_of(test: impl FnOnce()) -> Option<String> {
+    Some(glomer_runtime::sim::catch_failure(test).err()?.0)
+}
+
+#[test]
+fn a_handling_that_matches_no_message_fails_the_test() {
+    type Arrange = fn(&mut Cluster<Relay>, &str);
+    let handlings: [(&str, Arrange); 3] = [
+        ("drop_next", |cluster, kind| {
+            cluster.drop_next("n0", "n1", kind)
+        }),
+        ("delay_next", |cluster, kind| {
+            cluster.delay_next("n0", "n1", kind, ms(1))
+        }),
+        ("hold_next", |cluster, kind| {
+            _ = cluster.hold_next("n0", "n1", kind)
+        }),
+    ];
+    for (method, arrange) in handlings {
+        let relay = |kind: &str, is_called: bool| {
+            let mut cluster = Cluster::<Relay>::new(2).start();
+            arrange(&mut cluster, kind);
+            if is_called {
+                cluster.call("n0", RelayOn {}).unwrap();
+            }
+        };
+        let complaint = format!(
+            r#"`{method}` matched no message: after the call, n0 sent no message of the type "Relay" to n1"#
+        );
+        relay("relay", true);
+        let alone = panic_of(|| relay("Relay", true)).unwrap();
+        assert!(alone.starts_with(&complaint), "{alone}");
+
+        check(0..4, |seed| relay("relay", seed == 2));
+        let in_all = panic_of(|| check(0..4, |_| relay("Relay", true))).unwrap();
+        assert!(
+            in_all.starts_with(&format!("in all seeds, {complaint}")),
+            "{in_all}"
+        );
+    }
+}
+
+#[test]
+fn a_release_does_not_hide_that_a_hold_matched_no_message() {
+    let complaint = panic_of(|| {
+        let mut cluster = Cluster::<Relay>::new(2).start();
+        let held = cluster.hold_next("n0", "n1", "relay");
+        cluster.release(held);
+        cluster.call("n0", RelayOn {}).unwrap();
+    });
+    assert!(complaint.unwrap().starts_with("`hold_next` matched no"));
+}
+
 mod child {
     use super::*;
 
@@ -170,9 +220,6 @@ mod child {
     #[ignore = "child"]
     fn idle_faults() {
         let mut cluster = Cluster::<()>::new(2).disk_latency(SLOW).start();
-        cluster.drop_next("n0", "n1", "Double");
-        cluster.delay_next("n0", "n1", "double", std::time::Duration::ZERO);
-        let _ = cluster.hold_next("n1", "n0", "double");
         cluster.partition(["n0"], ["n1"]);
         cluster.partition_one_way(["n0"], ["n1"]);
         cluster.set_loss(0.5);

@@ -1007,10 +1007,4 @@ fn a_single_message_can_be_dropped_held_or_delayed() {
     let notes = cluster.call("n1", Notes {}).unwrap();
     let order: Vec<u64> = notes.iter().map(|(_, n)| *n).collect();
     assert_eq!(order, [3, 2, 1]);
-
-    // A message that is released before it was sent is not held.
-    let mut cluster = start();
-    let held = cluster.hold_next("n0", "n1", "note");
-    cluster.release(held);
-    assert_eq!(tell_all(&mut cluster), usual);
 }

@@ -57,7 +57,8 @@ fn read_twice(twice: &Twice) -> BTreeSet<u64> {
 
 fn test(deviations: usize) -> Tests {
     let test = Test::new(workloads::GSet::default()).exhaustive(deviations);
-    test.nodes(2).concurrency(2).run::<Twice>()
+    // The retried final reads would expose a single deviation.
+    test.nodes(2).concurrency(2).probes(false).run::<Twice>()
 }
 
 #[test]

@@ -347,6 +347,30 @@ fn a_handler_that_panics_is_not_reported_as_blocking() {
     assert!(!text.contains("blocks its thread"), "{text}");
 }
 
+/// Uses 0.3 s of processor time.
+#[handler("compute")]
+fn compute(_: &Endless) {
+    let used = || -> u64 {
+        let times = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
+        times.split(' ').next().unwrap().parse().unwrap()
+    };
+    let end = used() + 300_000_000;
+    while used() < end {}
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    #[cfg(target_os = "linux")]
+    fn the_wait_for_a_core_does_not_count_against_a_handler() {
+        let mut command = command("waits_for_a_core");
+        let output = command.env("GLOMER_PATIENCE", "1").output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
 mod child {
     use super::*;
 
@@ -386,6 +410,21 @@ mod child {
     #[ignore = "child"]
     fn never_ends() {
         Test::new(workloads::Echo).run::<Endless>().assert_valid();
+    }
+
+    #[test]
+    #[ignore = "child"]
+    fn waits_for_a_core() {
+        // These threads end with the process.
+        for _ in 0..10 * thread::available_parallelism().unwrap().get() {
+            thread::spawn(|| {
+                loop {
+                    std::hint::spin_loop()
+                }
+            });
+        }
+        let mut cluster = Cluster::<Endless>::new(1).start();
+        cluster.call("n0", Compute {}).unwrap();
     }
 
     #[test]

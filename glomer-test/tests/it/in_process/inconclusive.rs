@@ -65,14 +65,19 @@ fn a_node_that_refuses_everything_fails_a_replay_and_an_exhaustive_search() {
             let why = format!("\nWhy: n0, n1 and n2 {verb}");
             assert!(text.contains(&why), "error {code}: {text}");
         }
-        let text = failure(refusing(test().exhaustive(1), code));
+        let text = failure(refusing(test().exhaustive(1).probes(false), code));
         assert!(text.starts_with("lin-kv is unknown"), "{text}");
         assert!(
             text.contains("without deviations is inconclusive"),
             "{text}"
         );
     }
-    test().exhaustive(1).run::<Store>().assert_valid();
+    // This store has no disk, so the probes would show what a crash loses.
+    test()
+        .exhaustive(1)
+        .probes(false)
+        .run::<Store>()
+        .assert_valid();
 }
 
 #[test]
@@ -263,7 +268,9 @@ fn advice_does_not_name_the_recovery_time_for_failures_before_it() {
         .nemesis_interval(secs(20))
         .time_limit(secs(3))
         .seeds(0..10);
-    let text: String = test.tolerate_unknown().run::<Store>().warnings().concat();
+    let tests = test.tolerate_unknown().run::<Store>();
+    assert!(tests.refused().is_none());
+    let text: String = tests.warnings().concat();
     assert!(text.contains("; raise the time limit, and set a"), "{text}");
     assert!(!text.contains("recovery"), "{text}");
 }
@@ -332,9 +339,10 @@ fn a_node_that_refuses_one_kind_of_requests_is_not_green() {
     let text = failure(tests);
     assert!(text.contains("Why: n0 is stuck on `write`"), "{text}");
 
-    let text = failure(picky(lin_kv().exhaustive(0).rate(4.0), |kind, _| {
-        kind == "read"
-    }));
+    let text = failure(picky(
+        lin_kv().exhaustive(0).rate(4.0).probes(false),
+        |kind, _| kind == "read",
+    ));
     assert!(text.contains("\nWhy: no `"), "{text}");
 
     let lists = Test::new(TxnListAppend::default());

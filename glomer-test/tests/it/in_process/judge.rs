@@ -208,10 +208,6 @@ fn each_fault_and_setting_without_an_effect_is_named() {
         ),
         (with(Skew.into()).time_limit(secs(0)), "`skew` never began"),
         (
-            with(Kill.into()).nemesis(Pause),
-            "a later `nemesis` replaced the fault `kill`",
-        ),
-        (
             echo_test().probes(false).recovery_time(secs(1)),
             "`recovery_time` has no effect on the workload echo",
         ),
@@ -311,7 +307,7 @@ fn the_effects_of_a_fault_decide_whether_it_took_effect_and_not_its_name() {
 
 #[test]
 fn a_copy_counts_for_the_fault_that_made_it() {
-    let test = flood().seeds([0]).nemesis_interval(ms(300));
+    let test = calm_flood().seeds([0]).nemesis_interval(ms(300));
     let tests = test.nemesis(LateCopy).p_duplicate(1e-12).run::<Flood>();
     let warnings = tests.warnings().concat();
     assert_has(&warnings, &["`p-duplicate` had no effect"]);
@@ -347,7 +343,7 @@ fn a_fault_does_not_count_the_effects_of_another_one() {
         &idle,
         &["`p-loss` had no effect", "`duplicate` had no effect"],
     );
-    let flood = flood().seeds([0]).nemesis(Slow).p_duplicate(0.1);
+    let flood = calm_flood().seeds([0]).nemesis(Slow).p_duplicate(0.1);
     let struck = [
         warnings(store().nemesis((Partition, Loss)).run::<Store>()),
         warnings(flood.run::<Flood>()),

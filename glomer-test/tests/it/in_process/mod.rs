@@ -498,9 +498,12 @@ fn topology(_: &Flood, topology: serde_json::Value) {
 }
 
 fn flood() -> Test {
+    calm_flood().nemesis(Partition)
+}
+
+fn calm_flood() -> Test {
     Test::new(workloads::Broadcast::default())
         .latency(Latency::exponential(ms(20)))
-        .nemesis(Partition)
         .rate(10.0)
         .time_limit(secs(20))
 }

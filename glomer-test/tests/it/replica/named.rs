@@ -272,6 +272,8 @@ fn an_edit_that_json_would_change_is_refused() {
                 .seeds([0])
                 .shrink(Duration::ZERO)
                 .run_replicas_with::<Sum, _>(move |_| Some(edit))
+                .refused()
+                .is_some()
         };
         assert_eq!(std::panic::catch_unwind(run).is_ok(), edit.is_finite());
     }

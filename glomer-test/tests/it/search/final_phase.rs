@@ -148,10 +148,6 @@ impl Workload for Rereading {
         Ok("x".repeat(1 << 20))
     }
 
-    fn has_final_phase(&self) -> bool {
-        true
-    }
-
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         assert!(cx.done < 200, "the results fill the memory");
         FinalStep::Invoke(Op::Size)
@@ -166,6 +162,17 @@ impl Workload for Rereading {
 fn large_results_end_a_final_phase_sooner() {
     let test = Test::new(Rereading).nodes(2).time_limit(secs(1)).seeds([0]);
     endless_phase(&test.run::<Witnessed>());
+}
+
+#[test]
+fn idle_clients_do_not_multiply_the_limit_of_a_final_phase() {
+    let test = draining(Repeats::WaitsInThePast)
+        .concurrency(30)
+        .rate(500.0);
+    let headline = endless_phase(&test.run::<Witnessed>());
+    let steps = headline.split_once("after ").unwrap().1.split(' ').next();
+    let steps: u64 = steps.unwrap().replace(',', "").parse().unwrap();
+    assert!((103_000..106_000).contains(&steps), "{headline}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod aimed;
 mod cases;
 mod choices;
+mod custom_defaults;
 mod dirty_writes;
 mod draws;
 mod endless;

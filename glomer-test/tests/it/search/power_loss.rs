@@ -223,7 +223,7 @@ fn a_test_takes_a_power_loss_for_a_kill() {
 fn a_replay_loses_power_only_if_its_schedule_did_or_kills_all_nodes() {
     run::<GSet>(replay(GSet::default(), 1, &[]), "add").assert_valid();
     let skipped = replay(GSet::default(), 1, &[power_loss()]).probes(false);
-    let warnings = run::<GSet>(skipped, "add").warnings().join("\n");
+    let warnings = failure(run::<GSet>(skipped, "add"));
     assert!(
         warnings.contains("the final crash of the schedule has no effect"),
         "{warnings}"

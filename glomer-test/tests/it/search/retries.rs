@@ -229,8 +229,11 @@ fn each_network_fault_exposes_a_node_that_does_not_detect_copies() {
 }
 
 #[test]
-fn no_fault_reaches_clients_that_do_not_declare_retries() {
+fn only_lost_replies_reach_clients_that_do_not_declare_retries() {
+    let tests = under(faults::network(), false).run_with(forgetful);
+    assert!(tests.refused().is_some());
     under(faults::network(), false)
+        .lose_replies(false)
         .run_with(forgetful)
         .assert_valid();
 }
@@ -257,7 +260,11 @@ fn completions(test: Test) -> (Vec<Entry>, String) {
         let ends = entries.filter(|op| op.kind != OpType::Invoke);
         *noted.lock().unwrap() = (ends.cloned().collect(), tested.results.warnings.join("\n"));
     };
-    let _ = test.probes(false).seeds([0]).judge(note).run::<Tickets>();
+    test.probes(false)
+        .seeds([0])
+        .judge(note)
+        .run::<Tickets>()
+        .refused();
     ends.lock().unwrap().clone()
 }
 

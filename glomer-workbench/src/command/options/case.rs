@@ -245,6 +245,15 @@ pub struct CaseOptions {
     #[arg(help_heading = "Faults", hide_short_help = true)]
     pub partition_services: Option<bool>,
 
+    /// Let the loss of messages also drop replies to clients
+    ///
+    /// Default: for a custom workload, unless the run requires availability. Clients that declare
+    /// retries always share the faults of the nodes.
+    #[arg(long, value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1)]
+    #[arg(default_missing_value = "true")]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub lose_replies: Option<bool>,
+
     /// Time for which a client waits for a reply in the main phase, in seconds
     ///
     /// Default: 5; for lin-kv, 1 or ten times the latency, whichever is more. For every fifth seed of
@@ -397,6 +406,7 @@ impl CaseOptions {
             nemesis_targets: self.nemesis_targets,
             nemesis_timing: self.nemesis_timing,
             partition_services: self.partition_services,
+            lose_replies: self.lose_replies,
             client_timeout: self.client_timeout,
             p_loss: self.p_loss,
             p_duplicate: self.p_duplicate,

@@ -158,7 +158,7 @@ mod tests {
             --nemesis-interval 1.14 --recovery-time 0.7 --require-progress --require-failover --p-loss 0.1 --p-duplicate 0.25 \
             --rate 33.3 --topology line --key-count 3 --max-txn-length 7 --max-writes-per-key 9 \
             --consistency-models serializable --availability total --always check.sh \
-            --partition-services --client-timeout 2.5 --probes false --init-timeout 12 --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
+            --partition-services --lose-replies --client-timeout 2.5 --probes false --init-timeout 12 --eventually agree.sh --what-if drop:n1:n2:3 -- --rate 1";
         let workload = AnyWorkload::new(TxnListAppend::default());
         let plan = |case: &Case| format!("{:?}", case.plan(&workload, 1).unwrap());
         for command in [

@@ -165,7 +165,6 @@ fn run_as(
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
         states: states.recorded.then(|| StateRecorder::new(names)),
-        checks_states: true,
         new_state: None,
         followed: None,
         timers: Timers::default(),

@@ -85,7 +85,6 @@ pub(super) struct ProcessNodes<'a> {
     /// States that nodes write to their standard error, if anybody needs them.
     pub(super) lines: Option<StateLines>,
     pub(super) checker: Option<StateChecker>,
-    pub(super) checks_states: bool,
     pub(super) eventually: Option<Eventually>,
     /// The state that a node showed in its last turn.
     pub(super) new_state: Option<String>,
@@ -298,7 +297,6 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn between_rounds(&mut self, now: Duration, engine: &mut Engine) {
-        self.checks_states = engine.checks_states();
         if engine.continue_after_recovery(now)
             && let Some(eventually) = &mut self.eventually
             && let Err(error) = eventually.check(
@@ -409,7 +407,7 @@ impl ProcessNodes<'_> {
         state: String,
     ) -> Result<(), Box<Problem>> {
         let name = &self.slots[node].name;
-        let checker = if self.checks_states && self.failure.is_none() {
+        let checker = if self.failure.is_none() {
             self.checker.as_mut()
         } else {
             None

@@ -425,12 +425,12 @@ fn a_node_that_refuses_markers_fails_without_a_trail() {
 fn a_trail_takes_one_replay_or_two_and_a_passing_run_none() {
     let runs = |habits: &'static str| {
         let count = AtomicUsize::new(0);
-        let _ = write_and_read(&[]).run_programs(|node| {
+        let tests = write_and_read(&[]).run_programs(|node| {
             count.fetch_add(usize::from(node == 0), Ordering::Relaxed);
             Program::with(move |_| Mirror::with(habits))
         });
-        // A test also makes each program once before its runs.
-        count.into_inner() - 1
+        assert_eq!(tests.refused().is_none(), habits.is_empty());
+        count.into_inner()
     };
     // Each failed run is repeated for its page, and for the turn of its wrong answer.
     assert_eq!(["", "trims", "trims,large"].map(runs), [1, 4, 5]);

@@ -64,10 +64,6 @@ impl Workload for Jobs {
         Verdict::new(false).because(reason)
     }
 
-    fn has_final_phase(&self) -> bool {
-        true
-    }
-
     fn final_step(&mut self, cx: FinalContext<'_>) -> FinalStep<Op> {
         if cx.thread > 0 || self.is_drained {
             FinalStep::Done
@@ -92,7 +88,6 @@ impl Workload for Jobs {
 fn no_job_is_lost() {
     glomer_test::Test::new(Jobs::default())
         .nodes(1)
-        .concurrency(3)
         .nemesis(glomer_test::faults::Kill)
         .seeds(0..10)
         .run::<Queue>()

@@ -5,8 +5,6 @@ mod followed;
 use std::fs;
 use std::path::Path;
 
-use glomer_runtime::{Node, prelude::*};
-
 /// Code that messages quote, but that `followed.rs` cannot or need not contain.
 const EXEMPT: [&str; 7] = [
     // The cause of a problem, not its remedy.
@@ -65,31 +63,4 @@ fn all_advised_code_is_compiled() {
         !EXEMPT.contains(&&**code) && !followed.lines().any(|line| has_code(line, code))
     });
     assert!(quotes.is_empty(), "use these in followed.rs: {quotes:#?}");
-}
-
-struct Entry;
-
-#[handler("init")]
-async fn init(_: &Shared<(Vec<Entry>, Option<String>)>) {}
-
-#[test]
-fn the_advised_state_parameter_fits_async_functions_and_generic_types() {
-    let node = &mut Node::<(Vec<Entry>, Option<String>)>::new(0).unwrap();
-    node.warn_of_other_states();
-    let log = crate::support::log(node);
-    let advice = "`_: &Shared<(Vec<Entry>, Option<String>)>` in an `async fn`";
-    assert!(log.contains(advice), "{log}");
-}
-
-#[handler("undeclared")]
-fn undeclared() {}
-
-#[test]
-fn an_explicit_unit_state_ends_the_warning() {
-    let node = &mut Node::<(Vec<Entry>, Option<String>)>::new(0).unwrap();
-    node.warn_of_other_states();
-    let log = crate::support::log(node);
-    assert!(!log.contains("`declared_"), "{log}");
-    let warning = log.lines().find(|line| line.contains("`undeclared`"));
-    assert!(warning.expect(&log).contains("`_: &()`"), "{log}");
 }
