@@ -212,17 +212,14 @@ fn a_search_counts_warnings_of_valid_runs() {
     let sandbox = Sandbox::new(GLOMER);
     let node = sandbox.node(&[(
         "        held.add(",
-        "        if me == 'n1' and not held:\n            print('glomer error: `broadcast` at node.py:7: KeyError:', rng.random(), file=sys.stderr)\n        held.add(",
+        "        if me == 'n1' and not held:\n            held.add(body['message'])\n            return send(src, {'type': 'error', 'code': 13, 'text': str(rng.random()), 'in_reply_to': body['msg_id']})\n        held.add(",
     )]);
-    let output = sandbox.test(
-        &node,
-        "--time-limit 3 --rate 10 --runs 3 --seed 5 --tolerate-panics",
-    );
+    let output = sandbox.test(&node, "--time-limit 3 --rate 10 --runs 3 --seed 5");
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    let line = "Warning in 3 runs, first with seed 5: n1 reported an error: `broadcast` at node.py:7: KeyError: 0.";
+    let line = "Warning in 3 runs, first with seed 5: 1 operation got error 13 (crash); the first was the `broadcast`";
     assert!(printed.contains(line), "{printed}");
-    assert_eq!(printed.matches("reported an error").count(), 1, "{printed}");
+    assert_eq!(printed.matches("ended with crash").count(), 1, "{printed}");
 }
 
 #[test]
