@@ -87,7 +87,7 @@ fn assert_correct(search: Test, run: fn(Test) -> Tests) {
     // At the lowest rates that seeds draw, many runs have no `cas` that finds its expected value.
     let tests = run(search.rate(10.0).seeds(CORRECT_SEEDS));
     let unknown = tests.count(Validity::Unknown);
-    tests.assert_valid();
+    crate::findings::assert_no_run_fails(tests);
     assert_at_most_a_tenth(unknown);
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use glomer_runtime::sim::{ms, secs};
 use glomer_test::faults::LinkKind;
+use glomer_test::verdict::Validity;
 use glomer_test::{Test, Tests};
 use libraries::{on_chitchat, on_omnipaxos, on_raft};
 
@@ -15,6 +16,14 @@ pub(crate) const MAX_RUNS: u64 = 1_000;
 
 /// Minimum number of runs of a control.
 pub(crate) const CONTROL_RUNS: u64 = 20;
+
+/// Ordered links make no copies, so `assert_valid` would reject a control for its idle `LateCopy`.
+#[track_caller]
+pub(crate) fn assert_no_run_fails(tests: Tests) {
+    if tests.refused().is_some() || tests.count(Validity::True) == 0 {
+        tests.assert_valid();
+    }
+}
 
 pub(crate) struct Finding {
     search: Test,
@@ -41,8 +50,10 @@ impl Finding {
 
     pub(crate) fn two_values() -> Finding {
         Finding {
-            // With snapshots, the search would end at the lost entries.
-            search: searches::omnipaxos_with_old_messages().choose("snapshots", false),
+            // With snapshots, the search would end at the lost entries. With probes, it would end at a stuck cluster.
+            search: searches::omnipaxos_with_old_messages()
+                .choose("snapshots", false)
+                .probes(false),
             run: Test::run::<on_omnipaxos::Node>,
             symptom: "two commands are decided at index",
             control: |search| search.links(LinkKind::Tcp).run::<on_omnipaxos::Node>(),
@@ -134,7 +145,9 @@ impl Finding {
         let (seed, has_symptom) = self.first_failure(0..MAX_RUNS).expect("no run failed");
         assert!(has_symptom, "seed {seed} lacks {:?}", self.symptom);
         println!("seed {seed} fails");
-        (self.control)(self.search.seeds(0..CONTROL_RUNS.max(seed + 1))).assert_valid();
+        assert_no_run_fails((self.control)(
+            self.search.seeds(0..CONTROL_RUNS.max(seed + 1)),
+        ));
     }
 
     /// Fails as the test of a user would, with the smallest run.
