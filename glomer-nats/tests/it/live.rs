@@ -40,7 +40,10 @@ fn tested(server: &Server, workload: &str, more: &[&str]) -> (Output, TempDir, V
         "--seed",
         "1",
     ];
-    let times = ["--nemesis-interval", "1", "--recovery-time", "1"];
+    let mut times = vec!["--recovery-time", "1"];
+    if more.iter().any(|word| word.starts_with("--nemesis")) {
+        times.extend(["--nemesis-interval", "1"]);
+    }
     let output = Output::run(&[&target[..], &workload, &times, more].concat());
     let results = store.path().join("latest/results.json");
     let results = fs::read(results).unwrap_or_else(|error| panic!("{error}: {output:?}"));
