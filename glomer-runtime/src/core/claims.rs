@@ -64,7 +64,7 @@ pub(crate) struct Claims {
 /// Data under a prefix that no part has.
 pub(super) struct Lost {
     pub(super) text: String,
-    /// The names that parts lacked, and then created.
+    /// The names that parts created in its place. Any other new name may hold data that `init` has moved.
     pub(super) defaults: Vec<(NameKind, Box<str>)>,
 }
 
@@ -101,7 +101,9 @@ impl Claims {
 
     /// Finds a part that lacked data which the disk has under another prefix.
     pub(super) fn lost_data(&self, scopes: &Scopes, contents: &Contents) -> Option<Lost> {
-        let text = self.missing.iter().find_map(|(part, kind, name, lookup)| {
+        let mut text = None;
+        let mut defaults = Vec::new();
+        for (part, kind, name, lookup) in &self.missing {
             let bare = &name[scopes.prefix(*part).len()..];
             let is_lost = |other: &&str| {
                 let prefix = match lookup {
@@ -109,27 +111,27 @@ impl Claims {
                     Lookup::Start => other.split_once(bare).map(|(prefix, _)| prefix),
                 };
                 prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'))
-                    && contents.has(*kind, other) && !self.is_used(*kind, other)
+                    && contents.has(*kind, other)
+                    && !self.is_used(*kind, other)
                     // Another part may read its own names later.
                     && name.starts_with(scopes.prefix_of_name(other))
             };
-            let other = contents.names(*kind).find(is_lost)?;
-            Some(format!(
+            let Some(other) = contents.names(*kind).find(is_lost) else {
+                continue;
+            };
+
+            if contents.has(*kind, name) {
+                defaults.push((*kind, name.clone()));
+            }
+            text.get_or_insert_with(|| format!(
                 "{} finds no {kind} `{name}`, but the disk has `{other}`, which no `init` reads. If the part \
                  stored it, restore the prefix that the part had then, or move the data in the `init` of \
                  {}: read `{other}`, let the part store it, and remove it. Otherwise, only read it there",
                 scopes.describe(*part),
                 scopes.describe(WHOLE)
-            ))
-        })?;
-        let missing = self
-            .missing
-            .iter()
-            .map(|(_, kind, name, _)| (*kind, name.clone()));
-        let defaults = missing
-            .filter(|(kind, name)| contents.has(*kind, name))
-            .collect();
-        Some(Lost { text, defaults })
+            ));
+        }
+        text.map(|text| Lost { text, defaults })
     }
 
     fn is_used(&self, kind: NameKind, name: &str) -> bool {

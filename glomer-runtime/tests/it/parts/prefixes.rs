@@ -145,6 +145,24 @@ fn write_as_before(_: &Moving, cx: &Context) {
     put(cx, "count");
 }
 
+#[handler("step_as_before")]
+fn step_as_before(_: &Moving, cx: &Context) {
+    cx.disk().append("steps", &1);
+}
+
+#[test]
+fn a_start_that_fails_keeps_the_data_that_it_has_moved() {
+    let mut node = start::<Moving>();
+    ask(&mut node, "c1", json!({"type": "write_as_before"}));
+    ask(&mut node, "c1", json!({"type": "step_as_before"}));
+
+    let mut next = Node::<Moving>::new(0).unwrap();
+    next.set_disk(node.disk(Clone::clone).unwrap());
+    let init = json!({"type": "init", "node_id": "n1", "node_ids": ["n1"]});
+    assert_eq!(ask(&mut next, "c0", init)["code"], Error::CRASH);
+    next.disk(|disk| assert_eq!(disk.value("c.count"), Some("1")));
+}
+
 #[test]
 fn an_owner_can_move_the_data_of_its_part() {
     let mut cluster = Cluster::<Moving>::new(1).start();
