@@ -89,7 +89,7 @@ pub struct SearchSettings {
     pub nemesis_interval: f64,
     /// Average number of operations per second.
     pub rate: f64,
-    /// Clients of each node, with a workload of this crate.
+    /// Clients of each node.
     pub clients: usize,
     /// Whether node faults target at most a minority, as they do for 7 of 10 seeds.
     pub keeps_majority: bool,
@@ -256,7 +256,7 @@ impl SearchSettings {
     /// Clients that wait longer perform fewer operations under faults. So such seeds are spread evenly, and a short
     /// search cannot consist of them.
     pub fn long_timeout(&self, plan: &Plan) -> Option<Duration> {
-        let is_lin_kv = plan.workload.name() == LinKv::NAME && !plan.workload.is_custom();
+        let is_lin_kv = plan.workload.is_built_in(LinKv::NAME);
         let is_drawn = self.seed % 5 == 4;
         (is_lin_kv && is_drawn).then(|| LinKv::usual_timeout(&plan.setting) * 5 / 2)
     }

@@ -240,6 +240,11 @@ impl Engine {
         self.hits
     }
 
+    /// Notes that the driver's network may have lost requests or replies, so that the run waits for no late ones.
+    pub fn note_outside_loss(&mut self) {
+        self.epilogue.has_outside_loss = true;
+    }
+
     /// Returns the warnings of the run.
     pub fn warnings(&self) -> &[String] {
         self.warnings.texts()

@@ -111,6 +111,7 @@ impl Engine {
             && self.status.ok > 0
             && !self.is_refuted()
             && self.replies.has_overdue()
+            && !self.epilogue.has_outside_loss
     }
 
     /// Injects or ends the failure that a step needs.
@@ -236,13 +237,19 @@ impl Engine {
     }
 
     fn check_probes(&mut self) {
-        let verdict = self.workload.check(Vec::new());
-        self.epilogue.refuted = self.refutation(verdict);
+        if !self.is_main_phase_invalid() {
+            let verdict = self.workload.check(Vec::new());
+            self.epilogue.refuted = self.refutation(verdict);
+        }
+    }
+
+    fn is_main_phase_invalid(&self) -> bool {
+        self.main_validity() == Some(Validity::False) && self.epilogue.accepted.is_none()
     }
 
     /// Returns the verdict if the epilogue's operations are why it is invalid.
     fn refutation(&self, verdict: Verdict) -> Option<Verdict> {
-        if self.main_validity() == Some(Validity::False) && self.epilogue.accepted.is_none() {
+        if self.is_main_phase_invalid() {
             return None;
         }
         // A probe's write that never shows is a lack of progress. An older write is lost, and so is

@@ -68,6 +68,12 @@ impl AnyWorkload {
             .any(|built_in| built_in.has_type_of(self))
     }
 
+    /// Returns whether this is the built-in workload with that name, and not a user's workload that shares it.
+    #[doc(hidden)]
+    pub fn is_built_in(&self, name: &str) -> bool {
+        self.name() == name && !self.is_custom()
+    }
+
     /// Former name of [`is_custom`](AnyWorkload::is_custom).
     #[doc(hidden)]
     #[deprecated(note = "renamed to `is_custom`")]

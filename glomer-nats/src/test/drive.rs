@@ -163,6 +163,7 @@ impl LiveCluster {
         let clock = Instant::now();
         let mut driver = LiveDriver {
             nats: self.nats.clone(),
+            connects,
             clock,
             requested: vec![RequestedFaults::default(); names.len()],
             renewed: Duration::ZERO,
@@ -256,6 +257,7 @@ impl LiveCluster {
                 }
             };
             if let ends @ 1.. = restarts.saturating_sub(before[node].restarts) {
+                driver.engine.note_outside_loss();
                 let ends = counted(ends as usize, "time");
                 caveats.push(format!(
                     "{name} ended by itself {ends}; see the log of its carrier"
@@ -306,6 +308,8 @@ impl LiveCluster {
 /// The engine, and the connections to the nodes and their carriers.
 struct LiveDriver {
     nats: Nats,
+    /// How often the test had connected before the run.
+    connects: u64,
     /// The start of the run.
     clock: Instant,
     engine: Engine,
@@ -353,6 +357,9 @@ impl LiveDriver {
     ) -> Result<()> {
         let mut refusals = self.nats.refusals();
         loop {
+            if self.nats.connects() != self.connects {
+                self.engine.note_outside_loss();
+            }
             self.engine.tick(self.clock.elapsed());
             self.perform_actions(progress).await?;
             self.renew();

@@ -32,7 +32,8 @@
 //! node that is ended by SIGKILL, SIGTERM, SIGINT or SIGHUP restarts, and only adds a caveat. After
 //! a [drop](crate#delivery) that no fault asked for, or 10 s without a server, the run is not
 //! completed. After a shorter outage, a passing run ends with "Valid, but …". Any other run counts
-//! as not completed, since the outage may be the cause. These count as outages, too:
+//! as not completed, since the outage may be the cause. After an outage or a restart, no missing reply
+//! counts against a node. These count as outages, too:
 //!
 //! - The test's server stalls for 2 s.
 //! - A carrier restarts, is out of reach, or stalls for 2.5 s.

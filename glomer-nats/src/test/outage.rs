@@ -136,7 +136,8 @@ impl Outage {
 
     /// Records a caveat if the nodes coped with the loss. Otherwise the run is not completed,
     /// because the loss may have caused its failure.
-    pub(super) fn add_to(self, run: Run, case: &Case, plan: Plan) -> Run {
+    pub(super) fn add_to(self, mut run: Run, case: &Case, plan: Plan) -> Run {
+        run.epilogue.has_outside_loss = true;
         let undisturbed = Tested::of(case.clone(), plan, run);
         let has_coped = undisturbed.validity() == Validity::True;
         let mut run = undisturbed.run;

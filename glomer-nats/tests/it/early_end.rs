@@ -253,6 +253,39 @@ fn a_node_is_not_blamed_for_the_refusals_of_its_carrier() {
 }
 
 #[test]
+fn an_echo_node_is_blamed_for_a_request_that_it_drops_itself() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let script = "body['msg_id'] *= body['msg_id'] != 3";
+    let _nodes = carriers(&server, &["n1"], &scripted("", script));
+    let output = test(&server, "-w echo --rate 30 --no-shrink");
+    assert!(
+        output.code == 1 && output.stdout.contains("never got a reply"),
+        "{output:?}"
+    );
+}
+
+#[test]
+fn the_closing_line_names_an_outage_and_not_the_request_that_it_lost() {
+    let Some(mut server) = Server::start() else {
+        return;
+    };
+    // The server ends while this request waits for its reply.
+    let script = "if body['msg_id'] == 3: print('busy', file=sys.stderr); body['msg_id'] = 0";
+    let node = carriers(&server, &["n1"], &scripted("", script)).remove(0);
+    let mut test = LongTest::with(&server, "--time-limit 8");
+    node.prints("n1: busy");
+    server.kill();
+    server.serve();
+    assert_eq!(test.command.ends(), Some(0));
+    let printed = test.command.prints("Valid, but ");
+    let closing = printed.lines().rfind(|line| line.contains("Valid, but "));
+    assert!(closing.unwrap().contains("NATS"), "{printed}");
+    assert!(!printed.contains("without a fault"), "{printed}");
+}
+
+#[test]
 fn a_schedule_of_other_nodes_is_refused() {
     let Some(server) = Server::start() else {
         return;

@@ -134,8 +134,8 @@ fn errors_and_malformed_lines_have_the_verdict_of_glomer_test() {
         (
             "stderr",
             "glomer error: `echo` at a.py:9: KeyError",
-            0,
-            "Valid, but n1 reported",
+            1,
+            "Why: n1 reported",
         ),
         ("stderr", "debug: got an echo", 0, "Everything looks good!"),
         ("stdout", "debug: got an echo", 1, "that is not JSON"),

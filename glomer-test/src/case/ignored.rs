@@ -115,7 +115,7 @@ impl Case {
         let on_workload = || format!("on the workload {workload}");
         let is_other_than = |users: &[&str]| is_other_than(plan, users);
         let [lists, registers] = [TxnListAppend::NAME, TxnRwRegister::NAME];
-        let is_lin_kv = workload == LinKv::NAME && !plan.workload.is_custom();
+        let is_lin_kv = plan.workload.is_built_in(LinKv::NAME);
         let rules: [Rule; 10] = [
             (
                 given!(self: nemesis_targets),

@@ -52,7 +52,7 @@ impl FinalValue<'_> {
 
 pub(super) fn finding(run: &Run, plan: &Plan) -> Option<Finding> {
     let models = &plan.setting.consistency_models;
-    let has_registers = plan.workload.name() == TxnRwRegister::NAME && !plan.workload.is_custom();
+    let has_registers = plan.workload.is_built_in(TxnRwRegister::NAME);
     if !has_registers || !any_forbids(models, "G0") {
         return None;
     }

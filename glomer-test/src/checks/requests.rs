@@ -31,7 +31,7 @@ pub(super) fn findings(
     findings.extend(failures.endless.map(Finding::Endless));
     findings.extend(failures.unfinished.map(Finding::Unfinished));
     // A new leader may drop requests, but an echo needs no other node.
-    let is_echo = plan.workload.name() == Echo::NAME && !plan.workload.is_custom();
+    let is_echo = plan.workload.is_built_in(Echo::NAME);
     let must_reply = plan.setting.requires_progress && (requires_replies || is_echo);
     // A reply that never came says more than one that may only have been late.
     if must_reply && let Some(dropped) = dropped(&failures.unanswered, run, plan) {
@@ -173,7 +173,7 @@ fn first_fault(run: &Run) -> i64 {
     let has_permanent_fault = faults
         .iter()
         .any(|fault| fault.began.is_none() && fault.disturbs());
-    if has_permanent_fault || run.schedule.changes_messages() {
+    if has_permanent_fault || run.epilogue.has_outside_loss || run.schedule.changes_messages() {
         return i64::MIN;
     }
     let is_harmless = |name: &str| {

@@ -43,6 +43,10 @@ pub struct Epilogue {
     /// The requests that timed out before a fault affected a message or a process, and still lacked a reply
     /// at the deadline although their node kept running. The earliest comes first.
     pub unanswered: Vec<SentRequest>,
+    /// Whether something other than a fault or a node may have lost requests or replies, such as an outage of NATS.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[doc(hidden)]
+    pub has_outside_loss: bool,
     /// For each request type that never succeeded: the main-phase requests that nodes did not
     /// understand, or answered with a malformed reply.
     pub unusable: Vec<FailedRequests>,
