@@ -133,7 +133,7 @@ pub(crate) fn few_runs_are_inconclusive<S: Default + 'static>(
     faults: Faults,
 ) {
     let test = Test::new(workload).nodes(3).nemesis(faults);
-    // Under faults, Raft may wait 5 s before it founds a cluster.
+    // Under faults, Raft founds its cluster only once all nodes have met.
     let tests = test.time_limit(secs(15)).seeds(0..200).run::<S>();
     println!("{}", tests.evidence());
     assert!(tests.count(Validity::True) >= 180, "{tests}");

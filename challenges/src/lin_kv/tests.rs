@@ -9,6 +9,7 @@ use serde_json::json;
 use crate::faults::{
     all, few_runs_are_inconclusive, network, pairs, searches, sparing_a_majority, storm,
 };
+use crate::raft::Founding;
 use crate::raft::invariants::Seen;
 
 fn cluster(nodes: usize, seed: u64) -> Cluster<State> {
@@ -151,10 +152,17 @@ fn get(cluster: &mut Cluster<State>, node: &str) -> Result<Value, Error> {
 }
 
 #[test]
-fn a_new_cluster_begins_with_a_majority() {
+fn a_new_cluster_begins_with_a_majority_on_request() {
     check(0..20, |seed| {
         for down in ["n0", "n1", "n2"] {
-            let mut cluster = cluster(3, seed);
+            let impatient = |_: &_| State {
+                raft: Raft::new(Founding::Majority),
+            };
+            let mut cluster = Cluster::with(3, impatient)
+                .seed(seed)
+                .latency(Latency::exponential(ms(10)))
+                .timeout(secs(4))
+                .start();
             cluster.crash(down);
             cluster.run_for(secs(8));
             let up: Vec<&str> = ["n0", "n1", "n2"]

@@ -84,7 +84,8 @@ impl Census {
         let forbidden = self.nodes(cx, |_, status| status.readiness == Readiness::Never);
         format!(
             "Raft has found no cluster, and too few nodes agree to found one.{}{} Start and connect \
-             all nodes. Only if the cluster is new, allow a majority to found it",
+             all nodes. Only if the cluster is new, let a majority found it, as with \
+             GLOMER_RAFT_FOUNDING=majority",
             list("No answer from", &self.silent(cx)),
             list("Founding is forbidden on", &forbidden),
         )

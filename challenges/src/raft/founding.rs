@@ -12,15 +12,18 @@ const VARIABLE: &str = "GLOMER_RAFT_FOUNDING";
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Founding {
-    /// The node founds a cluster if it hears of none.
+    /// The node founds a cluster together with all other nodes, if none of them knows one.
     #[default]
     Allowed,
+    /// After five seconds without word of a cluster, a majority of such nodes is enough. After a lost
+    /// disk, they may found a second cluster.
+    Majority,
     /// The node only joins a cluster that exists.
     Forbidden,
 }
 
 impl Founding {
-    /// Reads the variable `GLOMER_RAFT_FOUNDING`: `allowed` or `forbidden`. Default: `allowed`.
+    /// Reads the variable `GLOMER_RAFT_FOUNDING`: `allowed`, `majority` or `forbidden`. Default: `allowed`.
     ///
     /// # Errors
     ///
@@ -29,9 +32,10 @@ impl Founding {
         match std::env::var_os(VARIABLE) {
             None => Ok(Self::Allowed),
             Some(value) if value == "allowed" => Ok(Self::Allowed),
+            Some(value) if value == "majority" => Ok(Self::Majority),
             Some(value) if value == "forbidden" => Ok(Self::Forbidden),
             Some(value) => Err(format!(
-                "{VARIABLE} is {value:?}; use `allowed` or `forbidden`"
+                "{VARIABLE} is {value:?}; use `allowed`, `majority` or `forbidden`"
             )),
         }
     }

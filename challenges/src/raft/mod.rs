@@ -13,7 +13,7 @@
 //! | `replica.rs` | applies the log to the state machine, each change once |
 //! | `roster.rs` | the voting members |
 //! | `identity.rs` | tells one cluster from another |
-//! | `founding.rs` | lets an operator forbid a new cluster |
+//! | `founding.rs` | lets an operator choose which nodes may found a cluster |
 //! | `census.rs` | explains why a cluster has stopped |
 //!
 //! # Guarantees
@@ -27,7 +27,7 @@
 //! lost its votes. The other members must admit it again before it can vote. So the cluster
 //! survives any number of such losses, one after the other, once all nodes are members.
 //!
-//! So if one disk is damaged, restart its node with an empty one, and with founding forbidden. Never
+//! So if one disk is damaged, restart its node with an empty one. Never
 //! restore an older copy: the node would vote without entries that it has acknowledged.
 //!
 //! # Names
@@ -71,12 +71,16 @@
 //!
 //! # Founding a cluster
 //!
-//! Nodes with empty disks found a cluster at once if all of them agree. A majority founds one after each
-//! of its nodes has waited five seconds without word of a cluster. It cannot know whether the silent
-//! nodes have data, so a lost disk can lead to a **second cluster**, which lacks the acknowledged writes.
+//! Nodes with empty disks found a cluster only if all of them answer that they know none. So a new cluster
+//! serves nothing until all its nodes have run, and no second cluster replaces one that a disk still has.
 //!
-//! To rule that out, forbid founding on all nodes once the cluster runs: pass [`Founding::Forbidden`] to
-//! [`Raft::new`], or start `lin_kv` and `txn_list_append` with `GLOMER_RAFT_FOUNDING=forbidden`.
+//! To change that, pass a [`Founding`] to [`Raft::new`], or start `lin_kv` and `txn_list_append` with
+//! `GLOMER_RAFT_FOUNDING`:
+//!
+//! - `majority`: a majority founds a cluster after each of its nodes has waited five seconds without word of one.
+//!   It cannot know whether the silent nodes have data, so a lost disk can lead to a **second cluster**, which
+//!   lacks the acknowledged writes.
+//! - `forbidden`: the node only joins. A cluster that has lost all its disks then stays stopped.
 //!
 //! Each cluster has a random identity. A member never follows or votes in another cluster, and logs each
 //! node of one. Clusters whose disks predate identities all have the identity 0. Their nodes can be

@@ -32,8 +32,8 @@ const ELECTION: Duration = Duration::from_millis(700);
 /// The interval at which a node that is not a voting member greets the others.
 const GREETING: Duration = Duration::from_millis(100);
 
-/// The time for which a new node waits for all others. After it, a majority is enough to begin. Such a
-/// cluster needs every member until it has admitted the rest, so a short partition is worth the wait.
+/// The time for which a new node with [`Founding::Majority`] waits for all others. A cluster that begins without
+/// them needs every member until it has admitted the rest, so a short partition is worth the wait.
 const WAIT_FOR_ALL: Duration = Duration::from_secs(5);
 
 /// The time without a leader after which a node explains the cause.
@@ -138,7 +138,7 @@ struct Ticket {
 }
 
 impl<M: StateMachine> Raft<M> {
-    /// Creates the part. [`Raft::default`] allows founding.
+    /// Creates the part. [`Raft::default`] has [`Founding::Allowed`].
     pub fn new(founding: Founding) -> Self {
         Self {
             founding,
@@ -225,8 +225,8 @@ impl<M: StateMachine> Raft<M> {
     fn status(&self) -> Status {
         let readiness = match self.founding {
             Founding::Forbidden => Readiness::Never,
-            Founding::Allowed if self.leaderless < WAIT_FOR_ALL => Readiness::WithAll,
-            Founding::Allowed => Readiness::WithMajority,
+            Founding::Majority if self.leaderless >= WAIT_FOR_ALL => Readiness::WithMajority,
+            Founding::Allowed | Founding::Majority => Readiness::WithAll,
         };
         Status {
             cluster: self.cluster(),
@@ -628,6 +628,7 @@ impl<M: StateMachine> Raft<M> {
             cx.sender(),
             Greeted {
                 formation,
+                greeter: Some(run),
                 member,
                 status,
             },
@@ -646,9 +647,14 @@ impl<M: StateMachine> Raft<M> {
         &mut self,
         cx: &Context,
         formation: Formation,
+        #[serde(default)] greeter: Option<u64>,
         #[serde(default, skip_serializing_if = "Option::is_none")] member: Option<u64>,
         #[serde(default, skip_serializing_if = "Option::is_none")] status: Option<Status>,
     ) {
+        // An answer to a lost disk may be from before the cluster began.
+        if greeter.is_some_and(|greeter| greeter != self.run) {
+            return;
+        }
         let readiness = status
             .as_ref()
             .map(|status| status.readiness)

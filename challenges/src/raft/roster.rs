@@ -43,13 +43,12 @@ pub(super) enum Readiness {
 /// The agreement of a new cluster on its first roster.
 ///
 /// Each node greets all others, and notes the first run that it hears of from each node. The cluster
-/// begins when all nodes have noted the same runs, or when a majority has, in which each node has waited
-/// the full time. After a lost disk, the notes on that node may differ. The cluster then begins without
-/// that node, and admits it later.
+/// begins when all nodes have answered that they know none, and a majority has noted the same runs. After a
+/// lost disk, the notes on that node may differ. The cluster then begins without that node, and admits it later.
 ///
 /// An empty disk may be new or lost, and only the other nodes know which. So a node that has heard
-/// of a cluster never forms another one, and a node that hears of none waits before it begins
-/// without the rest. Two clusters can form only if a majority of the disks is empty while the other
+/// of a cluster never forms another one, and a node that hears of none waits for all others. If the operator
+/// lets a majority begin alone, two clusters can form when a majority of the disks is empty while the other
 /// nodes are silent. No protocol can distinguish this from a new cluster.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -97,16 +96,22 @@ impl Formation {
     /// Begins the cluster if enough nodes agree, this one included.
     pub(super) fn begin(&mut self, cx: &Context, own: Readiness) {
         let nodes = cx.node_ids().len();
-        for (needed, enough) in [
-            (Readiness::WithAll, nodes),
-            (Readiness::WithMajority, nodes / 2 + 1),
-        ] {
-            if !self.is_over && own >= needed {
-                let members = self.agreed(cx, needed, enough);
-                if members.len() >= enough {
-                    self.end(cx, members);
-                }
-            }
+        let ready = self
+            .others
+            .values()
+            .filter(|(notes, readiness)| *readiness >= Readiness::WithAll && notes.len() == nodes);
+        let needed = if ready.count() + 1 == nodes {
+            Readiness::WithAll
+        } else {
+            Readiness::WithMajority
+        };
+        if self.is_over || own < needed {
+            return;
+        }
+        let majority = nodes / 2 + 1;
+        let members = self.agreed(cx, needed, majority);
+        if members.len() >= majority {
+            self.end(cx, members);
         }
     }
 

@@ -9,7 +9,9 @@ use super::wire::{MAX_PAYLOAD, Wire};
 
 #[test]
 fn a_change_near_the_message_limit_blocks_no_later_one_while_a_node_is_down() {
-    let mut wire = Wire::<State>::start(&NODES, vec![Contents::default(); 2]);
+    let mut wire = Wire::<State>::start(&NODES, vec![Contents::default(); 3]);
+    wire.nodes.remove("n2");
+    wire.run_for(secs(5));
     let leader = wire.nodes["n0"]
         .state(|state| state.raft.leader().unwrap())
         .unwrap();

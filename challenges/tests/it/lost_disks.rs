@@ -29,11 +29,23 @@ fn assert_stopped(cluster: &mut Cluster<State>, node: &str, cause: &str) {
     assert_eq!(count_lines(cluster, node, cause), 1, "{node}");
 }
 
-fn forbidding() -> Program {
-    Program::with(|_| State {
-        raft: Raft::new(Founding::Forbidden),
+fn program(founding: Founding) -> Program {
+    Program::with(move |_| State {
+        raft: Raft::new(founding),
         panics_at: None,
     })
+}
+
+fn forbidding() -> Program {
+    program(Founding::Forbidden)
+}
+
+/// Returns a cluster in which n0 and n1 may found without n2.
+fn impatient(last: Founding) -> Builder<State> {
+    builder()
+        .program("n0", program(Founding::Majority))
+        .program("n1", program(Founding::Majority))
+        .program("n2", program(last))
 }
 
 /// n0 and n1 found a cluster without n2, and add 1. Then n1 loses its disk, and meets n2 while n0 is paused.
@@ -55,9 +67,46 @@ fn lose_a_founder(builder: Builder<State>) -> Cluster<State> {
 }
 
 #[test]
+fn by_default_a_majority_of_empty_disks_founds_no_second_cluster() {
+    check(0..10, |seed| {
+        let (mut cluster, leader, _) = elect(builder().seed(seed));
+        cluster.call(leader, added(1)).unwrap();
+        cluster.run_for(secs(1));
+        cluster.crash("n0");
+        cluster.wipe("n1");
+        cluster.wipe("n2");
+        cluster.run_for(ms(100));
+        cluster.restart("n1");
+        cluster.restart("n2");
+        cluster.run_for(secs(30));
+        for node in ["n1", "n2"] {
+            assert_stopped(&mut cluster, node, "No answer from n0.");
+        }
+    });
+}
+
+#[test]
+fn an_answer_to_a_lost_disk_founds_no_cluster() {
+    // n2 is silent, apart from an old answer that knows no cluster.
+    let mut wire = Wire::<State>::start(&NODES, vec![Contents::default(); 2]);
+    let formation = json!({"roster": {"n0": 1, "n1": 2, "n2": 3}});
+    for (dest, run) in [("n0", 1), ("n1", 2)] {
+        let body = json!({"type": "greeted", "formation": formation, "greeter": run});
+        let line = json!({"src": "n2", "dest": dest, "body": body}).to_string();
+        wire.nodes
+            .get_mut(dest)
+            .unwrap()
+            .handle(secs(8), line.as_bytes());
+    }
+    wire.run_for(secs(5));
+    let reply = wire.call("n0", json!({"type": "add", "value": 1}));
+    assert!(reply.to_string().contains("found no cluster"), "{reply}");
+}
+
+#[test]
 fn each_founder_waits_the_full_time_and_the_survivor_keeps_the_data() {
     check(0..10, |seed| {
-        let mut cluster = lose_a_founder(builder().seed(seed));
+        let mut cluster = lose_a_founder(impatient(Founding::Majority).seed(seed));
         cluster.leap("n1", secs(10));
         cluster.run_for(ms(4800));
         cluster.resume("n0");
@@ -75,7 +124,7 @@ fn each_founder_waits_the_full_time_and_the_survivor_keeps_the_data() {
 #[test]
 fn a_member_never_follows_a_second_cluster() {
     check(0..10, |seed| {
-        let mut cluster = lose_a_founder(builder().seed(seed));
+        let mut cluster = lose_a_founder(impatient(Founding::Majority).seed(seed));
         let disk = cluster.disk("n0").clone();
         cluster.run_for(secs(8));
         cluster.call("n1", added(2)).unwrap();
@@ -96,7 +145,7 @@ fn a_member_never_follows_a_second_cluster() {
 #[test]
 fn a_node_that_must_not_found_prevents_a_second_cluster() {
     check(0..5, |seed| {
-        let mut cluster = lose_a_founder(builder().seed(seed).program("n2", forbidding()));
+        let mut cluster = lose_a_founder(impatient(Founding::Forbidden).seed(seed));
         cluster.run_for(secs(30));
         for node in ["n1", "n2"] {
             assert_stopped(&mut cluster, node, "from n0. Founding is forbidden on n2.");
@@ -109,7 +158,7 @@ fn a_node_that_must_not_found_prevents_a_second_cluster() {
 
 #[test]
 fn a_node_that_must_not_found_joins_and_votes() {
-    let mut cluster = builder::<State>().program("n2", forbidding()).start();
+    let mut cluster = impatient(Founding::Forbidden).start();
     cluster.run_for(secs(8));
     wipe(&mut cluster, "n2");
     cluster.run_for(secs(5));
@@ -193,7 +242,9 @@ fn a_member_that_ran_alone_does_not_rejoin() {
 
 #[test]
 fn a_node_gets_no_entries_before_it_has_answered_with_the_identity() {
-    let wire = Wire::<State>::start(&NODES, vec![Contents::default(); 2]);
+    let mut disks = disks_with_data();
+    disks.pop();
+    let wire = Wire::<State>::start(&NODES, disks);
     let bodies = wire.undelivered.iter().map(|message| &message["body"]);
     let appends = Vec::from_iter(bodies.filter(|body| body["type"] == "append"));
     assert!(!appends.is_empty());

@@ -91,10 +91,11 @@ fn a_cluster_without_an_identity_admits_an_empty_disk() {
 
 #[test]
 fn a_member_without_an_identity_follows_no_new_cluster() {
-    let new = Wire::<Both>::start(&NODES, vec![Contents::default(); 2]);
+    let new = Wire::<Both>::start(&NODES, vec![Contents::default(); 3]);
     let disks = new
         .nodes
         .values()
+        .take(2)
         .map(|node| node.disk(Contents::clone).unwrap());
     let mut wire = Wire::start(&NODES, disks.chain([stored_disk("n2")]).collect());
     assert_eq!(add_five(&mut wire, "n0")["sum"], 5);
