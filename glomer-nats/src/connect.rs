@@ -14,6 +14,7 @@ use crate::Result;
 use crate::failover::Failover;
 use crate::key_file::KeyFile;
 use crate::nats::{Nats, Refusal, RefusalSender};
+use crate::server_list::{ServerListParser, without_login};
 
 /// The oldest server that keeps acknowledged data when it crashes.
 const OLDEST: (i64, i64, i64) = (2, 10, 23);
@@ -35,6 +36,9 @@ const FIRST_REPLY: Duration = Duration::from_secs(10);
 /// The advice after a failed TLS handshake.
 const TLS: &str = "check --tls-ca, --tls-cert, --tls-key and --tls-first";
 
+/// The URLs of one `--server`. Clap would take a nested `Vec` for groups of values.
+type ServerList = Vec<ServerAddr>;
+
 /// The server, and the credentials for it.
 #[derive(Clone, Debug, clap::Args)]
 #[command(next_help_heading = "Server")]
@@ -47,9 +51,9 @@ pub(crate) struct ServerArgs {
         value_name = "URL",
         env = "NATS_URL",
         hide_env_values = true,
-        value_delimiter = ','
+        value_parser = ServerListParser
     )]
-    server: Vec<ServerAddr>,
+    server: Vec<ServerList>,
 
     /// File with credentials (a JWT and its seed), as `nsc` writes them. Read again for each new
     /// connection
@@ -208,11 +212,11 @@ impl ServerArgs {
             .map(|server| server.addr)
             .filter(|server| !given.contains(server));
         let mut all = self.clone();
-        all.server.extend(others);
+        all.server.push(others.collect());
         let mut result = all.connect(name).await;
 
         // Servers list each other by address. As at a reconnection, a given host name verifies them.
-        let is_encrypted = all.server.iter().any(ServerAddr::tls_required);
+        let is_encrypted = all.given().any(ServerAddr::tls_required);
         for server in given.iter().filter(|server| !is_address(server)) {
             if result.is_err() && is_encrypted {
                 all.tls_name = Some(server.host().to_owned());
@@ -230,14 +234,22 @@ impl ServerArgs {
     pub(crate) fn has_access_options(&self) -> bool {
         let files = [&self.creds, &self.nkey, &self.tls_ca, &self.tls_cert];
         files.iter().any(|file| file.is_some())
-            || self.user.is_some()
+            || self.has_secret()
             || self.tls_first
             || self.inbox_prefix != "_INBOX"
-            || self.server.iter().any(|server| server.username().is_some())
+    }
+
+    /// Returns whether the options have a password or a token.
+    pub(crate) fn has_secret(&self) -> bool {
+        self.user.is_some() || self.given().any(ServerAddr::has_user_pass)
+    }
+
+    fn given(&self) -> impl Iterator<Item = &ServerAddr> {
+        self.server.iter().flatten()
     }
 
     pub(crate) fn use_server(&mut self, server: ServerAddr) {
-        self.server = vec![server];
+        self.server = vec![vec![server]];
     }
 
     /// Returns the URLs without passwords and tokens, because `async_nats` logs them.
@@ -245,7 +257,7 @@ impl ServerArgs {
         if !self.is_given() {
             return vec!["nats://127.0.0.1:4222".parse().expect("it is a URL")];
         }
-        self.server.iter().map(without_login).collect()
+        self.given().map(without_login).collect()
     }
 
     fn options(&self) -> Result<ConnectOptions> {
@@ -267,9 +279,9 @@ impl ServerArgs {
         };
         if let (Some(user), Some(password)) = (&self.user, &self.password) {
             options = options.user_and_password(user.clone(), password.clone());
-        } else if let Some((user, password)) = self.server.iter().find_map(in_url) {
+        } else if let Some((user, password)) = self.given().find_map(in_url) {
             options = options.user_and_password(user, password);
-        } else if let Some(token) = self.server.iter().find_map(ServerAddr::username) {
+        } else if let Some(token) = self.given().find_map(ServerAddr::username) {
             options = options.token(percent_decoded(token));
         }
         if let Some(name) = &self.tls_name {
@@ -297,11 +309,8 @@ impl ServerArgs {
 
     /// Returns the URLs without passwords and tokens.
     pub(crate) fn urls(&self) -> String {
-        let urls: Vec<String> = self
-            .servers()
-            .iter()
-            .map(|server| format!("{}://{}:{}", server.scheme(), server.host(), server.port()))
-            .collect();
+        let servers = self.servers();
+        let urls: Vec<&str> = servers.iter().map(ServerAddr::as_url_str).collect();
         urls.join(",")
     }
 
@@ -325,14 +334,6 @@ impl ServerArgs {
             self.urls()
         )
     }
-}
-
-pub(crate) fn without_login(server: &ServerAddr) -> ServerAddr {
-    let mut url = server.clone().into_inner();
-    // These calls fail only without a host, and then the URL has no login.
-    let _ = url.set_username("");
-    let _ = url.set_password(None);
-    ServerAddr::from_url(url).expect("the scheme is unchanged")
 }
 
 fn is_address(server: &ServerAddr) -> bool {

@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 
 use async_nats::connection::State;
 use async_nats::{Message, Subscriber};
+use futures_util::future::OptionFuture;
 use futures_util::{SinkExt, StreamExt};
 use tokio::time::sleep_until;
 
 use crate::Result;
-use crate::carrier::{Carrier, Identity, Order};
+use crate::carrier::{Carrier, Order};
 use crate::inbound::Inbound;
 use crate::mailbox::Mailbox;
-use crate::metrics::Metrics;
 use crate::nats::{CLOSE_TIMEOUT, Nats, Refusal, Refusals};
 
 /// The maximum number of messages to receive before other work.
@@ -23,12 +23,14 @@ const BATCH: usize = 1024;
 pub(crate) struct Connection {
     nats: Nats,
     refusals: Refusals,
-    node: Mailbox,
+    /// Missing until the carrier has settled.
+    node: Option<Mailbox>,
     /// Whether it no longer receives messages for the node.
     has_stopped: bool,
     /// The number of messages that it has published since then.
     published_since_stop: usize,
-    control: Subscriber,
+    /// Also missing until then.
+    control: Option<Subscriber>,
     /// The announcements of carriers.
     presence: Subscriber,
     /// The replies of carriers to this one.
@@ -50,29 +52,38 @@ enum ConnectionEvent {
 }
 
 impl Connection {
-    /// Subscribes to the subjects of a carrier.
+    /// Announces a carrier, and subscribes to the subjects of its node once it has settled. Before that,
+    /// another carrier may perform the requests, so this one must not answer them.
     ///
     /// # Errors
-    /// Returns an error if the connection is closed.
-    pub(crate) async fn open(nats: Nats, identity: &Identity, metrics: Metrics) -> Result<Self> {
-        let Identity { cluster, id, .. } = identity;
+    /// Returns an error if another carrier objects, or if the connection is closed.
+    pub(crate) async fn open(nats: Nats, carrier: &mut Carrier) -> Result<Self> {
+        let cluster = carrier.identity().cluster.clone();
+        let id = carrier.identity().id.clone();
         let client = &nats.client;
         let inbox_subject = client.new_inbox();
-        let refusals = nats.refusals();
-        let inbound = Inbound::open(&nats, cluster.node(id.as_str())?, None).await?;
-        Ok(Self {
-            refusals,
-            node: Mailbox::open(inbound, id.clone(), metrics),
-            control: client.subscribe(cluster.control(id)).await?,
+        let mut connection = Self {
+            refusals: nats.refusals(),
+            node: None,
+            control: None,
             presence: client.subscribe(cluster.presence()).await?,
             inbox: client.subscribe(inbox_subject.clone()).await?,
             inbox_subject,
             connects: nats.connects(),
-            nats,
+            nats: nats.clone(),
             has_stopped: false,
             published_since_stop: 0,
             start: Instant::now(),
-        })
+        };
+        while !carrier.is_settled() {
+            connection.next_event(carrier).await?;
+        }
+
+        connection.control = Some(client.subscribe(cluster.control(&id)).await?);
+        let inbound = Inbound::open(&nats, cluster.node(id.as_str())?, None).await?;
+        connection.node = Some(Mailbox::open(inbound, id, carrier.metrics().clone()));
+        nats.round_trip().await?;
+        Ok(connection)
     }
 
     /// Returns the time for the carrier.
@@ -103,7 +114,7 @@ impl Connection {
                 let mut room = BATCH;
                 while room > 0
                     && !carrier.is_backed_up()
-                    && let Some(message) = self.node.arrived()
+                    && let Some(message) = self.node.as_mut().and_then(Mailbox::arrived)
                 {
                     carrier.receive(now, message);
                     room -= 1;
@@ -173,11 +184,13 @@ impl Connection {
         // Do not accept requests while the replies cannot be sent.
         let accepts = !self.has_stopped && !carrier.is_backed_up();
         let client = &mut self.nats.client;
+        let control = OptionFuture::from(self.control.as_mut().map(Subscriber::next));
+        let node = OptionFuture::from(self.node.as_mut().map(Mailbox::next));
         let event = tokio::select! {
-            message = self.control.next() => message.map(ConnectionEvent::Control),
+            Some(message) = control => message.map(ConnectionEvent::Control),
             message = self.presence.next() => message.map(ConnectionEvent::Presence),
             message = self.inbox.next() => message.map(ConnectionEvent::Presence),
-            message = self.node.next(), if accepts => message.map(ConnectionEvent::Node),
+            Some(message) = node, if accepts => message.map(ConnectionEvent::Node),
             refusal = self.refusals.next() => Some(ConnectionEvent::Refused(refusal)),
             ready = poll_fn(|cx| client.poll_ready_unpin(cx)), if carrier.has_unsent() => {
                 ready?;
@@ -192,7 +205,6 @@ impl Connection {
     fn announce(&self, now: Duration, carrier: &mut Carrier) {
         if let Some(announcement) = carrier.due_announcement(now, &self.inbox_subject)
             && self.nats.is_connected()
-            && !self.has_stopped
         {
             carrier.push(announcement);
         }
@@ -201,9 +213,12 @@ impl Connection {
     /// Receives the messages that the server already has for the node, and then no more.
     pub(crate) async fn stop_receiving(&mut self, carrier: &mut Carrier) -> Result<()> {
         self.has_stopped = true;
+        carrier.begin_to_end();
         let start = self.start;
         let take = |message| carrier.receive(start.elapsed(), message);
-        if !self.node.leave(take).await? {
+        if let Some(node) = &mut self.node
+            && !node.leave(take).await?
+        {
             let id = &carrier.identity().id;
             tracing::warn!(
                 "the server did not confirm that {id} stops receiving: messages in flight to it \

@@ -14,7 +14,7 @@
 //! ```
 //!
 //! To send one from a shell: `nats request glomer.shop.control.n1 '{"type":"status"}'`. A carrier
-//! with the option `--no-faults` refuses all requests that would disturb its node.
+//! without the option `--faults` refuses all requests that would disturb its node.
 //!
 //! A fault ends after its `for_ms`, so that no fault outlives the program that requested it. Send
 //! the request again before that time to extend the fault.

@@ -1,7 +1,7 @@
 //! Chooses the next server after a lost connection, and logs why attempts fail.
 //!
 //! `async_nats` starts at the first server again. A silent server then costs a timeout of 5 s for each of
-//! its addresses in the list.
+//! its addresses in the list. So may each address that servers advertise, as behind a load balancer.
 
 use std::collections::{HashMap, VecDeque};
 use std::net::{SocketAddr, UdpSocket};
@@ -9,10 +9,15 @@ use std::time::Duration;
 
 use async_nats::{Server, ServerAddr, ServerInfo};
 use futures_util::future::join_all;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// The time limit for resolving a name, after which it counts as another server.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The time after which a server that neither greets nor closes a new connection counts as silent.
+const GREETING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The attempts to reconnect since the last connection.
 #[derive(Default)]
@@ -46,7 +51,7 @@ impl Failover {
         } else {
             self.lost = connection;
             self.logged.clear();
-            self.untried = others_first(pool, &last.addr).await;
+            self.untried = order_of_attempts(pool, &last.addr).await;
         }
 
         if self.untried.is_empty() {
@@ -67,28 +72,41 @@ impl Failover {
         if before.as_deref() != Some(error) {
             // The error may quote a line of the server.
             let error = error.replace(char::is_control, " ");
-            tracing::warn!(
-                "cannot reconnect to {}:{}: {error}",
-                addr.host(),
-                addr.port()
-            );
+            tracing::warn!("cannot reconnect to {server}: {error}");
         }
     }
 }
 
-/// Returns the servers in their order, but with all addresses of the `lost` one at the end.
-async fn others_first(pool: &[Server], lost: &ServerAddr) -> VecDeque<ServerAddr> {
-    let addresses = pool.iter().map(|server| &server.addr);
-    let (lost_endpoints, all) =
-        tokio::join!(endpoints(lost), join_all(addresses.clone().map(endpoints)));
-    let mut servers: Vec<_> = addresses.zip(all).collect();
+/// Returns the given servers before the advertised ones. The addresses of the `lost` server come last
+/// within each of these groups, and after all others if it is silent.
+async fn order_of_attempts(pool: &[Server], lost: &ServerAddr) -> VecDeque<ServerAddr> {
+    let has_advertised = pool.iter().any(|server| server.is_discovered);
+    let (is_silent, lost_endpoints, all) = tokio::join!(
+        async { has_advertised && is_silent(lost).await },
+        endpoints(lost),
+        join_all(pool.iter().map(|server| endpoints(&server.addr)))
+    );
+    let mut servers: Vec<_> = pool.iter().zip(all).collect();
     servers.sort_by_key(|(server, endpoints)| {
-        *server == lost || endpoints.iter().any(|end| lost_endpoints.contains(end))
+        let is_lost =
+            server.addr == *lost || endpoints.iter().any(|end| lost_endpoints.contains(end));
+        (is_lost && is_silent, server.is_discovered, is_lost)
     });
     servers
         .into_iter()
-        .map(|(server, _)| server.clone())
+        .map(|(server, _)| server.addr.clone())
         .collect()
+}
+
+/// Opens a connection to find out, because `async_nats` does not say why it lost the last one.
+async fn is_silent(server: &ServerAddr) -> bool {
+    let greeting = async {
+        let mut stream = TcpStream::connect((server.host(), server.port())).await?;
+        // A server that waits for a TLS handshake then closes the connection.
+        stream.shutdown().await?;
+        stream.read_u8().await
+    };
+    timeout(GREETING_TIMEOUT, greeting).await.is_err()
 }
 
 /// Resolves a server's name. All addresses of this machine become 127.0.0.1.

@@ -135,7 +135,7 @@ impl InProcessNode<'_> {
     async fn run(&mut self) -> Result<()> {
         let mut stop = std::pin::pin!(signals::wait());
         loop {
-            if self.node.is_none() && self.carrier.is_settled() && !self.carrier.is_killed() {
+            if self.node.is_none() && !self.carrier.is_killed() {
                 self.start()?;
             }
             self.process_input()?;

@@ -25,7 +25,7 @@
 //! - The [deployment] page sets up three machines, step by step.
 //! - `glomer-nats services` runs Maelstrom's [services].
 //! - `glomer-nats test` runs the workloads of the workbench against the cluster, and
-//!   [injects faults](mod@test).
+//!   [injects faults](mod@test). Nodes accept that only with `--faults`, which `up` passes.
 //!
 //! # Clients
 //!
@@ -36,7 +36,7 @@
 //!
 //! | reply | from | meaning |
 //! | --- | --- | --- |
-//! | no responders | NATS | No carrier has this node. |
+//! | no responders | NATS | No carrier has this node, or its carrier still waits for objections. |
 //! | error 11 | the carrier | Not done: the node does not run, has not replied to `init` yet, or does not read. |
 //! | error 12 | the carrier | Not done: the request is not a message body. |
 //! | error 13 | the carrier | Unknown: the node ended before it replied, or its reply is longer than the server accepts. |
@@ -72,16 +72,20 @@
 //! differ from those of the running carriers. To change `--nodes`, end all carriers of the cluster
 //! first.
 //!
-//! A new carrier waits 250 ms for an objection, and then starts its node. So two carriers of one node
-//! can both run while a partition separates them, or while the first one is paused. Carriers announce
-//! themselves every 2 s, so one of them ends within 2 s and a round trip after NATS connects them again.
-//! Writes that only its node has seen are then lost to the cluster.
+//! A new carrier waits 250 ms for an objection. Only then does it take requests, and start its node. So
+//! two carriers of one node can both run while a partition separates them, or while the first one is frozen.
+//! If both get a request, one may perform it although the other answered with error 11.
 //!
-//! The carrier that started first remains, by the clocks of the two machines. A carrier of an older
-//! version that announces no start time counts as the first, and two of those may both keep running.
+//! Carriers announce themselves every 2 s, and a running one ends only at its second objection. So one of two
+//! ends within about 3 s after NATS connects them again, or 5 s if their `--nodes` differ. Writes that only its
+//! node has seen are then lost to the cluster.
 //!
-//! A carrier objects until it has exited, even if it is about to end. So wait for its exit before you
-//! replace it, or let a supervisor restart carriers, as the [deployment] does.
+//! Of two lists of nodes, the one that more running carriers have remains. Otherwise, the carrier that started
+//! first remains, by the clocks of the two machines. A carrier of an older version that announces no start time
+//! counts as the first. Two conflicting carriers may both keep running if one is of an older version.
+//!
+//! A carrier that has begun to end does not object, although its node may run for 5 s more. So wait for its
+//! exit before another carrier uses the same `GLOMER_DISK`, as the supervisor of the [deployment] does.
 //!
 //! # Metrics
 //!
@@ -119,6 +123,7 @@ mod metrics;
 mod nats;
 mod node;
 mod node_args;
+mod server_list;
 pub mod services;
 mod signals;
 mod subject;

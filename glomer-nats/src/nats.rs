@@ -6,7 +6,7 @@
 use std::fmt;
 use std::future::pending;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_nats::connection::State;
@@ -32,11 +32,16 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The number of refusals that are kept for a slow receiver.
 const UNREAD: usize = 256;
 
+/// The number of round trips so far, which gives each its own subject.
+static ROUND_TRIPS: AtomicU64 = AtomicU64::new(0);
+
 /// A connection to NATS.
 #[derive(Clone, Debug)]
 pub(crate) struct Nats {
     pub(crate) client: Client,
     refusals: RefusalSender,
+    /// The inbox below which the client sends messages to itself.
+    round_trips: Arc<str>,
     /// Notified when the server announces its end (lame duck mode).
     pub(crate) lame_duck: Arc<Notify>,
 }
@@ -44,6 +49,7 @@ pub(crate) struct Nats {
 impl Nats {
     pub(crate) fn new(client: Client, refusals: RefusalSender, lame_duck: Arc<Notify>) -> Self {
         Self {
+            round_trips: client.new_inbox().into(),
             client,
             refusals,
             lame_duck,
@@ -79,7 +85,10 @@ impl Nats {
 
     /// Returns all refusals from now on.
     pub(crate) fn refusals(&self) -> Refusals {
-        Refusals(self.refusals.0.subscribe())
+        Refusals {
+            receiver: self.refusals.0.subscribe(),
+            round_trips: self.round_trips.clone(),
+        }
     }
 
     /// Waits for the result of a request.
@@ -109,7 +118,8 @@ impl Nats {
     /// replies.
     pub(crate) async fn round_trip(&self) -> Result<()> {
         let mut refusals = self.refusals();
-        let inbox = self.client.new_inbox();
+        let number = ROUND_TRIPS.fetch_add(1, Ordering::Relaxed);
+        let inbox = format!("{}.{number}", self.round_trips);
         let mut back = self.client.subscribe(inbox.clone()).await?;
         loop {
             self.client.publish(inbox.clone(), Bytes::new()).await?;
@@ -151,7 +161,10 @@ impl RefusalSender {
 
 /// The refusals of a server.
 #[derive(Debug)]
-pub(crate) struct Refusals(broadcast::Receiver<Refusal>);
+pub(crate) struct Refusals {
+    receiver: broadcast::Receiver<Refusal>,
+    round_trips: Arc<str>,
+}
 
 impl Refusals {
     /// Waits for the next refusal, except those of [`Nats::round_trip`].
@@ -160,7 +173,7 @@ impl Refusals {
     pub(crate) async fn next(&mut self) -> Refusal {
         loop {
             let refusal = self.receive().await;
-            if !(refusal.is_inbox && refusal.is_publish()) {
+            if !(refusal.is_publish() && refusal.affects(&self.round_trips)) {
                 return refusal;
             }
         }
@@ -178,7 +191,7 @@ impl Refusals {
 
     async fn receive(&mut self) -> Refusal {
         loop {
-            match self.0.recv().await {
+            match self.receiver.recv().await {
                 Ok(refusal) => return refusal,
                 Err(RecvError::Lagged(_)) => {}
                 Err(RecvError::Closed) => pending().await,

@@ -29,7 +29,11 @@ pub(crate) struct NodeArgs {
     )]
     nodes: Vec<Name>,
 
-    /// Refuse the faults of `glomer-nats test`
+    /// Accept `glomer-nats test` and faults. A test restarts the node, which erases its memory
+    #[arg(long, overrides_with = "no_faults")]
+    faults: bool,
+
+    /// Refuse tests and faults. This is the default
     #[arg(long)]
     no_faults: bool,
 
@@ -42,8 +46,8 @@ impl NodeArgs {
     /// Connects to NATS, serves the metrics, and announces the node.
     ///
     /// # Errors
-    /// Returns an error if the options contradict each other, if the connection fails, or if the
-    /// address for metrics is not available.
+    /// Returns an error if the options contradict each other, if the connection fails, if the
+    /// address for metrics is not available, or if another carrier objects.
     pub(crate) async fn connect(self) -> Result<(Connection, Carrier)> {
         let identity = Identity::new(self.target.cluster(), self.id, self.nodes)?;
         let metrics = Metrics::default();
@@ -52,11 +56,11 @@ impl NodeArgs {
         }
         let name = format!("node {} of {}", identity.id, identity.cluster.name());
         let nats = self.target.server.connect_unlimited(name).await?;
-        connect_carrier(nats, identity, !self.no_faults, metrics).await
+        connect_carrier(nats, identity, self.faults, metrics).await
     }
 }
 
-/// Announces a node on an existing connection.
+/// Announces a node on an existing connection, and subscribes to its messages if no carrier objects.
 pub(crate) async fn connect_carrier(
     nats: Nats,
     identity: Identity,
@@ -64,7 +68,7 @@ pub(crate) async fn connect_carrier(
     metrics: Metrics,
 ) -> Result<(Connection, Carrier)> {
     let max_payload = nats.client.max_payload();
-    let connection = Connection::open(nats, &identity, metrics.clone()).await?;
-    let carrier = Carrier::new(identity, accepts_faults, max_payload, metrics);
+    let mut carrier = Carrier::new(identity, accepts_faults, max_payload, metrics);
+    let connection = Connection::open(nats, &mut carrier).await?;
     Ok((connection, carrier))
 }

@@ -12,6 +12,8 @@ pub struct Server {
     pub child: Child,
     /// The host and the port.
     pub address: String,
+    /// The query of the printed URL, which has the secret.
+    pub query: String,
 }
 
 impl Server {
@@ -22,9 +24,20 @@ impl Server {
         let mut line = String::new();
         let output = child.stdout.take().unwrap();
         BufReader::new(output).read_line(&mut line).unwrap();
-        let url = line.strip_prefix("http://").unwrap();
-        let address = url.split('/').next().unwrap().to_owned();
-        Server { child, address }
+        let url = line.split(' ').next().unwrap();
+        let (address, query) = url["http://".len()..].split_once("/?").unwrap();
+        Server {
+            child,
+            address: address.to_owned(),
+            query: query.to_owned(),
+        }
+    }
+
+    /// Returns the line of headers that a browser sends once it has opened the printed URL.
+    pub fn cookie(&self) -> String {
+        let port = self.address.rsplit(':').next().unwrap();
+        let name = format!("glomer-serve-{port}");
+        format!("Cookie: {}\r\n", self.query.replace("token", &name))
     }
 
     /// Returns the response for a page.
@@ -40,6 +53,11 @@ impl Server {
 
     /// Sends a request with these lines of headers, and returns the response.
     pub fn ask(&self, request: &str, headers: &str, body: &str) -> String {
+        self.ask_without_cookie(request, &(self.cookie() + headers), body)
+    }
+
+    /// The same as another user of the machine.
+    pub fn ask_without_cookie(&self, request: &str, headers: &str, body: &str) -> String {
         let mut stream = TcpStream::connect(&self.address).unwrap();
         // A server that does not answer must not stop the tests.
         stream

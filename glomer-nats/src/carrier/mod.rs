@@ -209,15 +209,16 @@ impl Carrier {
         now: Duration,
         inbox: &str,
     ) -> Option<OutboundMessage> {
-        self.announcer.tick(now).then(|| OutboundMessage {
+        let announcement = self.announcer.tick(now)?;
+        Some(OutboundMessage {
             reply: Some(inbox.into()),
-            ..self.presence_to(self.identity.cluster.presence().into())
+            ..presence_to(self.identity.cluster.presence().into(), &announcement)
         })
     }
 
-    fn presence_to(&self, subject: Subject) -> OutboundMessage {
-        let payload = serde_json::to_vec(self.announcer.presence()).expect("strings are JSON");
-        outbound(subject, payload)
+    /// Stops announcing this carrier and objecting to others, so that its successor can start.
+    pub(crate) fn begin_to_end(&mut self) {
+        self.announcer.begin_to_end();
     }
 
     /// Returns whether the node may run, since no other carrier objected.
@@ -233,16 +234,18 @@ impl Carrier {
         let other = serde_json::from_slice::<Presence>(&message.payload).ok();
         match (other, message.reply) {
             (Some(other), Some(reply)) => {
-                if self.announcer.handle_announcement(now, &other) {
+                if let Some(objection) = self.announcer.handle_announcement(now, &other) {
                     tracing::warn!(
                         "{other} has the same --id or other --nodes, so this carrier asks it to end"
                     );
-                    self.push(self.presence_to(reply));
+                    self.push(presence_to(reply, &objection));
                 }
             }
-            (Some(other), None) => self.announcer.handle_reply(&other)?,
-            (None, Some(reply)) => self.push(self.presence_to(reply)),
-            (None, None) => {}
+            (Some(other), None) => self.announcer.handle_reply(now, &other)?,
+            (None, Some(reply)) if self.is_settled() => {
+                self.push(presence_to(reply, self.announcer.presence()));
+            }
+            (None, _) => {}
         }
         Ok(())
     }
@@ -442,6 +445,11 @@ impl Carrier {
             );
         }
     }
+}
+
+fn presence_to(subject: Subject, presence: &Presence) -> OutboundMessage {
+    let payload = serde_json::to_vec(presence).expect("strings are JSON");
+    outbound(subject, payload)
 }
 
 fn outbound(subject: Subject, payload: impl Into<Bytes>) -> OutboundMessage {

@@ -48,9 +48,13 @@ impl Carrier {
     /// Returns an error if the carrier refuses faults.
     pub(super) fn permit_faults(&self) -> Result<(), String> {
         let id = &self.identity.id;
-        let refusal =
-            || format!("the carrier of {id} was started with --no-faults, and refuses faults");
-        self.accepts_faults.then_some(()).ok_or_else(refusal)
+        if self.accepts_faults {
+            return Ok(());
+        }
+        Err(format!(
+            "the carrier of {id} refuses tests and faults, because they erase what its node has in \
+             memory. If {id} may lose that, start the carrier with --faults"
+        ))
     }
 
     fn execute(&mut self, now: Duration, request: Request) -> (Reply, Option<Order>) {

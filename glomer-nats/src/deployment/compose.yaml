@@ -45,7 +45,7 @@ services:
 
   n1:
     <<: *node
-    command: &run ["/usr/local/bin/glomer/glomer-nats", "node", "--no-faults", "--", "/usr/local/bin/glomer/broadcast"]
+    command: &run ["/usr/local/bin/glomer/glomer-nats", "node", "--", "/usr/local/bin/glomer/broadcast"]
     environment: { <<: *place, GLOMER_ID: n1 }
   n2:
     <<: *node

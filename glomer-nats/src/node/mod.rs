@@ -47,7 +47,14 @@ pub(crate) struct Args {
 /// Runs a program as a node until a signal ends it.
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let (connection, carrier) = args.node_args.connect().await?;
-    run_program(connection, carrier, args.program, signals::wait()).await?;
+    run_program(
+        connection,
+        carrier,
+        args.program,
+        Disk::from_env(),
+        signals::wait(),
+    )
+    .await?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -63,13 +70,10 @@ pub(crate) async fn run_program(
     connection: Connection,
     mut carrier: Carrier,
     program: Program,
+    disk: Option<Disk>,
     stop: impl Future<Output = Result<()>>,
 ) -> Result<()> {
-    let temporary = program.disk.clone().map(|folder| Disk {
-        folder,
-        is_temporary: true,
-    });
-    if let Some(disk) = temporary.or_else(Disk::from_env) {
+    if let Some(disk) = disk {
         // Only a node that is written with Glomer creates its folder itself.
         if let Err(error) = fs::create_dir_all(&disk.folder) {
             tracing::warn!("cannot create the disk {}: {error}", disk.folder.display());
@@ -123,7 +127,7 @@ impl Node {
         let mut stop = std::pin::pin!(stop);
         let mut ends = None;
         loop {
-            if self.carrier.is_settled() && self.process.is_none() && self.failures == 0 {
+            if self.process.is_none() && self.failures == 0 {
                 self.next_start.get_or_insert_with(Instant::now);
             }
             let reads = !self.carrier.is_backed_up();

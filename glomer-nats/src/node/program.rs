@@ -1,7 +1,6 @@
 //! The options that select a program.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
 
 use crate::carrier::INIT_TIMEOUT;
 
@@ -19,18 +18,4 @@ pub(crate) struct Program {
     /// Program that runs as the node, with its arguments
     #[arg(value_name = "PROGRAM", required = true, last = true)]
     pub(super) program: Vec<OsString>,
-
-    /// A temporary folder for the disk. Default: the environment of the command.
-    #[arg(skip)]
-    pub(super) disk: Option<PathBuf>,
-}
-
-impl Program {
-    /// Returns the same program with this temporary folder for its disk.
-    pub(crate) fn with_disk(&self, folder: PathBuf) -> Self {
-        Self {
-            disk: Some(folder),
-            ..self.clone()
-        }
-    }
 }

@@ -10,7 +10,8 @@ use async_nats::jetstream::context::{Context, CreateStreamError, CreateStreamErr
 use async_nats::jetstream::publish::PublishAck;
 use async_nats::jetstream::response::Response;
 use async_nats::jetstream::stream::{
-    Config, DirectGetErrorKind, DiscardPolicy, Info, RawMessageErrorKind, StorageType, Stream,
+    Config, DirectGetErrorKind, DiscardPolicy, Info, PersistenceMode, RawMessageErrorKind,
+    RetentionPolicy, StorageType, Stream,
 };
 use async_nats::jetstream::{self, message::StreamMessage};
 use async_nats::jetstream::{Error as JetStreamError, ErrorCode};
@@ -20,7 +21,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::loss::ServiceStream;
-use super::options::Options;
+use super::options::{MissingStream, Options};
 use super::retries::Retries;
 use crate::nats::{Nats, Refusal};
 
@@ -50,19 +51,17 @@ pub(super) struct JetStreamLog {
     /// The prefix of the subjects for reads.
     reads: String,
     watched: Arc<ServiceStream>,
-    /// Whether the stream did not exist before.
-    pub(super) is_new: bool,
 }
 
 impl JetStreamLog {
-    /// Opens the log whose keys are subjects below `subject`. Creates the stream if it does not
-    /// exist.
+    /// Opens the log whose keys are subjects below `subject`.
     pub(super) async fn open(
         nats: Nats,
         watched: Arc<ServiceStream>,
         subject: String,
         read: Read,
         options: &Options,
+        missing: MissingStream,
     ) -> Result<JetStreamLog, String> {
         let name = watched.name.clone();
         let mut context = jetstream::new(nats.client.clone());
@@ -79,7 +78,7 @@ impl JetStreamLog {
             allow_direct: read == Read::AnyReplica,
             ..Config::default()
         };
-        let (found, is_new) = open_stream(&nats, &context, config, options.replicas).await?;
+        let found = open_stream(&nats, &context, config, options.replicas, missing).await?;
         check(&found.config, options)?;
         let reads = match read {
             Read::Leader => format!("{API}.STREAM.MSG.GET.{name}"),
@@ -94,7 +93,6 @@ impl JetStreamLog {
             read,
             reads,
             watched,
-            is_new,
         })
     }
 
@@ -114,27 +112,30 @@ impl JetStreamLog {
     }
 }
 
-/// Returns a stream, and whether it is new. Creates the stream if it does not exist.
+/// Returns the stream with the name in `config`. The rest of `config` is for a new stream.
 async fn open_stream(
     nats: &Nats,
     context: &Context,
     mut config: Config,
     replicas: Option<u8>,
-) -> Result<(Info, bool), String> {
+    missing: MissingStream,
+) -> Result<Info, String> {
     let name = config.name.clone();
-    config.num_replicas = replicas.map_or(MAX_REPLICAS, usize::from);
+    config.num_replicas = replicas.map_or(REPLICAS, usize::from);
     // A new cluster has no leader yet.
     let mut retries = Retries::until(Instant::now() + START);
     let mut waits = false;
-    let mut is_new = false;
     loop {
         let opened = async {
             match context.request(format!("STREAM.INFO.{name}"), &()).await? {
-                Response::Ok(info) => Ok(info),
+                Response::Ok(info) => Ok(Some(info)),
                 Response::Err { error } if error.code() == 404 => {
-                    is_new = true;
+                    if missing == MissingStream::Refuse {
+                        return Ok(None);
+                    }
                     let stream = context.create_stream(&config).await?;
-                    Ok(stream.cached_info().clone())
+                    tracing::info!("created the empty stream {name}");
+                    Ok(Some(stream.cached_info().clone()))
                 }
                 Response::Err { error } => Err(CreateStreamError::from(error)),
             }
@@ -142,9 +143,11 @@ async fn open_stream(
         let opened = nats.unless_refused(API, opened).await;
         let opened = opened.map_err(|refusal| format!("cannot open the stream {name}: {refusal}"));
         let error = match opened? {
-            Ok(info) => return Ok((info, is_new)),
+            Ok(info) => return info.ok_or_else(|| no_stream(&name)),
             Err(error) => error,
         };
+        let mut way_out = "Does the server run with JetStream (`jetstream {}` in its configuration, or \
+                           `-js`)? In a cluster, a majority of the servers must run";
         if let CreateStreamErrorKind::JetStream(error) = error.kind() {
             if error.error_code() == ErrorCode::STREAM_REPLICAS_NOT_SUPPORTED {
                 if replicas.is_none() {
@@ -157,6 +160,10 @@ async fn open_stream(
                     config.num_replicas
                 ));
             }
+            if error.error_code() == ErrorCode::CLUSTER_NO_PEERS {
+                way_out = "Each replica needs a server with room for it. Start all servers. If the \
+                           cluster has only two, add --replicas 2";
+            }
             if !is_transient(&error) {
                 let advice = advice(&error);
                 return Err(format!(
@@ -165,17 +172,21 @@ async fn open_stream(
             }
         }
         if !waits {
-            tracing::warn!("waiting for the stream {name}: {error}");
+            tracing::warn!("waiting for the stream {name}: {error}. {way_out}");
             waits = true;
         }
         if !retries.wait().await {
-            return Err(format!(
-                "cannot open the stream {name}: {error}. Does the server run with JetStream \
-                 (`jetstream {{}}` in its configuration, or `-js`)? In a cluster, a majority of \
-                 the servers must run, and at least as many as --replicas"
-            ));
+            return Err(format!("cannot open the stream {name}: {error}. {way_out}"));
         }
     }
+}
+
+fn no_stream(name: &str) -> String {
+    format!(
+        "the stream {name} does not exist. If the cluster is new, start the services once with \
+         --create-streams. Otherwise, check --cluster, and restore the data of the servers: with empty \
+         streams, all values would be gone, and lin-tso would repeat its timestamps"
+    )
 }
 
 /// Returns whether the next attempt may succeed. While servers start, they report errors of their own
@@ -237,20 +248,43 @@ fn check(stream: &Config, options: &Options) -> Result<(), String> {
              first with `nats stream edit {name} --max-bytes {asked} --discard new`"
         ));
     }
-    if has > 0 && stream.discard == DiscardPolicy::Old {
-        tracing::warn!(
-            "the stream {name} deletes old values when it is full: change it with \
-             `nats stream edit {name} --discard new`"
-        );
+    if let Some(risk) = risk(stream) {
+        options.check_risk(&format!("the stream {name} {risk}"))?;
     }
     Ok(())
+}
+
+/// Returns how a stream can lose acknowledged writes, and the way out.
+fn risk(stream: &Config) -> Option<String> {
+    let name = &stream.name;
+    let has_limit = stream.max_bytes > 0 || stream.max_messages > 0;
+    if has_limit && stream.discard == DiscardPolicy::Old {
+        return Some(format!(
+            "deletes old values when it is full: change it with `nats stream edit {name} --discard new`"
+        ));
+    }
+    if !stream.max_age.is_zero() {
+        return Some(format!(
+            "deletes values after {:?}: change it with `nats stream edit {name} --max-age 0`",
+            stream.max_age
+        ));
+    }
+    let is_durable = stream.storage == StorageType::File
+        && stream.retention == RetentionPolicy::Limits
+        && stream.persist_mode != Some(PersistenceMode::Async);
+    (!is_durable).then(|| {
+        "does not keep all acknowledged values on disk: replace it by a stream with file storage, the \
+         retention `limits` and the default persistence mode"
+            .to_owned()
+    })
 }
 
 /// The time limit for the creation of a stream.
 const START: Duration = Duration::from_secs(20);
 
-/// The maximum number of replicas. With fewer servers, a stream has one replica on each.
-const MAX_REPLICAS: usize = 3;
+/// The default number of replicas in a cluster of servers. A cluster of two looks like one whose third server has
+/// not started yet, so only the operator may choose fewer.
+const REPLICAS: usize = 3;
 
 /// The error of a server (since 2.12) for an append while another one to the same key is in flight.
 /// Others answer [`ErrorCode::STREAM_WRONG_LAST_SEQUENCE`].

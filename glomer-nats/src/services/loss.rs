@@ -104,7 +104,7 @@ impl ServiceStream {
     fn log_gone(&self, known: u64) {
         tracing::error!(
             "JetStream has lost the stream {}: {}. {} answers with error 11 until you restore the \
-             data of the servers. Or restart the services, which then begin empty",
+             data of the servers. To begin empty instead, start the services with --create-streams",
             self.name,
             self.loss(known, 0),
             self.service
@@ -141,21 +141,4 @@ impl ServiceStream {
 
 fn is_not_found(error: &GetStreamErrorKind) -> bool {
     matches!(error, GetStreamErrorKind::JetStream(error) if error.error_code() == ErrorCode::STREAM_NOT_FOUND)
-}
-
-/// Warns that these services begin with new streams. Only the operator knows whether they had others.
-pub(super) fn warn_of_new_streams(services: &[&str]) {
-    if services.is_empty() {
-        return;
-    }
-    let timestamps = if services.contains(&"lin-tso") {
-        ", and lin-tso repeats its timestamps from 0"
-    } else {
-        ""
-    };
-    tracing::warn!(
-        "created empty streams for {}. That is right for a new cluster. Otherwise JetStream has \
-         lost them: all their values are gone{timestamps}",
-        services.join(", ")
-    );
 }

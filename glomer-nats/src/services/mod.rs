@@ -8,9 +8,12 @@
 //! [deployment](crate::deployment) page says what a rolling restart guarantees.
 //!
 //! ```sh
-//! glomer-nats services --server nats://10.0.0.1,nats://10.0.0.2,nats://10.0.0.3 --cluster shop
+//! glomer-nats services --server nats://10.0.0.1,nats://10.0.0.2,nats://10.0.0.3 --cluster shop --create-streams
 //! glomer-nats call lin-kv '{"type": "write", "key": "x", "value": 7}' --cluster shop
 //! ```
+//!
+//! Give `--create-streams` only at the first start. Without it, the services refuse to start if a stream is
+//! missing, because an empty one would give out the same locks and timestamps again.
 //!
 //! # Consistency
 //!
@@ -49,7 +52,7 @@
 //!
 //! | version | what it does wrong |
 //! | --- | --- |
-//! | before 2.15.1 | With `sync_interval: always`, it still replaces files without a sync when it compacts them. When the machine fails at that moment, acknowledged writes are lost. The services warn. |
+//! | before 2.15.1 | With `sync_interval: always`, it still replaces files without a sync when it compacts them. When the machine fails at that moment, acknowledged writes are lost. The services do not start, except with `--allow-data-loss`. |
 //! | before 2.11.0 | In a cluster, the replicas of a stream may disagree on two conditional appends that follow each other quickly. `lin-kv` is not linearizable then, so the services do not start, except with `--replicas 1`. |
 //! | before 2.10.23 | It loses whole streams when its process crashes. No command of `glomer-nats` connects. |
 //!
@@ -69,8 +72,8 @@
 //! error if a stream is gone or has gone back to an earlier record, with what they know to be lost. An
 //! instance notices only the loss of records that it has written or seen since it started.
 //!
-//! The services create a stream only when they start, and warn then: the service begins empty, and
-//! `lin-tso` begins at 0.
+//! Without `--allow-data-loss`, the services also refuse to start on a stream that deletes values by age or when it
+//! is full, or that does not keep them on disk. They cannot see a server's `sync_interval`.
 
 mod jetstream;
 mod key;
@@ -108,7 +111,7 @@ use self::key::escaped;
 use self::linear::Linear;
 use self::loss::ServiceStream;
 use self::lww::LastWrite;
-pub(crate) use self::options::Options;
+pub(crate) use self::options::{MissingStream, Options};
 use self::reply::error;
 use self::serve::Stopped;
 use self::tso::Timestamps;
@@ -127,6 +130,11 @@ const WARNING_PAUSE: Duration = Duration::from_secs(1);
 /// The options of `glomer-nats services`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
+    /// Create the streams that do not exist. Give it only at the first start of a cluster, so that an
+    /// empty stream never replaces a lost one
+    #[arg(long)]
+    create_streams: bool,
+
     #[command(flatten)]
     options: Options,
 
@@ -141,8 +149,12 @@ const CONNECTION: &str = "glomer-nats services";
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let cluster = args.target.cluster();
     let nats = args.target.server.connect(CONNECTION).await?;
-    let mut services = Services::start(&nats, &cluster, &args.options).await?;
-    services.warn_of_new_streams();
+    let missing = if args.create_streams {
+        MissingStream::Create
+    } else {
+        MissingStream::Refuse
+    };
+    let mut services = Services::start(&nats, &cluster, &args.options, missing).await?;
     let mut signal = pin!(crate::signals::wait());
     tracing::info!(
         "the services of the cluster {} run: {}",
@@ -179,13 +191,11 @@ async fn successor(nats: &Nats, args: &Args) -> Services {
         let start = async {
             // A server in lame duck mode accepts no connections.
             let other = args.target.server.connect_again(nats, CONNECTION).await?;
-            Services::start(&other, &args.target.cluster(), &args.options).await
+            let cluster = args.target.cluster();
+            Services::start(&other, &cluster, &args.options, MissingStream::Refuse).await
         };
         match start.await {
-            Ok(services) => {
-                services.warn_of_new_streams();
-                return services;
-            }
+            Ok(services) => return services,
             Err(error) => tracing::warn!(
                 "the services cannot move to another server, so requests in flight may be lost \
                  when this one ends: {error}"
@@ -225,8 +235,6 @@ pub(crate) struct Services {
     refusals: Refusals,
     stop: watch::Sender<bool>,
     serving: JoinSet<Result<Stopped>>,
-    /// The services whose streams did not exist at the start.
-    new: Vec<&'static str>,
     _watching: JoinSet<()>,
 }
 
@@ -236,6 +244,7 @@ impl Services {
         nats: &Nats,
         cluster: &Cluster,
         options: &Options,
+        missing: MissingStream,
     ) -> Result<Services> {
         let client = &nats.client;
         version::check(client, options)?;
@@ -243,7 +252,6 @@ impl Services {
         let (stop, stopped) = watch::channel(false);
         let mut serving = JoinSet::new();
         let grace = Duration::from_millis(options.timeout).saturating_add(CLOSE_TIMEOUT);
-        let mut new = Vec::new();
         let mut watching = JoinSet::new();
         for name in SERVICES {
             let stream = Arc::new(ServiceStream::new(name, stream(cluster, name)));
@@ -252,11 +260,15 @@ impl Services {
                 _ => Read::Leader,
             };
             let subject = cluster.store(name);
-            let log =
-                JetStreamLog::open(nats.clone(), stream.clone(), subject, read, options).await?;
-            if log.is_new {
-                new.push(name);
-            }
+            let log = JetStreamLog::open(
+                nats.clone(),
+                stream.clone(),
+                subject,
+                read,
+                options,
+                missing,
+            )
+            .await?;
             watching.spawn(stream.watch(nats.clone()));
             let service = Service::new(name, log, client, options);
             let serve = Arc::new(RunningService {
@@ -280,14 +292,8 @@ impl Services {
             refusals,
             stop,
             serving,
-            new,
             _watching: watching,
         })
-    }
-
-    /// Warns if a service began with a new stream.
-    pub(crate) fn warn_of_new_streams(&self) {
-        loss::warn_of_new_streams(&self.new);
     }
 
     /// Waits until a service fails, and returns the error.

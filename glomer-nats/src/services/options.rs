@@ -6,8 +6,8 @@ const TIMEOUT: u64 = 5000;
 /// The options for streams and requests.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Options {
-    /// Number of replicas of each stream: 1, 3 or 5. Default for new streams: 3 in a cluster of
-    /// servers, 1 on a single server
+    /// Number of replicas of each stream, at most one for each server. Default for new streams: 3 in a
+    /// cluster of servers, 1 on a single server
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=5))]
     pub(crate) replicas: Option<u8>,
 
@@ -16,9 +16,34 @@ pub(crate) struct Options {
     #[arg(long, value_name = "SIZE", value_parser = size)]
     pub(crate) max_bytes: Option<i64>,
 
+    /// Accept a server or a stream that can lose acknowledged writes
+    #[arg(long)]
+    pub(crate) allow_data_loss: bool,
+
     /// Time limit of a request, after which it gets an error, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = TIMEOUT)]
     pub(crate) timeout: u64,
+}
+
+impl Options {
+    /// Refuses a risk to acknowledged writes, or only warns of it if the user accepts that.
+    pub(super) fn check_risk(&self, risk: &str) -> Result<(), String> {
+        if !self.allow_data_loss {
+            return Err(format!(
+                "{risk}. If the data does not matter, add --allow-data-loss"
+            ));
+        }
+        tracing::warn!("{risk}");
+        Ok(())
+    }
+}
+
+/// What the services do if a stream does not exist.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MissingStream {
+    Create,
+    /// Only the operator knows whether the cluster is new, or JetStream has lost the stream.
+    Refuse,
 }
 
 /// Parses a size with the units of the server's configuration, where 1 KB is 1024 bytes.

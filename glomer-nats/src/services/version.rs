@@ -17,7 +17,7 @@ fn is_at_least(client: &Client, (major, minor, patch): (i64, i64, i64)) -> bool 
     client.is_server_compatible(major, minor, patch)
 }
 
-/// Refuses a server that violates the services' guarantees, and warns of one that may lose data.
+/// Refuses a server that violates the services' guarantees, or may lose data.
 pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
     let server = client.server_info();
     let version = &server.version;
@@ -31,10 +31,10 @@ pub(super) fn check(client: &Client, options: &Options) -> Result<()> {
         .into());
     }
     if !is_at_least(client, SYNCS) {
-        tracing::warn!(
+        options.check_risk(&format!(
             "the server is nats-server {version}, which may lose acknowledged writes when the \
              machine fails, also with `sync_interval: always`: install 2.15.1 or later"
-        );
+        ))?;
     }
     Ok(())
 }

@@ -6,7 +6,7 @@
 //! - Partitions, one-way partitions, loss, duplicates and latency affect messages that arrive at
 //!   the node.
 //! - Pause and kill affect the node itself.
-//! - A carrier with `--no-faults` refuses all of them, so that a test cannot disturb the node.
+//! - A carrier refuses tests and faults unless it has `--faults`, as under `glomer-nats up`.
 //!
 //! Faults end with the run. If the run is killed, carriers end them after 15 s.
 //!
@@ -17,6 +17,7 @@
 //!
 //! | case | way out |
 //! | --- | --- |
+//! | A carrier lacks `--faults`. | Add that option, if the node may lose what it has in memory. |
 //! | Another test runs. | Wait for its end, or for 15 s after it was killed. |
 //! | A service or a disk of `glomer-nats up` has data. | `--fresh` deletes the data. Each later run of `--runs` does so by itself. |
 //! | A folder in `GLOMER_DISK` has data. | Start the nodes with empty folders. No test deletes your files: later runs of `--runs` use a temporary folder within yours. |
@@ -60,7 +61,7 @@ use std::process::ExitCode;
 use futures_util::future::join_all;
 use glomer_engine::internal::Workloads;
 use glomer_runtime::driver::NodeName;
-use glomer_test::internal::case::{ClockKind, numbered_nodes};
+use glomer_test::internal::case::{ClockKind, numbered_nodes, option};
 use glomer_test::internal::results::FAILURE;
 use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_workbench::internal::command::options::TestOptions;
@@ -71,7 +72,6 @@ use tokio::runtime::Handle;
 use self::carriers::Carriers;
 use self::drive::LiveCluster;
 use crate::cluster_args::ClusterArgs;
-use crate::connect::without_login;
 use crate::{Name, Result};
 
 /// The options of the test.
@@ -126,26 +126,6 @@ pub(crate) async fn run(args: Args, workloads: Workloads) -> Result<ExitCode> {
         print_error(&format_args!("glomer-nats: {error}"));
         failed()
     }))
-}
-
-/// Removes passwords and tokens from the words of options.
-fn without_secrets(words: &[String]) -> Vec<String> {
-    let mut kept = Vec::new();
-    let mut words = words.iter().cloned();
-    while let Some(word) = words.next() {
-        let is_url = kept.last().is_some_and(|option| option == "--server");
-        if word == "--password" {
-            words.next();
-        } else if is_url
-            && word.contains('@')
-            && let Ok(server) = word.parse()
-        {
-            kept.push(without_login(&server).into_inner().into());
-        } else if !word.starts_with("--password=") {
-            kept.push(word);
-        }
-    }
-    kept
 }
 
 async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
@@ -214,16 +194,14 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         Some(_) => given.time.clock = Some(ClockKind::Real),
         None => given.nodes = nodes,
     }
-    let typed = std::mem::take(&mut options.given.others);
-    options.given.others = without_secrets(&typed);
-    if options.given.others != typed {
-        eprintln!(
-            "Printed and stored commands omit your password or token. Add it when you repeat a run."
-        );
+    if target.server.is_given() {
+        let server = option("server", target.server.urls());
+        options.given.others.extend(server);
     }
-    if !fresh {
-        // The command that reruns a test finds the earlier run's data.
-        options.given.others.push("--fresh".to_owned());
+    if target.server.has_secret() {
+        eprintln!(
+            "Printed and stored commands omit your password or token. Give it again when you repeat a run."
+        );
     }
     let live = LiveCluster {
         runtime: Handle::current(),

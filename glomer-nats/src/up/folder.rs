@@ -1,9 +1,8 @@
-//! The temporary folder of `glomer-nats up`. If the process is killed, the next one removes the
-//! folder.
+//! The folders of `glomer-nats up`. If the process is killed, the next one removes its temporary folder.
 
 use std::env;
-use std::fs::{self, File};
-use std::path::Path;
+use std::fs::{self, File, TryLockError};
+use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
@@ -14,7 +13,31 @@ const PREFIX: &str = "glomer-nats-up.";
 /// The file that the owning process locks.
 const LOCK: &str = "lock";
 
-/// The folder with the data of the server and the nodes.
+/// A folder of the user, in which the data of the server and the nodes stays after the end.
+pub(super) struct KeptFolder {
+    pub(super) path: PathBuf,
+    _lock: File,
+}
+
+impl KeptFolder {
+    /// Creates the folder if it is missing, and locks it, because a second server would damage its data.
+    pub(super) fn open(path: PathBuf) -> Result<Self> {
+        let failed = |error| format!("GLOMER_DISK={}: {error}", path.display());
+        fs::create_dir_all(&path).map_err(failed)?;
+        let lock = File::open(&path).map_err(failed)?;
+        match lock.try_lock() {
+            Ok(()) => Ok(Self { path, _lock: lock }),
+            Err(TryLockError::Error(error)) => Err(failed(error).into()),
+            Err(TryLockError::WouldBlock) => Err(format!(
+                "another process uses GLOMER_DISK={}: end it, or choose another folder",
+                path.display()
+            )
+            .into()),
+        }
+    }
+}
+
+/// The temporary folder with the server's log, and with all data unless the user keeps that.
 pub(super) struct Folder {
     folder: TempDir,
     _lock: File,

@@ -4,7 +4,7 @@ mod first_client;
 mod folder;
 mod server;
 
-use std::path::Path;
+use std::pin::pin;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use glomer_runtime::driver::NodeName;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use self::folder::Folder;
+use self::folder::{Folder, KeptFolder};
 use self::server::Server;
 use crate::carrier::Identity;
 use crate::cluster_args::ClusterArgs;
@@ -25,7 +25,7 @@ use crate::disk::Disk;
 use crate::metrics::Metrics;
 use crate::nats::Nats;
 use crate::node::{self, Program};
-use crate::services::{self, Services};
+use crate::services::{self, MissingStream, Services};
 use crate::{Cluster, Name, Result, node_args, signals};
 
 /// The time between two checks whether a node is ready.
@@ -33,6 +33,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The number of nodes, and their program.
 #[derive(Debug, clap::Args)]
+#[command(
+    after_help = "If GLOMER_DISK names a folder, the disks of the nodes and the data of the server stay in it."
+)]
 pub(crate) struct Args {
     /// Number of nodes, which are named n1, n2, …
     #[arg(long, value_name = "NUM", default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=100))]
@@ -53,56 +56,45 @@ pub(crate) struct Args {
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let Args {
         nodes,
-        services,
+        mut services,
         mut target,
         program,
     } = args;
-    if let Some(Disk { folder, .. }) = Disk::from_env() {
-        eprintln!(
-            "GLOMER_DISK={} has no effect, because `up` gives each node a temporary disk and deletes it in the \
-             end. To keep the data, run each node with `glomer-nats node` and a folder of its own.",
-            folder.display()
-        );
-    }
-    let folder = Folder::create()?;
+    let kept = Disk::from_env().map(|disk| KeptFolder::open(disk.folder));
+    let kept = kept.transpose()?;
+    let kept = kept.as_ref().map(|kept| &*kept.path);
+    let temporary = Folder::create()?;
     let mut server = if target.server.is_given() {
         None
     } else {
-        let server = Server::start(folder.path()).await?;
+        let server = Server::start(temporary.path(), kept).await?;
         target.server.use_server(server.url.parse()?);
+        services.allow_data_loss |= kept.is_none();
         Some(server)
     };
-    let done = run_on(
-        &target,
-        &services,
-        nodes,
-        &program,
-        folder.path(),
-        server.as_mut(),
-    )
-    .await;
+    let disks = Disk {
+        folder: kept.unwrap_or(temporary.path()).to_owned(),
+        is_temporary: kept.is_none(),
+    };
+    let done = run_on(&target, &services, nodes, &program, &disks, server.as_mut()).await;
     if let Some(server) = server {
         server.end().await;
     }
     done.map(|()| ExitCode::SUCCESS)
 }
 
-/// Runs the services and the nodes on a server. The disks of the nodes are in `folder`.
+/// Runs the services and the nodes on a server. Each node gets a folder within `disks`.
 async fn run_on(
     target: &ClusterArgs,
     options: &services::Options,
     nodes: u16,
     program: &Program,
-    folder: &Path,
+    disks: &Disk,
     own_server: Option<&mut Server>,
 ) -> Result<()> {
     let cluster = target.cluster();
     let nats = target.server.connect("glomer-nats up").await?;
-    let mut services = Services::start(&nats, &cluster, options).await?;
-    // A server that this command has started is always empty.
-    if own_server.is_none() {
-        services.warn_of_new_streams();
-    }
+    let mut services = Services::start(&nats, &cluster, options, MissingStream::Create).await?;
     let names = (1..=nodes).map(|number| format!("n{number}").parse());
     let names = names.collect::<Result<Vec<Name>, _>>()?;
     // With `allow_responses`, the server refuses the reply of a connection that received the request twice.
@@ -117,25 +109,28 @@ async fn run_on(
             .server
             .connect_unlimited(format!("node {id}"))
             .await?;
-        let (connection, mut carrier) =
-            node_args::connect_carrier(nats, identity, true, Metrics::default()).await?;
-        carrier.services_are_new = services_are_new.clone();
-        let disk = id.as_str().parse::<NodeName>()?.file(folder, "disk");
-        let program = program.with_disk(disk);
+        let disk = Disk {
+            folder: id.as_str().parse::<NodeName>()?.file(&disks.folder, "disk"),
+            ..*disks
+        };
+        let services_are_new = services_are_new.clone();
         let mut stopped = stopped.clone();
-        running.push(node::run_program(
-            connection,
-            carrier,
-            program,
-            async move {
+        running.push(async move {
+            let mut stop = pin!(async move {
                 stopped.wait_for(|stopped| *stopped).await?;
                 Ok(())
-            },
-        ));
+            });
+            let (connection, mut carrier) = tokio::select! {
+                connected = node_args::connect_carrier(nats, identity, true, Metrics::default()) => connected?,
+                stopped = &mut stop => return stopped,
+            };
+            carrier.services_are_new = services_are_new;
+            node::run_program(connection, carrier, program.clone(), Some(disk), stop).await
+        });
     }
     let introduced = async {
         ready(&nats, &cluster, &names).await?;
-        print_usage(target, &names);
+        print_usage(target, &names, disks);
         std::future::pending().await
     };
     let mut done = tokio::select! {
@@ -161,7 +156,7 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
             let subject = cluster.control(id);
             let reply = nats.client.request(subject.clone(), request.clone().into());
             let reply = nats.unless_refused(&subject, reply).await?;
-            // The server may not know the subscriptions of the carrier yet.
+            // The carrier may not have subscribed yet.
             let is_subscribed =
                 !matches!(&reply, Err(error) if error.kind() == RequestErrorKind::NoResponders);
             if is_subscribed
@@ -177,11 +172,12 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
 }
 
 /// Prints the commands to use the cluster.
-fn print_usage(target: &ClusterArgs, names: &[Name]) {
+fn print_usage(target: &ClusterArgs, names: &[Name], disks: &Disk) {
     let first = &names[0];
     let cluster = &target.cluster;
     let count = names.len();
-    let url = target.server.urls();
+    let urls = target.server.urls();
+    let url = shlex::try_quote(&urls).unwrap_or(urls.as_str().into());
     // Use the name by which the user called the command.
     let me = std::env::args().next();
     let me = me.as_deref().unwrap_or("glomer-nats");
@@ -191,14 +187,19 @@ fn print_usage(target: &ClusterArgs, names: &[Name]) {
     } else {
         ""
     };
+    let data = if disks.is_temporary {
+        "That deletes the disks of the nodes; to keep them, set GLOMER_DISK.".to_owned()
+    } else {
+        format!("The disks of the nodes stay in {}.", disks.folder.display())
+    };
     println!(
-        "{count} nodes and the services run as the cluster {cluster} at {url}. In another terminal:
+        "{count} nodes and the services run as the cluster {cluster} at {urls}. In another terminal:
 
     {me} call {first} '{{\"type\": \"read\"}}' --server {url} --cluster {cluster}
     nats request glomer.{cluster}.node.{first} '{{\"type\": \"read\"}}' --server {url}
-    {me} test -w broadcast --nemesis partition --fresh --server {url} --cluster {cluster}
+    {me} test -w broadcast --nemesis partition --server {url} --cluster {cluster}
 
---fresh deletes the data of the nodes and the services.{access}
-Press Ctrl-C to end all of them."
+A test restarts the nodes, and needs a cluster without data.{access}
+Press Ctrl-C to end all of them. {data}"
     );
 }

@@ -19,6 +19,7 @@ use crate::guard::Guarded;
 /// The ports to try: the default port of NATS, then any free port.
 const PORTS: [&str; 2] = ["4222", "-1"];
 
+const CONFIG: &str = "nats-server.conf";
 const LOG: &str = "nats-server.log";
 
 const START_TIMEOUT: Duration = Duration::from_secs(20);
@@ -41,14 +42,18 @@ struct PortsFile {
 
 impl Server {
     /// Starts the program `NATS_SERVER`, or `nats-server` from the PATH, and waits until it
-    /// listens. Stores its data in `folder`. Uses the default port of NATS if it is free.
+    /// listens. Uses the default port of NATS if it is free. Its files are in `folder`, and its data is in `kept` if
+    /// that is given.
     ///
     /// # Errors
     /// Returns an error if the program does not exist, or does not start.
-    pub(super) async fn start(folder: &Path) -> Result<Self> {
+    pub(super) async fn start(folder: &Path, kept: Option<&Path>) -> Result<Self> {
+        let config = kept.map_or("jetstream {}", |_| "jetstream { sync_interval: always }");
+        fs::write(folder.join(CONFIG), config)?;
+        let store = kept.unwrap_or(folder);
         let program = env::var_os("NATS_SERVER").unwrap_or_else(|| OsString::from("nats-server"));
         for port in PORTS {
-            if let Some(server) = Self::at(port, &program, folder).await? {
+            if let Some(server) = Self::at(port, &program, folder, store).await? {
                 return Ok(server);
             }
         }
@@ -73,10 +78,12 @@ impl Server {
     }
 
     /// Starts the server on a port. Returns `None` if it does not start.
-    async fn at(port: &str, program: &OsStr, folder: &Path) -> Result<Option<Self>> {
+    async fn at(port: &str, program: &OsStr, folder: &Path, store: &Path) -> Result<Option<Self>> {
         let mut process = Command::new(program)
             .args(["-a", "127.0.0.1", "-p", port, "-js", "-sd"])
-            .arg(folder.join("jetstream"))
+            .arg(store)
+            .arg("-c")
+            .arg(folder.join(CONFIG))
             .arg("-l")
             .arg(folder.join(LOG))
             .arg("--ports_file_dir")

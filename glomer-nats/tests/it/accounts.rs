@@ -101,7 +101,7 @@ fn a_missing_right_ends_each_command_with_the_error_of_the_server() {
     let url = server.url();
     let call = ["call", "n1", r#"{"type": "read"}"#];
     let node = ["node", "--id", "n1", "--nodes", "n1"];
-    let services = ["services"];
+    let services = ["services", "--create-streams"];
     let subscription = |subject| format!(r#"Permissions Violation for Subscription to "{subject}"#);
     let publish = |subject| format!(r#"Permissions Violation for Publish to "{subject}"#);
     let mut cases: Vec<(&str, &[&str], String)> = vec![
@@ -172,7 +172,7 @@ fn a_message_without_permission_is_lost_and_its_sender_continues() {
     let node = ["node", "--id", "n1", "--nodes", "n1,n2"];
     let node = start(&node, "node", &[&["--"], &PLAIN[..]].concat());
     node.prints("n1 is ready");
-    let services = start(&["services"], "services", &[]);
+    let services = start(&["services", "--create-streams"], "services", &[]);
     services.prints("the services of the cluster default run");
     let call = |node: &str, body: Value| {
         let ann = as_user(&url, "ann", "");
@@ -199,6 +199,22 @@ fn a_message_without_permission_is_lost_and_its_sender_continues() {
     }
 }
 
+#[test]
+fn a_reply_that_the_server_refuses_is_logged() {
+    let config = users(&[("node", &["glomer.>"], &[">"]), ("ann", &[">"], &[">"])]);
+    let Some((server, _file)) = configured(&config) else {
+        return;
+    };
+    let url = server.url();
+    let node = ["node", "--id", "n1", "--nodes", "n1"];
+    let node = Running::start(&[&node, &as_user(&url, "node", "")[..6], &["--"], &PLAIN].concat());
+    assert!(!node.prints("n1 is ready").contains("dropped"));
+    // As after a forwarded request, this carrier never got a request from that inbox.
+    let body = json!({"type": "add", "pass_on": ["c:_INBOX.other.1"]}).to_string();
+    Output::run(&[&["call", "n1", &body], &as_user(&url, "ann", "")[..6]].concat());
+    node.prints(r#"was dropped: Permissions Violation for Publish to "_INBOX.other.1""#);
+}
+
 /// Returns the configuration of a server with one account, whose user is `ann`.
 fn account(jetstream: &str) -> String {
     format!(
@@ -209,7 +225,14 @@ fn account(jetstream: &str) -> String {
 
 fn start_services(server: &Server, options: &[&str]) -> Running {
     let url = server.url();
-    let target = ["services", "--server", &url, "--cluster", "tested"];
+    let target = [
+        "services",
+        "--create-streams",
+        "--server",
+        &url,
+        "--cluster",
+        "tested",
+    ];
     Running::spawn(glomer_nats(&[&target[..], options].concat()))
 }
 

@@ -23,7 +23,7 @@ pub(crate) fn scripted<'a>(at_init: &'a str, at_third_echo: &'a str) -> [&'a str
     ["python3", node, at_init, at_third_echo]
 }
 
-/// Starts the carrier of a node. The options `more` precede the program.
+/// Starts the carrier of a node, which accepts faults. The options `more` precede the program.
 pub(crate) fn carrier(
     server: &Server,
     id: &str,
@@ -43,7 +43,7 @@ pub(crate) fn carrier_at(
     program: &[&str],
 ) -> Running {
     let mut args = vec!["node", "--server", url, "--cluster", "test", "--id", id];
-    args.extend(["--nodes", nodes]);
+    args.extend(["--nodes", nodes, "--faults"]);
     args.extend(more);
     args.push("--");
     args.extend(program);

@@ -166,4 +166,40 @@ fn a_test_neither_prints_nor_stores_its_password() {
         text += &stored;
     }
     assert!(!text.contains("hunter2"));
+    assert!(!text.contains("--fresh"), "a command would delete data");
+}
+
+#[test]
+fn no_error_repeats_the_login_of_a_url() {
+    for url in [
+        "nats://ann:1234/5678@127.0.0.1:1",
+        "nats://ann:1234,5678@127.0.0.1:1",
+        "nats://ann:1234#5678@127.0.0.1:1",
+        "nats://ann:1234?5678@127.0.0.1:1",
+        "nats://ann:x1234/5678@127.0.0.1:1",
+        "nats://ann:1234@127.0.0.1:port",
+        "nats://x1234/5678@127.0.0.1:1",
+        "nats://127.0.0.1:1,nats://ann:1234@",
+        "nats:/ann:1234@127.0.0.1:1",
+        "http://ann:1234@127.0.0.1:1",
+        "ann:x1234://5678@127.0.0.1:1",
+    ] {
+        let mut from_environment = glomer_nats(&["services"]);
+        from_environment.env("NATS_URL", url);
+        for mut command in [
+            from_environment,
+            glomer_nats(&["services", "--server", url]),
+        ] {
+            let output = command.output().unwrap();
+            let error = String::from_utf8(output.stderr).unwrap();
+            assert!(
+                error.contains("NATS_URL has an invalid URL"),
+                "{url}: {error}"
+            );
+            assert!(
+                !error.contains("1234") && !error.contains("5678"),
+                "{error}"
+            );
+        }
+    }
 }

@@ -257,7 +257,7 @@ fn an_echo_node_is_blamed_for_a_request_that_it_drops_itself() {
     let Some(server) = Server::start() else {
         return;
     };
-    let script = "body['msg_id'] *= body['msg_id'] != 3";
+    let script = "body['msg_id'] = 0";
     let _nodes = carriers(&server, &["n1"], &scripted("", script));
     let output = test(&server, "-w echo --rate 30 --no-shrink");
     assert!(
@@ -272,7 +272,7 @@ fn the_closing_line_names_an_outage_and_not_the_request_that_it_lost() {
         return;
     };
     // The server ends while this request waits for its reply.
-    let script = "if body['msg_id'] == 3: print('busy', file=sys.stderr); body['msg_id'] = 0";
+    let script = "print('busy', file=sys.stderr); body['msg_id'] = 0";
     let node = carriers(&server, &["n1"], &scripted("", script)).remove(0);
     let mut test = LongTest::with(&server, "--time-limit 8");
     node.prints("n1: busy");

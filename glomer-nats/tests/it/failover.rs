@@ -1,8 +1,9 @@
 //! Tests what carriers and services do when a server falls silent or returns with another configuration.
 
 use std::fs;
+use std::time::Duration;
 
-use crate::support::{Server, until};
+use crate::support::{Link, Server, until};
 use nix::sys::signal::Signal;
 use serde_json::json;
 
@@ -24,9 +25,40 @@ fn a_carrier_tries_other_servers_before_any_address_of_a_silent_one() {
     let log = node.prints("connected to NATS again");
     let failures: Vec<_> = log.split("cannot reconnect to ").skip(1).collect();
     assert!(
-        matches!(failures[..], [only] if only.starts_with("127.0.0.1:1: ")),
+        matches!(failures[..], [only] if only.starts_with("nats://127.0.0.1:1: ")),
         "{log}"
     );
+}
+
+#[test]
+fn a_carrier_tries_its_load_balancer_again_before_advertised_addresses() {
+    let Some(servers) = Server::cluster_with(2, &["--client_advertise", "127.0.0.1:1"]) else {
+        return;
+    };
+    let balancer = Link::new(&servers[0].url(), Duration::ZERO);
+    let node = carrier_at(&balancer.address, "n1", "n1", &[], &PLAIN);
+    node.prints("n1 is ready");
+    balancer.cut();
+    let log = node.prints("cannot reconnect to nats://127.0.0.1:1: ");
+    let (_, first) = log.split_once("cannot reconnect to nats://").unwrap();
+    assert!(first.starts_with(&balancer.address), "{log}");
+}
+
+#[test]
+fn a_carrier_leaves_a_silent_server_for_an_advertised_one() {
+    let Some(servers) = Server::cluster(2) else {
+        return;
+    };
+    let options = ["--server-timeout", "1500"];
+    let node = carrier_at(&servers[0].url(), "n1", "n1", &options, &PLAIN);
+    node.prints("n1 is ready");
+    let client = TestClient::new(&servers[1]);
+    until("the route", || {
+        client.try_call("n1", &json!({"type": "read"})).is_some()
+    });
+    servers[0].pause();
+    let log = node.prints("connected to NATS again");
+    assert!(!log.contains("cannot reconnect"), "{log}");
 }
 
 #[test]

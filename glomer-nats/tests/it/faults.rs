@@ -161,6 +161,6 @@ fn a_carrier_with_no_faults_rejects_fault_requests() {
     let Reply::Refused { text } = reply else {
         panic!("{reply:?}")
     };
-    assert!(text.contains("--no-faults"), "{text}");
+    assert!(text.contains("with --faults"), "{text}");
     assert_eq!(life(&client, "n1"), Life::Ready);
 }

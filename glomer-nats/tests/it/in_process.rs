@@ -15,7 +15,7 @@ fn start(server: &Server, disk: &TempDir) -> Running {
     let mut command = Command::new(example("tally"));
     command.env("GLOMER_DISK", disk.path());
     command.args(["--server", &server.url(), "--cluster", "test"]);
-    command.args(["--id", "n1", "--nodes", "n1,n2"]);
+    command.args(["--id", "n1", "--nodes", "n1,n2", "--faults"]);
     let node = Running::spawn(command);
     node.prints("n1 is ready");
     node

@@ -28,7 +28,13 @@ async fn a_write_without_space_is_a_definite_error() {
     };
     let url = server.url();
     let target = ["--server", &url, "--cluster", "tested"];
-    let services = Running::start(&[&["services", "--timeout", "100"], &target[..]].concat());
+    let services = Running::start(
+        &[
+            &["services", "--create-streams", "--timeout", "100"],
+            &target[..],
+        ]
+        .concat(),
+    );
     services.prints("the services of the cluster tested run");
     let client = async_nats::connect(&url).await.unwrap();
     let value = "v".repeat(50_000);

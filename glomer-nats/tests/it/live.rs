@@ -104,7 +104,14 @@ fn a_node_that_stores_its_values_in_seq_kv_survives_kills() {
         return;
     };
     let url = server.url();
-    let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
+    let services = Running::start(&[
+        "services",
+        "--create-streams",
+        "--server",
+        &url,
+        "--cluster",
+        "test",
+    ]);
     services.prints("the services of the cluster test run");
     let node = solution("g_counter");
     let _nodes = carriers(&server, &NODES, &[node.to_str().unwrap()]);
@@ -247,19 +254,20 @@ fn options_for_local_nodes_are_rejected() {
 }
 
 #[test]
-fn a_test_rejects_nodes_with_no_faults() {
+fn a_test_leaves_a_node_with_default_options_alone() {
     let Some(server) = Server::start() else {
         return;
     };
-    let node = carrier(&server, "n1", "n1", &["--no-faults"], &PLAIN);
-    node.prints("n1 is ready");
-    let store = TempDir::new().unwrap();
-    let dir = store.path().to_str().unwrap();
     let url = server.url();
-    let target = ["--server", &url, "--cluster", "test", "--store", dir];
-    let output = Output::run(&[&["test", "-w", "echo"][..], &target].concat());
+    let options = format!("node --server {url} --cluster test --id n1 --nodes n1 --");
+    let node = Running::start(&Vec::from_iter(options.split(' ').chain(PLAIN)));
+    node.prints("n1 is ready");
+    let client = TestClient::new(&server);
+    client.call("n1", &json!({"type": "add"}));
+    let output = crate::second_test::test(&server, "-w echo --fresh");
     assert_eq!(output.code, 255, "{output:?}");
-    assert!(output.stderr.contains("--no-faults"), "{output:?}");
+    assert!(output.stderr.contains("with --faults"), "{output:?}");
+    assert_eq!(client.call("n1", &json!({"type": "read"}))["value"], 1);
 }
 
 #[test]
@@ -349,7 +357,14 @@ mod slow {
                 return;
             };
             let url = server.url();
-            let services = Running::start(&["services", "--server", &url, "--cluster", "test"]);
+            let services = Running::start(&[
+                "services",
+                "--create-streams",
+                "--server",
+                &url,
+                "--cluster",
+                "test",
+            ]);
             services.prints("the services of the cluster test run");
             let node = if workload == "broadcast" {
                 example(name)

@@ -100,7 +100,13 @@ fn a_disconnected_machine_catches_up() {
     let url = server.url();
     let start = |node: &&str| {
         let target = ["node", "--server", &url, "--cluster", "test", "--id", node];
-        let nodes = ["--nodes", "n1,n2,n3", "--", program.to_str().unwrap()];
+        let nodes = [
+            "--nodes",
+            "n1,n2,n3",
+            "--faults",
+            "--",
+            program.to_str().unwrap(),
+        ];
         machines.run(node, &[&target[..], &nodes].concat())
     };
     let nodes: Vec<Running> = NODES.iter().map(start).collect();

@@ -64,7 +64,7 @@ fn a_reply_that_arrives_in_a_pause_longer_than_its_timeout_is_too_late() {
     let mut command = Command::new(tally);
     command.env("GLOMER_DISK", disks[0].path());
     command.args(["--server", &server.url(), "--cluster", "test"]);
-    command.args(["--id", "n1", "--nodes", "n1,n2"]);
+    command.args(["--id", "n1", "--nodes", "n1,n2", "--faults"]);
     let node = Running::spawn(command);
     node.prints("n1 is ready");
     assert_eq!(ask_and_pause(&server)["code"], 0);

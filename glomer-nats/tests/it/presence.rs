@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::support::{Link, Running, Server, TIMEOUT};
+use async_nats::RequestErrorKind;
 use futures_util::StreamExt;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
@@ -70,6 +71,64 @@ fn a_conflicting_carrier_ends_when_the_servers_meet_again() {
     }
 }
 
+#[test]
+fn a_carrier_that_is_ended_while_it_is_frozen_leaves_its_replacement_running() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut first = start_n1(&server);
+    first.signal(Signal::SIGSTOP);
+    let _second = start_n1(&server);
+    first.signal(Signal::SIGTERM);
+    first.signal(Signal::SIGCONT);
+    assert_eq!(first.ends(), Some(0));
+    // Only a carrier that still runs objects to a third one.
+    let mut third = carrier(&server, "n1", "n1", &[], &PLAIN);
+    assert_eq!(third.ends(), Some(1));
+}
+
+#[test]
+fn a_thawed_carrier_with_an_old_list_ends_instead_of_the_cluster() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let mut old = carrier(&server, "n3", "n1,n2,n3", &[], &PLAIN);
+    old.prints("n3 is ready");
+    old.signal(Signal::SIGSTOP);
+    let nodes = ["n1", "n2", "n4"];
+    let _carriers = carriers(&server, &nodes, &PLAIN);
+    old.signal(Signal::SIGCONT);
+    assert_eq!(old.ends(), Some(1));
+    let client = TestClient::new(&server);
+    for node in nodes {
+        assert_eq!(
+            client.call(node, &json!({"type": "read"}))["type"],
+            "read_ok"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_carrier_that_has_not_settled_answers_nothing() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let client = async_nats::connect(server.url()).await.unwrap();
+    let mut announcements = client.subscribe(PRESENCE).await.unwrap();
+    client.flush().await.unwrap();
+    // The carrier cannot settle before its announcement has returned, and this link is slow.
+    let link = Link::new(&server.url(), Duration::from_millis(500));
+    let node = carrier_at(&link.address, "n1", "n1", &[], &PLAIN);
+    timeout(TIMEOUT, announcements.next()).await.unwrap();
+    node.signal(Signal::SIGSTOP);
+    for subject in ["glomer.test.node.n1", "glomer.test.control.n1"] {
+        let answer = client
+            .request(subject, r#"{"type": "status"}"#.into())
+            .await;
+        assert_eq!(answer.unwrap_err().kind(), RequestErrorKind::NoResponders);
+    }
+}
+
 /// Plays a carrier of `08fb2924`, which replies to each announcement and compares the same two fields.
 #[tokio::test]
 async fn a_carrier_keeps_the_protocol_of_released_versions() {
@@ -90,7 +149,7 @@ async fn a_carrier_keeps_the_protocol_of_released_versions() {
     assert_eq!(objection["is_settled"], true, "{objection}");
 
     let mut announcements = client.subscribe(PRESENCE).await.unwrap();
-    for id in ["n2", "n1"] {
+    for id in ["n2", "n1", "n1"] {
         let announcement = timeout(TIMEOUT, announcements.next()).await.unwrap();
         let inbox = announcement.unwrap().reply.unwrap();
         client.publish(inbox, released(id, true)).await.unwrap();

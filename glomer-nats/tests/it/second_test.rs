@@ -70,7 +70,7 @@ fn no_test_deletes_a_folder_of_the_user() {
     std::fs::write(&file, "7").unwrap();
     let mut command = glomer_nats(&["node", "--server", &url, "--cluster", "test"]);
     command
-        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(["--id", "n1", "--nodes", "n1", "--faults", "--"])
         .args(PLAIN)
         .env("GLOMER_DISK", disk.path());
     let node = Running::spawn(command);
@@ -151,7 +151,7 @@ fn a_test_deletes_without_fresh_only_what_new_nodes_wrote() {
 }
 
 #[test]
-fn printed_commands_are_not_refused() {
+fn a_printed_command_deletes_data_only_if_the_given_one_did() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -172,11 +172,12 @@ fn printed_commands_are_not_refused() {
             "--store",
             store.path().to_str().unwrap(),
         ]);
-        let output = Output::run(&words);
-        assert_ne!(output.code, 255, "{line}: {output:?}");
+        Output::run(&words)
     };
-    run(&test(&server, "-w echo").stderr);
-    run(&up.prints("Press Ctrl-C"));
+    assert_refused(&run(&test(&server, "-w echo").stderr), "Add --fresh");
+    assert_refused(&run(&up.prints("Press Ctrl-C")), "Add --fresh");
+    let output = run(&test(&server, "-w echo --fresh").stderr);
+    assert_eq!(output.code, 0, "{output:?}");
 }
 
 #[test]
@@ -192,7 +193,7 @@ fn later_runs_leave_the_folder_of_the_user_alone() {
         "open(disk + '/data', 'x')",
     );
     command
-        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(["--id", "n1", "--nodes", "n1", "--faults", "--"])
         .args(program)
         .env("GLOMER_DISK", disk.path());
     let node = Running::spawn(command);
@@ -219,7 +220,7 @@ fn after_a_killed_test_no_client_is_served_from_a_temporary_disk() {
         "open(disk + '/data', 'w'); print('temporary:', 'glomer-run' in disk, file=sys.stderr)",
     );
     command
-        .args(["--id", "n1", "--nodes", "n1", "--"])
+        .args(["--id", "n1", "--nodes", "n1", "--faults", "--"])
         .args(program)
         .env("GLOMER_DISK", disk.path());
     let node = Running::spawn(command);

@@ -16,7 +16,16 @@ pub(crate) struct Instances(pub(crate) Vec<Running>);
 impl Instances {
     /// Starts instances for a new cluster, and waits until they answer.
     pub(crate) fn start(count: usize, urls: &str) -> Instances {
-        let start = |_| Running::start(&["services", "--server", urls, "--cluster", "tested"]);
+        let start = |_| {
+            Running::start(&[
+                "services",
+                "--create-streams",
+                "--server",
+                urls,
+                "--cluster",
+                "tested",
+            ])
+        };
         let instances: Vec<_> = (0..count).map(start).collect();
         for instance in &instances {
             instance.prints("the services of the cluster tested run");
@@ -104,7 +113,7 @@ async fn the_replies_match_those_of_maelstrom() {
 }
 
 #[tokio::test]
-async fn the_services_log_lost_streams_and_new_ones() {
+async fn the_services_log_lost_streams_and_do_not_replace_them_unasked() {
     let Some(mut server) = Server::start() else {
         return;
     };
@@ -119,9 +128,10 @@ async fn the_services_log_lost_streams_and_new_ones() {
         ask(&client, "lin-tso", &timestamp).await.unwrap();
     }
     drop(first);
-    let running = Instances::start(1, &server.url());
-    let log = &running.0[0];
-    assert!(!log.prints("").contains("created empty streams"));
+    let url = server.url();
+    let start = || Running::start(&["services", "--server", &url, "--cluster", "tested"]);
+    let log = start();
+    log.prints("the services of the cluster tested run");
 
     // The report includes what the services stored after their last look at the stream.
     ask(&client, "lin-tso", &timestamp).await.unwrap();
@@ -137,10 +147,62 @@ async fn the_services_log_lost_streams_and_new_ones() {
         log.prints(&format!("has lost the stream glomer-tested-{loss}"));
     }
 
+    let mut refused = start();
+    assert_eq!(refused.ends(), Some(1));
+    refused.prints("once with --create-streams");
+
     let restarted = Instances::start(1, &server.url());
-    let printed = restarted.0[0].prints("lin-tso repeats its timestamps from 0");
-    assert!(printed.contains("WARN"), "{printed}");
+    restarted.0[0].prints("created the empty stream glomer-tested-lin-tso");
     log.prints("the stream glomer-tested-lin-tso has gone back from record 4 to record 0");
+}
+
+#[tokio::test]
+async fn a_stream_that_can_lose_values_is_refused() {
+    use jetstream::stream::{Config, DiscardPolicy, PersistenceMode, RetentionPolicy, StorageType};
+
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.url();
+    drop(Instances::start(1, &url));
+    let context = jetstream::new(async_nats::connect(&url).await.unwrap());
+    let name = "glomer-tested-lin-kv";
+    let safe = context.get_stream(name).await.unwrap();
+    let changes: [fn(&mut Config); 6] = [
+        |config| (config.discard, config.max_bytes) = (DiscardPolicy::Old, 1 << 20),
+        |config| (config.discard, config.max_messages) = (DiscardPolicy::Old, 9),
+        |config| config.max_age = Duration::from_secs(3600),
+        |config| config.storage = StorageType::Memory,
+        |config| config.retention = RetentionPolicy::Interest,
+        |config| config.persist_mode = Some(PersistenceMode::Async),
+    ];
+    for change in changes {
+        let mut config = safe.cached_info().config.clone();
+        change(&mut config);
+        context.delete_stream(name).await.unwrap();
+        context.create_stream(&config).await.unwrap();
+
+        let command = ["services", "--server", &url, "--cluster", "tested"];
+        let mut services = Running::start(&command);
+        assert!(services.prints("--allow-data-loss").contains(name));
+        assert_eq!(services.ends(), Some(1), "{config:?}");
+        Running::start(&[&command[..], &["--allow-data-loss"]].concat()).prints("tested run");
+    }
+}
+
+#[test]
+fn a_cluster_of_two_servers_gets_the_advice_that_works() {
+    let Some(servers) = Server::cluster(2) else {
+        return;
+    };
+    let command = [
+        "services",
+        "--create-streams",
+        "--server",
+        &servers[0].url(),
+    ];
+    Running::start(&command).prints("add --replicas 2");
+    Running::start(&[&command[..], &["--replicas", "2"]].concat()).prints("default run");
 }
 
 #[tokio::test]
@@ -190,7 +252,14 @@ fn replicas_need_a_cluster_of_servers() {
         return;
     };
     let url = server.url();
-    let output = Output::run(&["services", "--server", &url, "--replicas", "3"]);
+    let output = Output::run(&[
+        "services",
+        "--create-streams",
+        "--server",
+        &url,
+        "--replicas",
+        "3",
+    ]);
     assert_eq!(output.code, 1, "{output:?}");
     assert!(
         output.stderr.contains("--replicas 3 requires a cluster"),

@@ -116,7 +116,13 @@ async fn a_record_of_a_newer_version_is_rejected_and_not_changed() {
     // The services must fail at once, not after their time limit.
     let url = server.url();
     let target = ["--server", &url, "--cluster", "tested"];
-    let services = Running::start(&[&["services", "--timeout", "600000"], &target[..]].concat());
+    let services = Running::start(
+        &[
+            &["services", "--create-streams", "--timeout", "600000"],
+            &target[..],
+        ]
+        .concat(),
+    );
     services.prints("the services of the cluster tested run");
     for service in ["lin-kv", "lww-kv"] {
         let requests = [

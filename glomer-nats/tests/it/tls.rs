@@ -147,8 +147,13 @@ fn the_services_leave_a_lame_duck_for_a_server_with_the_same_host_name() {
     };
     let url = servers[0].url().replace("127.0.0.1", "localhost");
     let options = certificates.client_options();
-    let services =
-        Running::start(&[&["services", "--server", &url], &words(&options)[..]].concat());
+    let services = Running::start(
+        &[
+            &["services", "--create-streams", "--server", &url],
+            &words(&options)[..],
+        ]
+        .concat(),
+    );
     services.prints("the services of the cluster default run");
     servers[0].end_as_lame_duck();
     services.prints("the services have moved");

@@ -5,7 +5,7 @@ use std::fs;
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
-use crate::support::{Output, Running, Server, glomer_nats, until};
+use crate::support::{Output, Running, Server, example, glomer_nats, until};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
@@ -210,18 +210,11 @@ fn the_commands_of_the_manual_work() {
 }
 
 #[test]
-fn up_says_that_it_ignores_a_disk_and_ends_by_a_signal_without_its_server() {
+fn up_ends_by_a_signal_without_its_server() {
     let Some(mut server) = Server::start() else {
         return;
     };
-    let disk = TempDir::new().unwrap();
-    let mut command = glomer_nats(&["up", "--server", &server.url(), "--"]);
-    command.args(PLAIN).env("GLOMER_DISK", disk.path());
-    let mut up = Running::spawn(command);
-    up.prints(&format!(
-        "GLOMER_DISK={} has no effect",
-        disk.path().display()
-    ));
+    let mut up = Running::start(&[&["up", "--server", &server.url(), "--"], &PLAIN[..]].concat());
     up.prints("Press Ctrl-C");
     server.kill();
     up.signal(Signal::SIGTERM);
@@ -245,4 +238,66 @@ fn up_ends_with_its_own_server() {
     kill(Pid::from_raw(process), Signal::SIGKILL).unwrap();
     assert_eq!(up.ends(), Some(1));
     up.prints("so the nodes end, too");
+}
+
+#[test]
+fn up_keeps_the_data_of_nodes_and_services_below_glomer_disk() {
+    if Server::program().is_none() {
+        return;
+    }
+    let disk = TempDir::new().unwrap();
+    let start = || {
+        let mut command = glomer_nats(&["up", "--nodes", "2", "--"]);
+        command.arg(example("broadcast-node"));
+        command.env("GLOMER_DISK", disk.path().join("new"));
+        Running::spawn(command)
+    };
+    let call = |up: &Running, node: &str, body: &str| {
+        Output::run(&["call", node, body, "--server", &server_url(up)]).stdout
+    };
+    let mut first = start();
+    call(&first, "n2", r#"{"type": "broadcast", "message": 7000}"#);
+    call(
+        &first,
+        "lin-kv",
+        r#"{"type": "write", "key": 1, "value": 7001}"#,
+    );
+
+    let mut beside = start();
+    assert_eq!(beside.ends(), Some(1));
+    beside.prints("another process uses GLOMER_DISK=");
+    #[cfg(feature = "test")]
+    {
+        let test = [
+            "test",
+            "-w",
+            "echo",
+            "--fresh",
+            "--server",
+            &server_url(&first),
+        ];
+        assert_eq!(Output::run(&test).code, 255);
+    }
+    first.signal(Signal::SIGTERM);
+    assert_eq!(first.ends(), Some(0));
+
+    let second = start();
+    assert!(call(&second, "n2", r#"{"type": "read"}"#).contains("7000"));
+    assert!(call(&second, "lin-kv", r#"{"type": "read", "key": 1}"#).contains("7001"));
+}
+
+#[test]
+fn a_printed_command_keeps_an_ipv6_address_and_deletes_nothing() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let url = server.url().replace("127.0.0.1", "[::ffff:127.0.0.1]");
+    let up =
+        Running::start(&[&["up", "--nodes", "1", "--server", &url, "--"], &PLAIN[..]].concat());
+    let printed = up.prints("Press Ctrl-C");
+    assert!(!printed.contains("--fresh"), "{printed}");
+    let call = printed.lines().find(|line| line.contains(" call n1 "));
+    let call = shlex::split(call.unwrap()).unwrap();
+    let output = Output::run(&Vec::from_iter(call[1..].iter().map(String::as_str)));
+    assert!(output.stdout.contains("read_ok"), "{output:?}");
 }

@@ -14,9 +14,14 @@ fn a_cluster_of_outdated_servers_is_rejected() {
 }
 
 #[test]
-fn a_server_version_that_may_lose_writes_causes_a_warning() {
+fn a_server_version_that_may_lose_writes_is_refused_by_default() {
     let info = r#"{"server_id": "x", "version": "2.15.0", "max_payload": 1048576, "cluster": "c"}"#;
+    let risk = "nats-server 2.15.0, which may lose acknowledged writes";
+    let mut services = Running::start(&["services", "--server", &fake_server(info)]);
+    assert_eq!(services.ends(), Some(1));
+    assert!(services.prints("add --allow-data-loss").contains(risk));
+
     let url = fake_server(info);
-    let services = Running::start(&["services", "--server", &url]);
-    services.prints("nats-server 2.15.0, which may lose acknowledged writes");
+    let services = Running::start(&["services", "--server", &url, "--allow-data-loss"]);
+    services.prints(&format!("WARN the server is {risk}"));
 }

@@ -41,6 +41,19 @@ pub fn option(field: &str, value: impl ToString) -> Vec<String> {
 }
 
 impl Case {
+    /// Stands for the arguments of the nodes in the files that people share.
+    pub const OMITTED_ARGUMENTS: &str = "<arguments>";
+
+    /// Returns the case for a schedule or a page. It omits the arguments of the nodes, which may have a secret.
+    #[must_use]
+    pub fn shareable(&self) -> Case {
+        let mut case = self.clone();
+        if !case.args.is_empty() {
+            case.args = vec![Case::OMITTED_ARGUMENTS.to_owned()];
+        }
+        case
+    }
+
     /// Returns the options of the command for the settings and the programs.
     pub fn options(&self) -> Vec<String> {
         // A test may have only faults that the command lacks.
@@ -122,8 +135,8 @@ impl Case {
             .options()
             .flat_map(|(name, value)| option(name, value));
         let program: Vec<String> = program
-            .chain(self.args.clone())
             .map(|word| quoted(&word))
+            .chain(self.shareable().args)
             .collect();
         if !program.is_empty() {
             add("program", program.join(" "));

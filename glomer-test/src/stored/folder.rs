@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use glomer_checkers_core::internal::LineLimit;
@@ -67,9 +68,27 @@ pub fn write_with(
     path: &Path,
     fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
 ) -> io::Result<()> {
+    write_with_mode(path, 0o666, fill)
+}
+
+/// Writes a file like [`write`], which only its owner may read.
+pub fn write_private(path: &Path, contents: &str) -> io::Result<()> {
+    write_with_mode(path, 0o600, |file| file.write_all(contents.as_bytes()))
+}
+
+fn write_with_mode(
+    path: &Path,
+    mode: u32,
+    fill: impl FnOnce(&mut BufWriter<File>) -> io::Result<()>,
+) -> io::Result<()> {
     // If this fails although the file exists, so does the next step.
     let _ = fs::remove_file(path);
-    let written = File::create_new(path).and_then(|file| {
+    let created = File::options()
+        .write(true)
+        .create_new(true)
+        .mode(mode)
+        .open(path);
+    let written = created.and_then(|file| {
         let mut file = BufWriter::new(file);
         fill(&mut file)?;
         file.flush()

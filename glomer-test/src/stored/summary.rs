@@ -7,7 +7,7 @@
 //! | --- | --- |
 //! | `failure` | The `kind` of the main failure, and `what`: its source location, or else its name. Runs that fail in the same way have the same value. |
 //! | `case.settings` | Exact values by the names of their options, such as `"latency": "0.3"`. Missing options have their defaults, and `schedule.json` has the rest. An unknown name or a wrong value is an error. |
-//! | `case.program`, `case.args`, `case.always`, `case.eventually` | The programs of the run. |
+//! | `case.program`, `case.args`, `case.always`, `case.eventually` | The programs of the run. If the nodes have arguments, only the owner may read the file. |
 //! | `subjects` | For each line of each reason, the operations, messages or failed turn that a click on it selects. |
 //! | `causes` | Each is `{"message": 17}` for the fate of the message with that number, `"lost-memory"`, `"stale-reads"`, or `"each-fault"` if the run needs all its faults. |
 //! | `trails` | Each has its `operation`, `key`, `value` and `rows`. A row has a `turn` (`time`, `node`, `message`), the equal turns of `others`, an `event` with a `type`, a `function` (`name`, `location`), and may have the index of a `lookalike` operation. |
@@ -267,6 +267,10 @@ impl RunSummary {
             object: self,
         };
         let json = serde_json::to_string_pretty(&versioned).map_err(io::Error::other)?;
+        // The arguments of the nodes may have a secret.
+        if self.case.as_ref().is_some_and(|case| !case.args.is_empty()) {
+            return folder::write_private(&dir.join(Self::FILE), &json);
+        }
         folder::write(&dir.join(Self::FILE), &json)
     }
 

@@ -95,7 +95,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         if let Some(way) = tested.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
         } else if let Some(change) = &why.remedy {
-            let command = saving::command(&tested, &args.dir, &option("what_if", change));
+            let command =
+                saving::command(&tested, &tested.case, &args.dir, &option("what_if", change));
             print(&format!("Try it:\n  {command}"))?;
         }
         print("")?;

@@ -8,6 +8,7 @@ mod plain_programs;
 mod real_time;
 mod replays;
 mod same_run;
+mod secrets;
 mod speed;
 mod terminal;
 mod time_jump;

@@ -173,7 +173,7 @@ fn a_replay_names_each_input_that_it_ignores() {
         "operations[1] of the schedule has no effect",
         "\"--latncy\" in \"arguments\"",
         "drop:n0:n1:1 has no effect, since the run already has deliver:n0:n1:1",
-        "add: -- own",
+        "add: -- '<arguments>'",
         "the end of faults[0]",
     ] {
         assert!(text.contains(expected), "{expected}\n{text}");

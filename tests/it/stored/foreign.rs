@@ -132,7 +132,10 @@ fn no_script_of_a_folder_runs_in_a_browser() {
         let server = sandbox.serve("store");
         sandbox.expect(&format!("explain {RUN}"), 1, "is lost.");
         let file = |page: &str| format!("file://{}", sandbox.path(RUN).join(page).display());
-        let served = format!("http://{}/broadcast/lost/index.html", server.address);
+        let served = format!(
+            "http://{}/broadcast/lost/index.html?{}",
+            server.address, server.query
+        );
         for address in [served, file("explained/index.html")] {
             let page = open(&browser, &address);
             assert!(

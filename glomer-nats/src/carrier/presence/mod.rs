@@ -1,11 +1,16 @@
 //! Ends one of two carriers that have the same node, or different lists of nodes.
 //!
 //! Each carrier repeats its announcement, and a carrier that conflicts with it and ranks higher
-//! replies. The announcer then ends. A rank only ever rises, so two carriers never end each other.
+//! replies with an objection. A starting carrier then ends. One whose node runs announces itself again,
+//! and ends only at a second objection, because the objector may have been about to end.
+//!
+//! A carrier that was frozen wakes up to a backlog from carriers that may have ended since. So it heeds
+//! no other carrier until its own next announcement has returned.
 
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -20,6 +25,15 @@ const INTERVAL: Duration = Duration::from_secs(2);
 /// The time for other carriers to object before a node starts.
 const SETTLE: Duration = Duration::from_millis(250);
 
+/// The time that an objector has to begin its end, before a carrier asks it again.
+const RECHECK: Duration = Duration::from_millis(500);
+
+/// The time after which a carrier forgets an objection, or the announcement of a peer.
+const MEMORY: Duration = Duration::from_secs(8);
+
+/// The time past its deadline after which a carrier concludes that it was frozen.
+const FROZEN: Duration = Duration::from_secs(1);
+
 /// The announcement of a carrier.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Presence {
@@ -31,8 +45,21 @@ pub(crate) struct Presence {
     incarnation: String,
     /// Whether the carrier has started to carry.
     is_settled: bool,
+    /// Older versions send neither this field nor the next.
+    backing: Option<Backing>,
+    /// When the announcement was sent, by the announcer's clock. An objection repeats the time of the
+    /// announcement that it answers.
+    announced_at: Option<Duration>,
     host: String,
     pid: u32,
+}
+
+/// The running carriers that have one list of nodes. More outrank fewer.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Backing {
+    carriers: usize,
+    /// The incarnation of the one that started first.
+    first: String,
 }
 
 impl Presence {
@@ -45,6 +72,8 @@ impl Presence {
             // Older versions send only random digits. These sort above the `-`, and so count as earlier.
             incarnation: format!("-{:016x}{random:016x}", u64::MAX - started),
             is_settled: false,
+            backing: None,
+            announced_at: None,
             host: nix::unistd::gethostname()
                 .map_or_else(|_| "?".to_owned(), |name| name.to_string_lossy().into()),
             pid: std::process::id(),
@@ -53,6 +82,9 @@ impl Presence {
 
     /// A carrier whose node runs outranks a starting one, whatever the clocks of their machines say.
     fn outranks(&self, other: &Self) -> bool {
+        if self.nodes != other.nodes && self.backing.is_some() && other.backing.is_some() {
+            return (self.is_settled, &self.backing) > (other.is_settled, &other.backing);
+        }
         (self.is_settled, &self.incarnation) > (other.is_settled, &other.incarnation)
     }
 
@@ -91,6 +123,20 @@ pub(super) struct Announcer {
     own: Presence,
     next_announcement: Duration,
     settles_at: Option<Duration>,
+    /// When the carrier last noticed that it had been frozen.
+    thawed_at: Duration,
+    /// Whether its input may still be from before that time.
+    has_backlog: bool,
+    /// The earliest announcement that another objection must answer, to end the carrier.
+    recheck_at: Option<Duration>,
+    /// The carriers of the other nodes that have the same list.
+    peers: BTreeMap<String, Peer>,
+    is_ending: bool,
+}
+
+struct Peer {
+    incarnation: String,
+    heard_at: Duration,
 }
 
 impl Announcer {
@@ -99,6 +145,11 @@ impl Announcer {
             own,
             next_announcement: Duration::ZERO,
             settles_at: None,
+            thawed_at: Duration::ZERO,
+            has_backlog: false,
+            recheck_at: None,
+            peers: BTreeMap::new(),
+            is_ending: false,
         }
     }
 
@@ -111,50 +162,126 @@ impl Announcer {
         self.own.is_settled
     }
 
+    pub(super) fn begin_to_end(&mut self) {
+        self.is_ending = true;
+    }
+
     /// Returns when to call [`tick`](Self::tick) next.
     pub(super) fn deadline(&self) -> Duration {
         self.next_announcement
             .min(self.settles_at.unwrap_or(Duration::MAX))
     }
 
-    /// Returns whether an announcement is due.
-    pub(super) fn tick(&mut self, now: Duration) -> bool {
+    /// Returns the announcement, if one is due.
+    pub(super) fn tick(&mut self, now: Duration) -> Option<Presence> {
+        self.advance(now);
         if self.settles_at.take_if(|at| *at <= now).is_some() {
             self.own.is_settled = true;
         }
-        let is_due = self.next_announcement <= now;
-        if is_due {
-            self.next_announcement = now + INTERVAL;
+        if now < self.next_announcement {
+            return None;
         }
-        is_due
+        self.next_announcement = now + INTERVAL;
+        (!self.is_ending).then(|| self.presence_for(Some(now)))
     }
 
-    /// Handles an announcement. Returns whether this carrier objects, by replying with its own.
-    pub(super) fn handle_announcement(&mut self, now: Duration, other: &Presence) -> bool {
-        if other.incarnation == self.own.incarnation && !self.own.is_settled {
-            // The server has now processed the subscriptions of this carrier.
-            self.settles_at.get_or_insert(now + SETTLE);
+    /// Handles an announcement. Returns the objection to it, if this carrier has one.
+    pub(super) fn handle_announcement(
+        &mut self,
+        now: Duration,
+        other: &Presence,
+    ) -> Option<Presence> {
+        self.advance(now);
+        if other.incarnation == self.own.incarnation {
+            self.handle_own_announcement(now, other);
+        }
+        if self.has_backlog || self.is_ending {
+            return None;
+        }
+
+        if other.id != self.own.id && other.nodes == self.own.nodes {
+            let peer = Peer {
+                incarnation: other.incarnation.clone(),
+                heard_at: now,
+            };
+            self.peers.insert(other.id.clone(), peer);
+        } else {
+            self.peers.remove(&other.id);
         }
         if !self.own.conflicts_with(other) {
-            return false;
+            return None;
         }
         if other.outranks(&self.own) {
             // A late announcement may come from a carrier that this one replaces. Only a reply shows
             // that both have run at the same time.
             self.next_announcement = now;
-            return false;
+            return None;
         }
-        true
+        Some(self.presence_for(other.announced_at))
+    }
+
+    fn handle_own_announcement(&mut self, now: Duration, own: &Presence) {
+        if own.announced_at < Some(self.thawed_at) {
+            return;
+        }
+        // The server has now processed the subscriptions of this carrier, and sent all that came before.
+        self.has_backlog = false;
+        if !self.own.is_settled {
+            self.settles_at.get_or_insert(now + SETTLE);
+        }
     }
 
     /// Handles a reply to this carrier's announcement. Older versions reply even without a conflict.
     ///
     /// # Errors
     /// Returns an error if this carrier must end.
-    pub(super) fn handle_reply(&self, other: &Presence) -> Result<(), String> {
-        if self.own.conflicts_with(other) && other.outranks(&self.own) {
+    pub(super) fn handle_reply(&mut self, now: Duration, other: &Presence) -> Result<(), String> {
+        self.advance(now);
+        let announced_at = other.announced_at.unwrap_or(now);
+        let objects = self.own.conflicts_with(other) && other.outranks(&self.own);
+        if !objects || self.is_ending || announced_at < self.thawed_at {
+            return Ok(());
+        }
+        if !self.own.is_settled {
             return Err(self.own.yield_to(other));
         }
+
+        let recheck_at = match self.recheck_at {
+            Some(at) if announced_at < at => at,
+            Some(at) if announced_at < at + MEMORY => return Err(self.own.yield_to(other)),
+            _ if other.nodes == self.own.nodes => now + RECHECK,
+            // This carrier may not have heard all of its peers yet.
+            _ => now + RECHECK + INTERVAL,
+        };
+        self.recheck_at = Some(recheck_at);
+        if now < recheck_at {
+            self.next_announcement = self.next_announcement.min(recheck_at);
+        }
         Ok(())
+    }
+
+    /// Notices if the carrier was frozen, and counts its backing.
+    fn advance(&mut self, now: Duration) {
+        if now > self.deadline() + FROZEN {
+            self.thawed_at = now;
+            self.has_backlog = true;
+            self.next_announcement = now;
+            self.settles_at = None;
+            self.recheck_at = None;
+        }
+
+        self.peers.retain(|_, peer| now < peer.heard_at + MEMORY);
+        let incarnations = self.peers.values().map(|peer| &peer.incarnation);
+        self.own.backing = Some(Backing {
+            carriers: 1 + self.peers.len(),
+            first: incarnations.fold(&self.own.incarnation, Ord::max).clone(),
+        });
+    }
+
+    fn presence_for(&self, announced_at: Option<Duration>) -> Presence {
+        Presence {
+            announced_at,
+            ..self.own.clone()
+        }
     }
 }

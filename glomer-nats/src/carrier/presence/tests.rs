@@ -21,6 +21,8 @@ struct Member {
     /// replies to all announcements, and also ends at an announcement.
     is_released: bool,
     has_ended: bool,
+    /// A frozen carrier reads its messages when it thaws.
+    is_frozen: bool,
 }
 
 impl Member {
@@ -30,6 +32,7 @@ impl Member {
             starts_at,
             is_released: false,
             has_ended: false,
+            is_frozen: false,
         }
     }
 
@@ -40,7 +43,7 @@ impl Member {
     }
 
     fn runs(&self, now: Duration) -> bool {
-        self.starts_at <= now && !self.has_ended
+        self.starts_at <= now && !self.has_ended && !self.is_frozen
     }
 }
 
@@ -75,16 +78,20 @@ impl Network {
         }
     }
 
-    fn send(&mut self, from: usize, to: usize, is_reply: bool) {
+    fn send(&mut self, from: usize, to: usize, is_reply: bool, mut presence: Presence) {
         if self.rng.chance(self.loss) || (self.is_partitioned && from != to) {
             return;
+        }
+        if self.members[from].is_released && from != to {
+            presence.backing = None;
+            presence.announced_at = None;
         }
         self.in_flight.push(Packet {
             due: self.now + self.max_delay.mul_f64(self.rng.unit()),
             from,
             to,
             is_reply,
-            presence: self.members[from].announcer.own.clone(),
+            presence,
         });
     }
 
@@ -93,35 +100,54 @@ impl Network {
         if !member.runs(self.now) {
             return;
         }
-        if packet.is_reply || member.is_released {
-            member.has_ended = member.announcer.handle_reply(&packet.presence).is_err();
+        let other = &packet.presence;
+        let announcer = &mut member.announcer;
+        if member.is_released {
+            announcer.own.backing = None;
+            member.has_ended =
+                announcer.own.conflicts_with(other) && other.outranks(&announcer.own);
+        } else if packet.is_reply {
+            member.has_ended = announcer.handle_reply(self.now, other).is_err();
         }
         if packet.is_reply || member.has_ended {
             return;
         }
-        let announcer = &mut member.announcer;
-        if announcer.handle_announcement(self.now, &packet.presence) || member.is_released {
-            self.send(packet.to, packet.from, true);
+        let objection = announcer.handle_announcement(self.now, other);
+        if let Some(reply) = objection.or(member.is_released.then(|| announcer.own.clone())) {
+            self.send(packet.to, packet.from, true, reply);
         }
     }
 
     fn run(&mut self, time: Duration) {
         let end = self.now + time;
         while self.now < end {
+            // A thawed carrier may read its backlog before it notices its deadline.
+            self.deliver_all();
             for from in 0..self.members.len() {
                 let member = &mut self.members[from];
                 let is_silent = member.is_released
                     && (member.announcer.is_settled() || member.announcer.settles_at.is_some());
                 let is_due = member.runs(self.now) && member.announcer.deadline() <= self.now;
-                if is_due && member.announcer.tick(self.now) && !is_silent {
-                    (0..self.members.len()).for_each(|to| self.send(from, to, false));
+                if is_due
+                    && let Some(announcement) = member.announcer.tick(self.now)
+                    && !is_silent
+                {
+                    for to in 0..self.members.len() {
+                        self.send(from, to, false, announcement.clone());
+                    }
                 }
             }
-            while let Some(index) = self.in_flight.iter().position(|sent| sent.due <= self.now) {
-                let packet = self.in_flight.swap_remove(index);
-                self.deliver(packet);
-            }
+            self.deliver_all();
             self.now += STEP;
+        }
+    }
+
+    fn deliver_all(&mut self) {
+        while let Some(index) = (self.in_flight.iter())
+            .position(|sent| sent.due <= self.now && !self.members[sent.to].is_frozen)
+        {
+            let packet = self.in_flight.remove(index);
+            self.deliver(packet);
         }
     }
 
@@ -172,7 +198,7 @@ fn one_of_several_carriers_remains_whatever_happens_to_announcements() {
 }
 
 #[test]
-fn the_later_carrier_ends_within_one_interval_after_a_partition() {
+fn the_later_carrier_ends_soon_after_a_partition() {
     for (id, nodes) in [("n1", "n1,n2"), ("n2", "n2,n1")] {
         let first = Member::new("n1", "n1,n2", seconds(0));
         let mut network = Network::new(0, vec![Member::new(id, nodes, seconds(1)), first]);
@@ -180,7 +206,7 @@ fn the_later_carrier_ends_within_one_interval_after_a_partition() {
         network.run(seconds(4) + STEP);
         assert_eq!(network.remaining(), [0, 1]);
         network.is_partitioned = false;
-        network.run(INTERVAL);
+        network.run(2 * INTERVAL + RECHECK);
         assert_eq!(network.remaining(), [1]);
     }
 }
@@ -192,7 +218,7 @@ fn a_running_carrier_of_a_released_version_stays() {
     network.is_partitioned = true;
     network.run(seconds(2));
     network.is_partitioned = false;
-    network.run(INTERVAL);
+    network.run(INTERVAL + RECHECK);
     assert_eq!(network.remaining(), [0]);
 }
 
@@ -222,7 +248,7 @@ fn a_late_announcement_of_an_ended_carrier_does_not_end_its_successor() {
     let members = [0, 2].map(|start| Member::new("n1", "n1", seconds(start)));
     let mut network = Network::new(0, members.into());
     network.run(seconds(1));
-    network.send(0, 1, false);
+    network.send(0, 1, false, network.members[0].announcer.own.clone());
     network.in_flight[0].due = seconds(5);
     network.members[0].has_ended = true;
     network.run(seconds(10));
@@ -238,5 +264,126 @@ fn all_nodes_of_a_cluster_start_although_their_first_announcements_are_lost() {
     network.run(seconds(3));
     network.loss = 0.0;
     network.run(INTERVAL);
+    assert_eq!(network.remaining(), [0, 1, 2]);
+}
+
+/// Starts a carrier, freezes it, and starts a replacement. Both have settled.
+fn replace_frozen_carrier(frozen_for: Duration) -> Network {
+    let members = [0, 1].map(|start| Member::new("n1", "n1", seconds(start)));
+    let mut network = Network::new(0, members.into());
+    network.run(seconds(1));
+    network.members[0].is_frozen = true;
+    network.run(frozen_for);
+    network.members[0].is_frozen = false;
+    network
+}
+
+#[test]
+fn a_thawed_carrier_that_is_about_to_end_does_not_end_its_replacement() {
+    for tenths in 3..60 {
+        let mut network = replace_frozen_carrier(seconds(tenths) / 10);
+        // It handles its signal only after its messages, and its node takes long to end.
+        network.run(10 * STEP);
+        network.members[0].announcer.begin_to_end();
+        network.run(seconds(5));
+        network.members[0].has_ended = true;
+        assert_eq!(network.remaining(), [1], "{tenths}");
+    }
+}
+
+#[test]
+fn a_thawed_carrier_that_stays_ends_its_replacement() {
+    for tenths in 3..60 {
+        let mut network = replace_frozen_carrier(seconds(tenths) / 10);
+        network.run(INTERVAL + RECHECK);
+        assert_eq!(network.remaining(), [0], "{tenths}");
+    }
+}
+
+#[test]
+fn a_carrier_starts_while_its_predecessor_ends() {
+    let members = [0, 1].map(|start| Member::new("n1", "n1", seconds(start)));
+    let mut network = Network::new(0, members.into());
+    network.run(seconds(1));
+    network.members[0].announcer.begin_to_end();
+    network.run(seconds(5));
+    assert_eq!(network.remaining(), [0, 1]);
+}
+
+#[test]
+fn an_objection_that_waited_for_a_frozen_carrier_does_not_end_it() {
+    let members = [0, 1].map(|start| Member::new("n1", "n1", seconds(start)));
+    let mut network = Network::new(0, members.into());
+    network.run(seconds(1));
+    let announcement = network.members[1].announcer.tick(network.now).unwrap();
+    network.members[1].is_frozen = true;
+    network.send(1, 0, false, announcement.clone());
+    network.send(1, 1, false, announcement);
+    network.run(seconds(1));
+    network.members[0].has_ended = true;
+    network.run(seconds(3));
+    network.members[1].is_frozen = false;
+    network.run(seconds(1));
+    assert_eq!(network.remaining(), [1]);
+}
+
+#[test]
+fn a_thawed_carrier_does_not_settle_before_the_running_one_can_object() {
+    let members = [0, 1].map(|start| Member::new("n1", "n1", seconds(start)));
+    let mut network = Network::new(0, members.into());
+    network.is_partitioned = true;
+    network.run(seconds(1) + STEP);
+    network.members[1].is_frozen = true;
+    network.run(seconds(3));
+    network.is_partitioned = false;
+    network.members[1].is_frozen = false;
+    network.run(seconds(3));
+    assert_eq!(network.remaining(), [0]);
+    assert!(!network.members[1].announcer.is_settled());
+}
+
+#[test]
+fn a_thawed_carrier_with_an_old_list_is_the_one_to_end() {
+    for seed in 0..200 {
+        println!("seed {seed}");
+        let rng = Rng::named(seed, &["members"]);
+        let list = ["n1,n2,n5", "m1,m2,m3", "n1,n3"][seed as usize % 3];
+        let old = ["n3", "n1", "n2", "n4"].map(|id| Member::new(id, "n1,n2,n3,n4", seconds(0)));
+        let start = || seconds(6) + seconds(2).mul_f64(rng.unit());
+        let new = list.split(',').map(|id| Member::new(id, list, start()));
+        let mut network = Network::new(seed, old.into_iter().chain(new).collect());
+        network.max_delay = 10 * STEP;
+        network.run(seconds(1));
+        // The backlog has announcements of the old cluster, and then of the new one.
+        network.members[0].is_frozen = true;
+        network.run(seconds(4));
+        for member in &mut network.members[1..4] {
+            member.has_ended = true;
+        }
+        network.run(seconds(4) + seconds(9).mul_f64(rng.unit()));
+        network.members[0].is_frozen = false;
+        network.run(seconds(10));
+        assert_eq!(
+            network.remaining(),
+            Vec::from_iter(4..network.members.len())
+        );
+    }
+}
+
+#[test]
+fn a_thawed_member_of_the_larger_cluster_stays() {
+    let members = ["n1", "n2", "n4"].map(|id| Member::new(id, "n1,n2,n4", seconds(1)));
+    let mut network = Network::new(0, members.into());
+    network
+        .members
+        .push(Member::new("n3", "n1,n2,n3", seconds(0)));
+    network.run(seconds(1));
+    network.members[3].is_frozen = true;
+    network.run(seconds(3));
+    network.members[0].is_frozen = true;
+    network.run(seconds(21));
+    network.members[0].is_frozen = false;
+    network.members[3].is_frozen = false;
+    network.run(seconds(10));
     assert_eq!(network.remaining(), [0, 1, 2]);
 }

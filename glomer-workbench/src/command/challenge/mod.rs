@@ -155,7 +155,8 @@ impl CompletedChallenges {
         let mut all = CompletedChallenges::read(store)?;
         all.0.insert(outcome.challenge.clone(), outcome);
         let text = serde_json::to_string_pretty(&all).map_err(io::Error::other)?;
-        folder::write(&store.join(CompletedChallenges::FILE), &text)
+        // The commands in the file have the arguments of the nodes.
+        folder::write_private(&store.join(CompletedChallenges::FILE), &text)
     }
 }
 

@@ -1,39 +1,79 @@
-//! Answers only requests that name this server, and allows only its own pages to run a program.
+//! Answers only requests that have the secret from the printed URL and name this server, and allows only
+//! its own pages to run a program.
 //!
-//! This prevents DNS rebinding: any site can make its name resolve to this machine. The browser
-//! then lets the site's pages read the responses, but still sends the site's name as `Host`.
+//! The secret keeps out the other users of the machine or the network. The name prevents DNS rebinding:
+//! any site can make its name resolve to this machine. The browser then lets the site's pages read the
+//! responses, but still sends the site's name as `Host`.
 
 use std::fs::File;
 use std::io::{self, Read};
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 
-use super::http::Request;
+use hyper::header::SET_COOKIE;
 
-/// The secret and the names that a request must have.
+use super::http::{Request, Response};
+
+/// The secrets and the names that a request must have.
 pub(super) struct Guard {
-    /// A secret in the pages of this server. Pages of other sites cannot read it.
+    /// `token=SECRET`, for the query of a browser's first request.
+    query: String,
+    /// The same secret, for its later requests.
+    cookie: String,
+    /// Another secret, in the pages of this server. Pages of other sites cannot read it, and a page that the user
+    /// saves and shares does not open the server.
     token: String,
-    /// Names of this server besides those of the loopback interface.
+    /// Names of this server besides `localhost`.
     names: Vec<String>,
 }
 
 impl Guard {
-    /// Creates a new secret for a server that also has these names.
+    /// Creates new secrets for a server that also has these names.
     ///
     /// # Errors
     /// If the system has no random numbers.
-    pub(super) fn new(names: &[String]) -> io::Result<Guard> {
-        let mut bytes = [0; 16];
-        File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    pub(super) fn new(names: Vec<String>, port: u16) -> io::Result<Guard> {
+        let secret = new_secret()?;
         Ok(Guard {
-            token: bytes.iter().map(|byte| format!("{byte:02x}")).collect(),
-            names: names.to_vec(),
+            query: format!("token={secret}"),
+            // The servers on all ports of a host share their cookies.
+            cookie: format!("glomer-serve-{port}={secret}"),
+            token: new_secret()?,
+            names,
         })
+    }
+
+    /// Returns the query of the URL that opens this server.
+    pub(super) fn query(&self) -> &str {
+        &self.query
     }
 
     /// Returns the secret for the pages of this server.
     pub(super) fn token(&self) -> &str {
         &self.token
+    }
+
+    /// Checks that a request has the secret, in its query or in a cookie.
+    ///
+    /// # Errors
+    /// If it does not: what to do.
+    pub(super) fn check_secret(&self, request: &Request) -> Result<(), &'static str> {
+        let mut query = request.uri().query().unwrap_or_default().split('&');
+        // Other servers of this host may have set cookies that are not ASCII.
+        let cookies = request.headers().get_all("Cookie").iter();
+        let mut cookies = cookies.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+        if query.any(|pair| pair == self.query)
+            || cookies.any(|cookie| cookie.trim_ascii() == self.cookie.as_bytes())
+        {
+            return Ok(());
+        }
+        Err("open the whole URL that `glomer serve` printed at its last start, including `?token=`")
+    }
+
+    /// Lets the browser keep the secret. Only for the response to a request that had it.
+    pub(super) fn set_cookie(&self, response: &mut Response) {
+        let cookie = format!("{}; Path=/; HttpOnly; SameSite=Lax", self.cookie);
+        let cookie = cookie.try_into().expect("the cookie is ASCII");
+        response.headers_mut().insert(SET_COOKIE, cookie);
     }
 
     /// Checks that a request names this server. A request without a `Host` does not come from a
@@ -59,15 +99,10 @@ impl Guard {
 
     fn is_this_server(&self, host: &str) -> bool {
         let name = without_port(host);
-        let address = match name
-            .strip_prefix('[')
-            .and_then(|rest| rest.strip_suffix(']'))
-        {
-            Some(address) => address.parse::<Ipv6Addr>().ok().map(IpAddr::V6),
-            None => name.parse().ok(),
-        };
+        // No site can rebind an address.
+        let address = name.trim_start_matches('[').trim_end_matches(']');
         name.eq_ignore_ascii_case("localhost")
-            || address.is_some_and(|address| address.is_loopback())
+            || address.parse::<IpAddr>().is_ok()
             || self
                 .names
                 .iter()
@@ -96,6 +131,12 @@ impl Guard {
         }
         Ok(())
     }
+}
+
+fn new_secret() -> io::Result<String> {
+    let mut bytes = [0; 16];
+    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
 /// Returns the name or address in a `Host`, without the port.

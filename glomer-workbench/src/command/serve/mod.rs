@@ -12,7 +12,7 @@ mod responses;
 
 use std::fs::File;
 use std::io;
-use std::net::TcpListener;
+use std::net::{Ipv4Addr, TcpListener};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -37,7 +37,11 @@ use crate::report::compare::{self, ComparedRun};
 /// The options of `glomer serve`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Args {
-    /// Port on this machine's loopback address; 0 for any free port
+    /// Address on which to listen; 0.0.0.0 for all, as in a container. The connection is not encrypted
+    #[arg(short, long, value_name = "HOST", default_value = "127.0.0.1")]
+    pub bind: String,
+
+    /// Port; 0 for any free port
     #[arg(short, long, value_name = "NUM", default_value_t = 8080)]
     pub port: u16,
 
@@ -45,7 +49,7 @@ pub struct Args {
     #[arg(long, value_name = "DIR", default_value = "store")]
     pub store: PathBuf,
 
-    /// Host name or address to accept besides localhost, such as that of a reverse proxy. May be
+    /// Host name to accept besides localhost, such as that of a reverse proxy. May be
     /// repeated
     #[arg(long, value_name = "NAME")]
     pub host: Vec<String>,
@@ -63,20 +67,33 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             format!("--store {store}: {error}; `glomer test` creates the directory"),
         )
     })?;
-    let listener = TcpListener::bind(("127.0.0.1", args.port)).map_err(|error| {
-        io::Error::other(format!(
-            "--port {}: {error}; --port 0 selects a free port",
-            args.port
-        ))
+    let listener = TcpListener::bind((&*args.bind, args.port)).map_err(|error| {
+        io::Error::other(match error.kind() {
+            io::ErrorKind::AddrInUse | io::ErrorKind::PermissionDenied => {
+                format!(
+                    "--port {}: {error}; --port 0 selects a free port",
+                    args.port
+                )
+            }
+            _ => format!(
+                "--bind {}: {error}; give an address of this machine, without a port",
+                args.bind
+            ),
+        })
     })?;
-    let address = listener.local_addr()?;
+    let mut address = listener.local_addr()?;
+    if address.ip().is_unspecified() {
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    let names = args.host.iter().chain([&args.bind]).cloned().collect();
     let site = Site {
         store,
         workloads,
-        guard: Guard::new(&args.host)?,
+        guard: Guard::new(names, address.port())?,
         pages: Pages::new(workloads),
     };
-    print(&format!("http://{address}/ shows the runs"))?;
+    let query = site.guard.query();
+    print(&format!("http://{address}/?{query} shows the runs"))?;
     http::serve(&listener, &|request| {
         // A panic on one run must not stop the server from serving the others.
         catch_unwind(AssertUnwindSafe(|| site.respond(request))).unwrap_or_else(|_| {
@@ -100,6 +117,9 @@ impl Site<'_> {
         if let Err(why) = self.guard.check_host(request) {
             return refused(&why);
         }
+        if let Err(why) = self.guard.check_secret(request) {
+            return refused(why);
+        }
         let path = percent_decode_str(request.uri().path()).decode_utf8_lossy();
         let response = match *request.method() {
             Method::GET | Method::HEAD => {
@@ -108,7 +128,9 @@ impl Site<'_> {
             Method::POST if request.uri() == WHAT_IF => self.rerun(request),
             _ => return responses::wrong_method(),
         };
-        response.unwrap_or_else(|error| failed(&path, &error))
+        let mut response = response.unwrap_or_else(|error| failed(&path, &error));
+        self.guard.set_cookie(&mut response);
+        response
     }
 
     /// Returns the response for a decoded path: a page of the server, or a file of the store.
@@ -186,7 +208,7 @@ impl Site<'_> {
         })
     }
 
-    /// Returns the response with a page that this server built. The page gets the secret, and a link to
+    /// Returns the response with a page that this server built. The page gets the token for forms, and a link to
     /// the list.
     fn run_page(&self, html: &str) -> Response {
         let meta = html! { meta name="glomer-serve" content=(self.guard.token()); };

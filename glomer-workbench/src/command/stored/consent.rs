@@ -3,9 +3,9 @@
 //! A folder may come from another person, so nothing in it can prove who made it. Instead, a file of
 //! the user lists the programs that the user has named in commands on this machine.
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{self, IsTerminal, Read, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{self, Path};
 use std::time::{Duration, SystemTime};
 
@@ -102,7 +102,9 @@ fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
     private.recursive(true).mode(0o700).create(folder)?;
     let mut access = File::options();
     let access = access.read(true).write(true).create(true).truncate(false);
-    let mut list = access.open(folder.join(LIST))?;
+    // The arguments of nodes may have a secret. An earlier version let everybody read the list.
+    let mut list = access.mode(0o600).open(folder.join(LIST))?;
+    list.set_permissions(Permissions::from_mode(0o600))?;
     // Other commands may write at the same time. Some file systems have no locks.
     let _ = list.lock();
     let text = read(&list)?;

@@ -157,6 +157,7 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         .as_ref()
         .and_then(|text| SavingChange::named(&run, &plan, text));
     let tested = Tested::with_remarks(case, plan, run, remarks);
+    let shared = tested.case.shareable();
     Ok(StoredRun {
         options: match tested.case.schedule {
             Some(_) => tested.case.described(&tested.plan),
@@ -165,10 +166,10 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         replay: if tested.case.program.is_empty() {
             test_command(&summary)
         } else {
-            command(&tested, dir, &[])
+            command(&tested, &shared, dir, &[])
         },
         challenge: (summary.challenge.as_ref())
-            .and_then(|run| challenge::command(run, &tested.case, &[])),
+            .and_then(|run| challenge::command(run, &shared, &[])),
         is_running: summary.is_running,
         tested,
     })

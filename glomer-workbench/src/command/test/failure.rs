@@ -63,7 +63,7 @@ impl Job<'_> {
 
     /// Returns the command of the run's challenge if it has one, and else that of the run.
     pub(crate) fn way_to_repeat(&self, tested: &Tested, dir: &Path) -> String {
-        self.challenge_command(tested)
+        self.challenge_command(&tested.case)
             .unwrap_or_else(|| self.command(tested, dir))
     }
 

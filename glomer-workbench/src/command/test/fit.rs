@@ -27,6 +27,13 @@ pub(in crate::command) fn checked_plan(
     workload: &AnyWorkload,
     schedule: Option<&Path>,
 ) -> io::Result<Plan> {
+    if case.args.iter().any(|word| word == Case::OMITTED_ARGUMENTS) {
+        return Err(io::Error::other(format!(
+            "replace {} by the arguments of the nodes. Pages and schedules omit them, because they may have a \
+             secret; the run's run.json has them under \"args\"",
+            Case::OMITTED_ARGUMENTS
+        )));
+    }
     let asked = case.unchecked_plan(workload, 0);
     let clients = asked.setting.concurrency;
     if let Some(given) = case.concurrency

@@ -191,12 +191,12 @@ impl Job<'_> {
 
     /// Returns the command that reproduces the run in `dir`.
     pub(crate) fn command(&self, tested: &Tested, dir: &Path) -> String {
-        command(tested, dir, &self.kept_options)
+        command(tested, &tested.case, dir, &self.kept_options)
     }
 
     /// Returns the command that repeats the challenge of a run, if it has one.
-    pub(crate) fn challenge_command(&self, tested: &Tested) -> Option<String> {
-        challenge::command(self.challenge.get()?, &tested.case, &self.kept_options)
+    pub(crate) fn challenge_command(&self, case: &Case) -> Option<String> {
+        challenge::command(self.challenge.get()?, case, &self.kept_options)
     }
 
     fn write(
@@ -206,7 +206,8 @@ impl Job<'_> {
         is_shrunk: bool,
         comparison_warning: Option<String>,
     ) -> io::Result<()> {
-        let mut case = with_drawn_choices(tested);
+        let shared = tested.case.shareable();
+        let mut case = with_drawn_choices(tested, &shared);
         let plan = &tested.plan;
         case.turn_latency = case.turn_latency_of(plan);
         let further = [self.kept_options.clone(), option("seed", tested.seed)].concat();
@@ -224,8 +225,8 @@ impl Job<'_> {
             ..RunSummary::from_run(tested, tested.case.listed(plan))
         };
         let options = case.described(plan);
-        let replay = self.command(tested, dir);
-        let challenge = self.challenge_command(tested);
+        let replay = command(tested, &shared, dir, &self.kept_options);
+        let challenge = self.challenge_command(&shared);
         let page = ReportInput {
             challenge: challenge.as_deref(),
             ..ReportInput::of(tested, &options, &replay)
@@ -236,10 +237,10 @@ impl Job<'_> {
     }
 }
 
-/// Returns the command that reproduces the run in `dir`, with further options. A replay needs more
-/// than its seed: its schedule, which has everything but the programs.
-pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
-    let case = with_drawn_choices(tested);
+/// Returns the command that reproduces the run in `dir`, from its case or the shareable one, with further options.
+/// A replay needs more than its seed: its schedule, which has everything but the programs.
+pub(crate) fn command(tested: &Tested, case: &Case, dir: &Path, kept: &[String]) -> String {
+    let case = with_drawn_choices(tested, case);
     let (case, source) = match case.schedule {
         None => (case, option("seed", tested.seed)),
         Some(_) => {
@@ -267,8 +268,8 @@ pub(crate) fn command(tested: &Tested, dir: &Path, kept: &[String]) -> String {
 }
 
 /// Returns the case of a run with the options of nodes that its seed drew, which a single run would not draw.
-fn with_drawn_choices(tested: &Tested) -> Case {
-    let mut case = tested.case.clone();
+fn with_drawn_choices(tested: &Tested, case: &Case) -> Case {
+    let mut case = case.clone();
     for (name, value) in tested.run.schedule.choices() {
         case.choices
             .entry(name.to_owned())

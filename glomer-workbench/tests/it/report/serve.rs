@@ -96,6 +96,38 @@ fn the_server_lists_runs_and_serves_only_their_files() {
     }
 }
 
+#[test]
+fn only_requests_with_the_secret_of_the_printed_url_are_answered() {
+    let store = three_runs();
+    let server = serve(store.path(), &["-b", "127.0.0.2"]);
+    assert!(server.address.starts_with("127.0.0.2:"), "{server:?}");
+    let other = serve(store.path(), &[]);
+    let file = "GET /broadcast/20260102T000000.000+0100/run.json";
+    let wrong = format!("GET /?{}", other.query);
+    for request in [
+        "GET /",
+        "GET /?token=",
+        &wrong,
+        file,
+        "GET /missing",
+        "POST /what-if",
+    ] {
+        let answer = server.ask_without_cookie(request, &other.cookie(), "");
+        assert!(
+            answer.contains(" 403 ") && answer.contains("?token="),
+            "{answer}"
+        );
+        assert!(!answer.contains("Set-Cookie"), "{answer}");
+    }
+
+    let first = server.ask_without_cookie(&format!("GET /?{}", server.query), "", "");
+    assert_eq!(runs(&first).len(), 3);
+    let (_, cookie) = first.split_once("Set-Cookie: ").unwrap();
+    let cookies = format!("Cookie: other=é; {}\r\n", cookie.split(';').next().unwrap());
+    let answer = server.ask_without_cookie(file, &cookies, "");
+    assert!(answer.contains(" 200 "), "{answer}");
+}
+
 /// A page of another site can have its name lead to this machine. The browser sends that name.
 #[test]
 fn only_requests_that_name_the_server_are_answered() {
@@ -112,8 +144,7 @@ fn only_requests_that_name_the_server_are_answered() {
         ("evil.example", false),
         ("localhost.evil.example", false),
         ("127.0.0.1.evil.example", false),
-        ("192.168.0.1", false),
-        ("0.0.0.0", false),
+        ("192.168.0.1", true),
         ("", false),
     ] {
         for host in [
@@ -158,7 +189,7 @@ fn a_slow_download_does_not_block_other_requests() {
             let mut stream = TcpStream::connect(&server.address).unwrap();
             stream.set_read_timeout(Some(TIMEOUT)).unwrap();
             let path = "/broadcast/20260102T000000.000+0100/history.edn";
-            write!(stream, "GET {path} HTTP/1.0\r\n\r\n").unwrap();
+            write!(stream, "GET {path} HTTP/1.0\r\n{}\r\n", server.cookie()).unwrap();
             // The server now sends the file.
             stream.read_exact(&mut [0; 64]).unwrap();
             stream
@@ -402,6 +433,7 @@ fn a_run_has_a_page_before_it_ends() {
     let mut run = Server {
         child: run.unwrap(),
         address: String::new(),
+        query: String::new(),
     };
 
     let address = loop {
