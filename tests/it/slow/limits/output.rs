@@ -109,8 +109,8 @@ fn a_long_log_keeps_its_ends_and_its_errors() {
         let dir = run(
             "long-log",
             driver,
-            "--node-count 1 --time-limit 10",
-            0,
+            "--node-count 1 --time-limit 10 --no-shrink",
+            1,
             "its middle is omitted",
         );
         let read = |file: &str| fs::read_to_string(dir.path().join(file)).unwrap();
@@ -173,8 +173,8 @@ fn no_write_is_lost_on_a_file_system_without_holes() {
         deny_holes();
         assert_bursts_keep_their_errors();
 
-        let options = "--node-count 1 --time-limit 3";
-        let dir = run("long-burst", TRACED, options, 0, "its middle is omitted");
+        let options = "--node-count 1 --time-limit 3 --no-shrink";
+        let dir = run("long-burst", TRACED, options, 1, "its middle is omitted");
         let log = fs::read_to_string(dir.path().join("store/latest/node-logs/n0.log")).unwrap();
         assert_eq!(log.matches("\nglomer error: ").count(), 20_000);
     });
@@ -184,8 +184,8 @@ fn no_write_is_lost_on_a_file_system_without_holes() {
 fn assert_bursts_keep_their_errors() {
     for way in ["burst-4000", "burst-200000000", "parallel-bursts"] {
         for driver in [REAL, TRACED, PROTOCOL] {
-            let options = "--node-count 1 --time-limit 3";
-            let dir = run(way, driver, options, 0, "reported 200 errors");
+            let options = "--node-count 1 --time-limit 3 --no-shrink";
+            let dir = run(way, driver, options, 1, "reported 200 errors");
             let log = fs::read_to_string(dir.path().join("store/latest/node-logs/n0.log")).unwrap();
             assert!(log.len() < 32 << 20 && !log.contains('\0'));
             assert!(log.ends_with("glomer error: 199\n"));
