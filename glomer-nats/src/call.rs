@@ -8,6 +8,7 @@ use async_nats::{Request, RequestErrorKind};
 use serde::Deserialize;
 
 use crate::cluster_args::ClusterArgs;
+use crate::subject::SERVICES;
 use crate::{Name, Result};
 
 /// The request and its receiver.
@@ -50,6 +51,11 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let reply = nats.unless_refused(&subject, reply).await;
     let reply = reply.map_err(|refusal| format!("the request to {node} was refused: {refusal}"))?;
     let reply = reply.map_err(|error| match error.kind() {
+        RequestErrorKind::NoResponders if SERVICES.contains(&node.as_str()) => format!(
+            "the services of the cluster {cluster} do not run: start them with \
+             `glomer-nats services --cluster {cluster}`, or select another cluster with --cluster",
+            cluster = args.target.cluster,
+        ),
         RequestErrorKind::NoResponders => format!(
             "the node {node} of the cluster {cluster} does not run: start it with \
              `glomer-nats node --cluster {cluster} --id {node} …`, or select another cluster with \

@@ -74,7 +74,7 @@
 //!
 //! A new carrier waits 250 ms for an objection. Only then does it take requests, and start its node. So
 //! two carriers of one node can both run while a partition separates them, or while the first one is frozen.
-//! If both get a request, one may perform it although the other answered with error 11.
+//! Both may then perform a request, and one may perform it although the other answered with error 11.
 //!
 //! Carriers announce themselves every 2 s, and a running one ends only at its second objection. So one of two
 //! ends within about 3 s after NATS connects them again, or 5 s if their `--nodes` differ. Writes that only its

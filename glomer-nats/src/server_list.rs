@@ -38,8 +38,10 @@ fn parse(list: &str) -> Option<Vec<ServerAddr>> {
     }
     let urls = list.split(',').map(|url| {
         let server: ServerAddr = url.parse().ok()?;
-        let shown = without_login(&server);
-        (!server.host().is_empty() && !shown.as_url_str().contains('@')).then_some(server)
+        let url = server.clone().into_inner();
+        let ends_at_port =
+            matches!(url.path(), "" | "/") && url.query().is_none() && url.fragment().is_none();
+        (ends_at_port && !server.host().is_empty()).then_some(server)
     });
     urls.collect()
 }

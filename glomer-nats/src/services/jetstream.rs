@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::loss::ServiceStream;
-use super::options::{MissingStream, Options};
+use super::options::Options;
 use super::retries::Retries;
 use crate::nats::{Nats, Refusal};
 
@@ -61,7 +61,6 @@ impl JetStreamLog {
         subject: String,
         read: Read,
         options: &Options,
-        missing: MissingStream,
     ) -> Result<JetStreamLog, String> {
         let name = watched.name.clone();
         let mut context = jetstream::new(nats.client.clone());
@@ -78,7 +77,7 @@ impl JetStreamLog {
             allow_direct: read == Read::AnyReplica,
             ..Config::default()
         };
-        let found = open_stream(&nats, &context, config, options.replicas, missing).await?;
+        let found = open_stream(&nats, &context, config, options).await?;
         check(&found.config, options)?;
         let reads = match read {
             Read::Leader => format!("{API}.STREAM.MSG.GET.{name}"),
@@ -117,9 +116,9 @@ async fn open_stream(
     nats: &Nats,
     context: &Context,
     mut config: Config,
-    replicas: Option<u8>,
-    missing: MissingStream,
+    options: &Options,
 ) -> Result<Info, String> {
+    let replicas = options.replicas;
     let name = config.name.clone();
     config.num_replicas = replicas.map_or(REPLICAS, usize::from);
     // A new cluster has no leader yet.
@@ -130,7 +129,7 @@ async fn open_stream(
             match context.request(format!("STREAM.INFO.{name}"), &()).await? {
                 Response::Ok(info) => Ok(Some(info)),
                 Response::Err { error } if error.code() == 404 => {
-                    if missing == MissingStream::Refuse {
+                    if !options.create_streams {
                         return Ok(None);
                     }
                     let stream = context.create_stream(&config).await?;

@@ -111,7 +111,7 @@ use self::key::escaped;
 use self::linear::Linear;
 use self::loss::ServiceStream;
 use self::lww::LastWrite;
-pub(crate) use self::options::{MissingStream, Options};
+pub(crate) use self::options::Options;
 use self::reply::error;
 use self::serve::Stopped;
 use self::tso::Timestamps;
@@ -130,11 +130,6 @@ const WARNING_PAUSE: Duration = Duration::from_secs(1);
 /// The options of `glomer-nats services`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Create the streams that do not exist. Give it only at the first start of a cluster, so that an
-    /// empty stream never replaces a lost one
-    #[arg(long)]
-    create_streams: bool,
-
     #[command(flatten)]
     options: Options,
 
@@ -149,12 +144,7 @@ const CONNECTION: &str = "glomer-nats services";
 pub(crate) async fn run(args: Args) -> Result<ExitCode> {
     let cluster = args.target.cluster();
     let nats = args.target.server.connect(CONNECTION).await?;
-    let missing = if args.create_streams {
-        MissingStream::Create
-    } else {
-        MissingStream::Refuse
-    };
-    let mut services = Services::start(&nats, &cluster, &args.options, missing).await?;
+    let mut services = Services::start(&nats, &cluster, &args.options).await?;
     let mut signal = pin!(crate::signals::wait());
     tracing::info!(
         "the services of the cluster {} run: {}",
@@ -191,8 +181,11 @@ async fn successor(nats: &Nats, args: &Args) -> Services {
         let start = async {
             // A server in lame duck mode accepts no connections.
             let other = args.target.server.connect_again(nats, CONNECTION).await?;
-            let cluster = args.target.cluster();
-            Services::start(&other, &cluster, &args.options, MissingStream::Refuse).await
+            let options = Options {
+                create_streams: false,
+                ..args.options.clone()
+            };
+            Services::start(&other, &args.target.cluster(), &options).await
         };
         match start.await {
             Ok(services) => return services,
@@ -244,7 +237,6 @@ impl Services {
         nats: &Nats,
         cluster: &Cluster,
         options: &Options,
-        missing: MissingStream,
     ) -> Result<Services> {
         let client = &nats.client;
         version::check(client, options)?;
@@ -260,15 +252,8 @@ impl Services {
                 _ => Read::Leader,
             };
             let subject = cluster.store(name);
-            let log = JetStreamLog::open(
-                nats.clone(),
-                stream.clone(),
-                subject,
-                read,
-                options,
-                missing,
-            )
-            .await?;
+            let log =
+                JetStreamLog::open(nats.clone(), stream.clone(), subject, read, options).await?;
             watching.spawn(stream.watch(nats.clone()));
             let service = Service::new(name, log, client, options);
             let serve = Arc::new(RunningService {

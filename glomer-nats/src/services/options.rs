@@ -6,6 +6,11 @@ const TIMEOUT: u64 = 5000;
 /// The options for streams and requests.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct Options {
+    /// Create the streams that do not exist. Give it only at the first start of a cluster, so that an
+    /// empty stream never replaces a lost one. `up` implies it, unless it has used GLOMER_DISK before
+    #[arg(long)]
+    pub(crate) create_streams: bool,
+
     /// Number of replicas of each stream, at most one for each server. Default for new streams: 3 in a
     /// cluster of servers, 1 on a single server
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=5))]
@@ -36,14 +41,6 @@ impl Options {
         tracing::warn!("{risk}");
         Ok(())
     }
-}
-
-/// What the services do if a stream does not exist.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MissingStream {
-    Create,
-    /// Only the operator knows whether the cluster is new, or JetStream has lost the stream.
-    Refuse,
 }
 
 /// Parses a size with the units of the server's configuration, where 1 KB is 1024 bytes.

@@ -194,10 +194,10 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         Some(_) => given.time.clock = Some(ClockKind::Real),
         None => given.nodes = nodes,
     }
-    if target.server.is_given() {
-        let server = option("server", target.server.urls());
-        options.given.others.extend(server);
-    }
+    // In another environment, a printed command must not restart another cluster.
+    let others = &mut options.given.others;
+    others.extend(option("server", target.server.urls()));
+    others.extend(option("cluster", &target.cluster));
     if target.server.has_secret() {
         eprintln!(
             "Printed and stored commands omit your password or token. Give it again when you repeat a run."

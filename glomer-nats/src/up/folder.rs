@@ -2,6 +2,7 @@
 
 use std::env;
 use std::fs::{self, File, TryLockError};
+use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
@@ -13,27 +14,58 @@ const PREFIX: &str = "glomer-nats-up.";
 /// The file that the owning process locks.
 const LOCK: &str = "lock";
 
+/// The file in a kept folder that has the number of nodes, once they may have stored data.
+const NODES: &str = "node-count";
+
 /// A folder of the user, in which the data of the server and the nodes stays after the end.
 pub(super) struct KeptFolder {
     pub(super) path: PathBuf,
+    /// Whether an earlier `up` has run its nodes here.
+    pub(super) is_used: bool,
     _lock: File,
 }
 
 impl KeptFolder {
     /// Creates the folder if it is missing, and locks it, because a second server would damage its data.
-    pub(super) fn open(path: PathBuf) -> Result<Self> {
-        let failed = |error| format!("GLOMER_DISK={}: {error}", path.display());
+    pub(super) fn open(path: PathBuf, nodes: u16) -> Result<Self> {
+        let variable = format!("GLOMER_DISK={}", path.display());
+        let failed = |error| format!("cannot use {variable} as a folder: {error}");
         fs::create_dir_all(&path).map_err(failed)?;
         let lock = File::open(&path).map_err(failed)?;
-        match lock.try_lock() {
-            Ok(()) => Ok(Self { path, _lock: lock }),
-            Err(TryLockError::Error(error)) => Err(failed(error).into()),
-            Err(TryLockError::WouldBlock) => Err(format!(
-                "another process uses GLOMER_DISK={}: end it, or choose another folder",
-                path.display()
+        lock.try_lock().map_err(|error| match error {
+            TryLockError::Error(error) => failed(error),
+            TryLockError::WouldBlock => {
+                format!("another process uses {variable}: end it, or choose another folder")
+            }
+        })?;
+
+        let earlier = match fs::read_to_string(path.join(NODES)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => None,
+            text => Some(text.map_err(failed)?.trim().to_owned()),
+        };
+        if let Some(earlier) = &earlier
+            && *earlier != nodes.to_string()
+        {
+            return Err(format!(
+                "{variable} has the disks of another number of nodes: add --nodes {earlier}, or choose \
+                 another folder"
             )
-            .into()),
+            .into());
         }
+        Ok(Self {
+            path,
+            is_used: earlier.is_some(),
+            _lock: lock,
+        })
+    }
+
+    pub(super) fn mark_used(&self, nodes: u16) -> io::Result<()> {
+        if self.is_used {
+            return Ok(());
+        }
+        let mut file = File::create(self.path.join(NODES))?;
+        writeln!(file, "{nodes}")?;
+        file.sync_all()
     }
 }
 

@@ -4,13 +4,13 @@ mod first_client;
 mod folder;
 mod server;
 
-use std::pin::pin;
+use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use async_nats::RequestErrorKind;
 use futures_util::StreamExt;
-use futures_util::future::OptionFuture;
+use futures_util::future::{OptionFuture, try_join_all};
 use futures_util::stream::FuturesUnordered;
 use glomer_runtime::driver::NodeName;
 use tokio::sync::watch;
@@ -25,7 +25,7 @@ use crate::disk::Disk;
 use crate::metrics::Metrics;
 use crate::nats::Nats;
 use crate::node::{self, Program};
-use crate::services::{self, MissingStream, Services};
+use crate::services::{self, Services};
 use crate::{Cluster, Name, Result, node_args, signals};
 
 /// The time between two checks whether a node is ready.
@@ -60,77 +60,93 @@ pub(crate) async fn run(args: Args) -> Result<ExitCode> {
         mut target,
         program,
     } = args;
-    let kept = Disk::from_env().map(|disk| KeptFolder::open(disk.folder));
+    let kept = Disk::from_env().map(|disk| KeptFolder::open(disk.folder, nodes));
     let kept = kept.transpose()?;
-    let kept = kept.as_ref().map(|kept| &*kept.path);
+    services.create_streams |= kept.as_ref().is_none_or(|kept| !kept.is_used);
     let temporary = Folder::create()?;
     let mut server = if target.server.is_given() {
         None
     } else {
-        let server = Server::start(temporary.path(), kept).await?;
+        let store = kept.as_ref().map(|kept| &*kept.path);
+        let server = Server::start(temporary.path(), store).await?;
         target.server.use_server(server.url.parse()?);
         services.allow_data_loss |= kept.is_none();
         Some(server)
     };
-    let disks = Disk {
-        folder: kept.unwrap_or(temporary.path()).to_owned(),
-        is_temporary: kept.is_none(),
-    };
-    let done = run_on(&target, &services, nodes, &program, &disks, server.as_mut()).await;
+    let done = run_on(
+        &target,
+        &services,
+        nodes,
+        &program,
+        temporary.path(),
+        kept.as_ref(),
+        server.as_mut(),
+    )
+    .await;
     if let Some(server) = server {
         server.end().await;
     }
     done.map(|()| ExitCode::SUCCESS)
 }
 
-/// Runs the services and the nodes on a server. Each node gets a folder within `disks`.
+/// Runs the services and the nodes on a server. The disks of the nodes are in `kept`, or else in `temporary`.
 async fn run_on(
     target: &ClusterArgs,
     options: &services::Options,
     nodes: u16,
     program: &Program,
-    disks: &Disk,
+    temporary: &Path,
+    kept: Option<&KeptFolder>,
     own_server: Option<&mut Server>,
 ) -> Result<()> {
     let cluster = target.cluster();
-    let nats = target.server.connect("glomer-nats up").await?;
-    let mut services = Services::start(&nats, &cluster, options, MissingStream::Create).await?;
     let names = (1..=nodes).map(|number| format!("n{number}").parse());
     let names = names.collect::<Result<Vec<Name>, _>>()?;
-    // With `allow_responses`, the server refuses the reply of a connection that received the request twice.
-    let watching = target.server.connect("glomer-nats up").await?;
-    let services_are_new = first_client::watch(&watching, &cluster, names.clone()).await?;
-
-    let (stop, stopped) = watch::channel(false);
-    let mut running = FuturesUnordered::new();
-    for id in &names {
+    // The carriers come first. If the cluster already runs, they end this command before it creates a stream.
+    let carriers = try_join_all(names.iter().map(async |id| {
         let identity = Identity::new(cluster.clone(), id.clone(), names.clone())?;
         let nats = target
             .server
             .connect_unlimited(format!("node {id}"))
             .await?;
+        node_args::connect_carrier(nats, identity, true, Metrics::default()).await
+    }));
+    let carriers = carriers.await?;
+
+    let nats = target.server.connect("glomer-nats up").await?;
+    let mut services = Services::start(&nats, &cluster, options).await?;
+    // With `allow_responses`, the server refuses the reply of a connection that received the request twice.
+    let watching = target.server.connect("glomer-nats up").await?;
+    let services_are_new = first_client::watch(&watching, &cluster, names.clone()).await?;
+    if let Some(kept) = kept {
+        kept.mark_used(nodes)?;
+    }
+
+    let (stop, stopped) = watch::channel(false);
+    let mut running = FuturesUnordered::new();
+    let disks = kept.map_or(temporary, |kept| &kept.path);
+    for (id, (connection, mut carrier)) in names.iter().zip(carriers) {
+        carrier.services_are_new = services_are_new.clone();
         let disk = Disk {
-            folder: id.as_str().parse::<NodeName>()?.file(&disks.folder, "disk"),
-            ..*disks
+            folder: id.as_str().parse::<NodeName>()?.file(disks, "disk"),
+            is_temporary: kept.is_none(),
         };
-        let services_are_new = services_are_new.clone();
         let mut stopped = stopped.clone();
-        running.push(async move {
-            let mut stop = pin!(async move {
-                stopped.wait_for(|stopped| *stopped).await?;
-                Ok(())
-            });
-            let (connection, mut carrier) = tokio::select! {
-                connected = node_args::connect_carrier(nats, identity, true, Metrics::default()) => connected?,
-                stopped = &mut stop => return stopped,
-            };
-            carrier.services_are_new = services_are_new;
-            node::run_program(connection, carrier, program.clone(), Some(disk), stop).await
-        });
+        let stop = async move {
+            stopped.wait_for(|stopped| *stopped).await?;
+            Ok(())
+        };
+        running.push(node::run_program(
+            connection,
+            carrier,
+            program.clone(),
+            Some(disk),
+            stop,
+        ));
     }
     let introduced = async {
         ready(&nats, &cluster, &names).await?;
-        print_usage(target, &names, disks);
+        print_usage(target, &names, kept);
         std::future::pending().await
     };
     let mut done = tokio::select! {
@@ -156,7 +172,7 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
             let subject = cluster.control(id);
             let reply = nats.client.request(subject.clone(), request.clone().into());
             let reply = nats.unless_refused(&subject, reply).await?;
-            // The carrier may not have subscribed yet.
+            // The server may not know the subscriptions of the carrier yet.
             let is_subscribed =
                 !matches!(&reply, Err(error) if error.kind() == RequestErrorKind::NoResponders);
             if is_subscribed
@@ -172,10 +188,13 @@ async fn ready(nats: &Nats, cluster: &Cluster, names: &[Name]) -> Result<()> {
 }
 
 /// Prints the commands to use the cluster.
-fn print_usage(target: &ClusterArgs, names: &[Name], disks: &Disk) {
+fn print_usage(target: &ClusterArgs, names: &[Name], kept: Option<&KeptFolder>) {
     let first = &names[0];
     let cluster = &target.cluster;
-    let count = names.len();
+    let nodes = match names.len() {
+        1 => "1 node".to_owned(),
+        count => format!("{count} nodes"),
+    };
     let urls = target.server.urls();
     let url = shlex::try_quote(&urls).unwrap_or(urls.as_str().into());
     // Use the name by which the user called the command.
@@ -187,13 +206,12 @@ fn print_usage(target: &ClusterArgs, names: &[Name], disks: &Disk) {
     } else {
         ""
     };
-    let data = if disks.is_temporary {
-        "That deletes the disks of the nodes; to keep them, set GLOMER_DISK.".to_owned()
-    } else {
-        format!("The disks of the nodes stay in {}.", disks.folder.display())
+    let data = match kept {
+        Some(kept) => format!("The disks of the nodes stay in {}.", kept.path.display()),
+        None => "That deletes the disks of the nodes; to keep them, set GLOMER_DISK.".to_owned(),
     };
     println!(
-        "{count} nodes and the services run as the cluster {cluster} at {urls}. In another terminal:
+        "{nodes} and the services run as the cluster {cluster} at {urls}. In another terminal:
 
     {me} call {first} '{{\"type\": \"read\"}}' --server {url} --cluster {cluster}
     nats request glomer.{cluster}.node.{first} '{{\"type\": \"read\"}}' --server {url}

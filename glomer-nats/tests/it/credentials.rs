@@ -178,6 +178,7 @@ fn no_error_repeats_the_login_of_a_url() {
         "nats://ann:1234?5678@127.0.0.1:1",
         "nats://ann:x1234/5678@127.0.0.1:1",
         "nats://ann:1234@127.0.0.1:port",
+        "nats://127.0.0.1:1?token=1234",
         "nats://x1234/5678@127.0.0.1:1",
         "nats://127.0.0.1:1,nats://ann:1234@",
         "nats:/ann:1234@127.0.0.1:1",

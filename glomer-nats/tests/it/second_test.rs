@@ -181,6 +181,21 @@ fn a_printed_command_deletes_data_only_if_the_given_one_did() {
 }
 
 #[test]
+fn a_printed_command_names_the_cluster_of_the_environment() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(&server, &["n1"], &PLAIN);
+    let folder = TempDir::new().unwrap();
+    let mut command = glomer_nats(&["test", "-w", "echo", "--time-limit", "1", "--fresh"]);
+    command.env("NATS_URL", server.url()).current_dir(&folder);
+    let output = command.env("GLOMER_CLUSTER", "test").output().unwrap();
+    let printed = String::from_utf8(output.stderr).unwrap();
+    let target = format!("--server {} --cluster test", server.url());
+    assert!(printed.contains(&target), "{printed}");
+}
+
+#[test]
 fn later_runs_leave_the_folder_of_the_user_alone() {
     let Some(server) = Server::start() else {
         return;

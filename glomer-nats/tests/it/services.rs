@@ -150,6 +150,8 @@ async fn the_services_log_lost_streams_and_do_not_replace_them_unasked() {
     let mut refused = start();
     assert_eq!(refused.ends(), Some(1));
     refused.prints("once with --create-streams");
+    Running::start(&["call", "lin-kv", r#"{"type": "read"}"#, "--server", &url])
+        .prints("start them with `glomer-nats services");
 
     let restarted = Instances::start(1, &server.url());
     restarted.0[0].prints("created the empty stream glomer-tested-lin-tso");

@@ -10,7 +10,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 
-use crate::cluster::PLAIN;
+use crate::cluster::{PLAIN, carriers};
 
 /// Returns the URL of the server that `up` started.
 fn server_url(up: &Running) -> String {
@@ -246,12 +246,13 @@ fn up_keeps_the_data_of_nodes_and_services_below_glomer_disk() {
         return;
     }
     let disk = TempDir::new().unwrap();
-    let start = || {
-        let mut command = glomer_nats(&["up", "--nodes", "2", "--"]);
+    let start_nodes = |nodes: &str| {
+        let mut command = glomer_nats(&["up", "--nodes", nodes, "--"]);
         command.arg(example("broadcast-node"));
         command.env("GLOMER_DISK", disk.path().join("new"));
         Running::spawn(command)
     };
+    let start = || start_nodes("2");
     let call = |up: &Running, node: &str, body: &str| {
         Output::run(&["call", node, body, "--server", &server_url(up)]).stdout
     };
@@ -281,9 +282,34 @@ fn up_keeps_the_data_of_nodes_and_services_below_glomer_disk() {
     first.signal(Signal::SIGTERM);
     assert_eq!(first.ends(), Some(0));
 
-    let second = start();
+    let mut fewer = start_nodes("1");
+    assert_eq!(fewer.ends(), Some(1));
+    fewer.prints("add --nodes 2");
+
+    let mut second = start();
     assert!(call(&second, "n2", r#"{"type": "read"}"#).contains("7000"));
     assert!(call(&second, "lin-kv", r#"{"type": "read", "key": 1}"#).contains("7001"));
+    second.signal(Signal::SIGTERM);
+    assert_eq!(second.ends(), Some(0));
+
+    fs::remove_dir_all(disk.path().join("new/jetstream")).unwrap();
+    let mut without_streams = start();
+    assert_eq!(without_streams.ends(), Some(1));
+    without_streams.prints("--create-streams");
+}
+
+#[test]
+fn up_creates_no_stream_for_a_cluster_that_already_runs() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _nodes = carriers(&server, &["n1"], &PLAIN);
+    let target = ["--server", &server.url(), "--cluster", "test"];
+    let output = Output::run(&[&["up"], &target[..], &["--"], &PLAIN].concat());
+    assert_eq!(output.code, 1, "{output:?}");
+    let mut services = Running::start(&[&["services"], &target[..]].concat());
+    services.prints("does not exist");
+    assert_eq!(services.ends(), Some(1));
 }
 
 #[test]

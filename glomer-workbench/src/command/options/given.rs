@@ -6,15 +6,16 @@ use glomer_test::internal::case::{Style, option};
 
 use super::{CaseOptions, Output, Selection, TimeOptions};
 
-/// The options whose values no printed or stored command repeats. A URL of `glomer-nats` may have a login.
-const SECRET: [&str; 2] = ["password", "server"];
+/// The options that no printed or stored command repeats as they were typed. `glomer-nats` adds its server without
+/// the login, and its cluster even if the environment named it.
+const OMITTED: [&str; 3] = ["password", "server", "cluster"];
 
 /// The options that the user gave.
 #[derive(Clone, Debug)]
 pub struct Given {
     /// Those that describe a run.
     pub case: CaseOptions,
-    /// The words of those that neither describe nor select runs, such as `--store`, or `--cluster` of
+    /// The words of those that neither describe nor select runs, such as `--store`, or `--fresh` of
     /// `glomer-nats`. The command that reproduces a run keeps them.
     pub others: Vec<String>,
 }
@@ -32,7 +33,9 @@ impl Args for Given {
 impl FromArgMatches for Given {
     fn from_arg_matches(all: &ArgMatches) -> Result<Given, clap::Error> {
         let of_runs = Selection::augment_args(CaseOptions::augment_args(Command::new("")));
-        let (given, others) = typed(all, |id| !has_option(&of_runs, id) && !SECRET.contains(&id));
+        let (given, others) = typed(all, |id| {
+            !has_option(&of_runs, id) && !OMITTED.contains(&id)
+        });
         let case = CaseOptions::from_arg_matches(&given)?;
         Ok(Given { case, others })
     }
