@@ -141,7 +141,10 @@ fn a_search_draws_what_the_options_do_not_set() {
     // The stored command repeats the run without the search.
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
     let words = schedule["arguments"].as_array().unwrap().iter();
-    let words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
+    let mut words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
+    let summary: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
+    assert_eq!(words.pop(), Some("<arguments>"));
+    words.push(summary["case"]["args"][0].as_str().unwrap());
     assert!(!words.contains(&"--until-failure"), "{words:?}");
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
