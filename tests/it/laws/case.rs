@@ -245,9 +245,10 @@ impl Case {
         let (rate, time_limit) = pick(rng, loads).split_once('/').expect("a pair");
         self.set("rate", rate);
         self.set("time-limit", time_limit);
+        // A node without a client is refused, and a case has up to five nodes.
         let clients = match self.node.workload {
             "lin-kv" => "2n 4n",
-            _ => "1 3 1n 2n 4n",
+            _ => "5 7 1n 2n 4n",
         };
         self.maybe(rng, 0.6, "concurrency", clients);
         self.maybe(rng, 0.05, "availability", "0");
@@ -377,24 +378,14 @@ impl Case {
                 "false",
             );
         }
-        if self.has("require-progress") || self.get("require-failover") == Some("true") {
-            self.give_each_node_a_client();
-        } else if !must_catch_up || self.has("recovery-time") {
+        let needs_probes =
+            self.has("require-progress") || self.get("require-failover") == Some("true");
+        if !needs_probes && (!must_catch_up || self.has("recovery-time")) {
             self.maybe(later, 0.1, "probes", "true false false");
         }
         self.maybe(later, 0.05, "init-timeout", "15 60");
         let panics = &Rng::named(self.seed, &["panics"]);
         self.maybe(panics, 0.1, "tolerate-panics", "true false");
-    }
-
-    /// Raises the concurrency as `--require-progress` demands.
-    pub(crate) fn give_each_node_a_client(&mut self) {
-        if self
-            .get("concurrency")
-            .is_some_and(|value| !value.ends_with('n'))
-        {
-            self.set("concurrency", "1n");
-        }
     }
 
     fn draw_search(&mut self, rng: &Rng) {

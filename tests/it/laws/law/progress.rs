@@ -27,7 +27,6 @@ pub(super) fn check(trial: &Trial<'_>, tally: &mut Tally) {
         "results",
     ];
     case.options.retain(|name, _| !dropped.contains(name));
-    case.give_each_node_a_client();
     let rng: Rng = trial.rng("progress");
     let node: &str = match rng.choose(case.client_nodes()) {
         Some(node) if rng.chance(0.7) => node,
