@@ -370,6 +370,10 @@ impl Case {
             || can_fail_over && Rng::named(self.seed, &["failover"]).chance(0.25)
         {
             self.set("require-failover", "true");
+            // A failover implies progress, so the command refuses the opposite.
+            if self.get("require-progress") == Some("false") {
+                self.options.remove("require-progress");
+            }
         } else {
             self.maybe(
                 &Rng::named(self.seed, &["no failover"]),
