@@ -233,15 +233,6 @@ impl Reason {
         self
     }
 
-    /// Adds further things with the same error, in the words of earlier versions.
-    #[must_use]
-    #[doc(hidden)]
-    #[deprecated(note = "use `same_for`")]
-    pub fn and_so(mut self, others: impl Into<String>) -> Reason {
-        self.others = Some(format!("So with {}.", others.into()));
-        self
-    }
-
     /// Adds a last line, which says that Maelstrom would accept this.
     #[must_use]
     pub fn accepted_by_maelstrom(mut self) -> Reason {
@@ -435,18 +426,6 @@ impl Verdict {
     /// fails a search. For a history that merely has too little evidence, use
     /// [`inconclusive`](Verdict::inconclusive).
     pub fn unknown(error: impl Into<String>) -> Verdict {
-        let error: String = error.into();
-        // Custom checkers that predate `inconclusive` rely on these words.
-        let is_inconclusive = error.trim_end_matches('.').ends_with("shows nothing");
-        Verdict {
-            lack: is_inconclusive.then_some(Lack::Results),
-            ..Verdict::cannot_decide(error)
-        }
-    }
-
-    /// Creates the verdict `unknown`, whatever the error says. Glomer's checkers use this, because their errors quote users' values.
-    #[doc(hidden)]
-    pub fn cannot_decide(error: impl Into<String>) -> Verdict {
         Verdict::new(Validity::Unknown).figure(ERROR, error.into())
     }
 
@@ -462,7 +441,7 @@ impl Verdict {
     /// assert!(!Verdict::unknown("a reply has no token").is_inconclusive());
     /// ```
     pub fn inconclusive(why: impl Into<String>) -> Verdict {
-        Verdict::cannot_decide(why).lacking(Lack::Results)
+        Verdict::unknown(why).lacking(Lack::Results)
     }
 
     /// Returns whether the verdict is unknown only because the history

@@ -81,6 +81,7 @@ pub struct Faults {
 /// The reply of a carrier, such as `"done"` or `{"refused": {"text": "…"}}`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Reply {
     /// The carrier has done it.
     Done,
@@ -97,6 +98,7 @@ pub enum Reply {
 
 /// The status of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Status {
     /// The name of the node.
     pub id: String,
@@ -114,6 +116,7 @@ pub struct Status {
 /// The state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Life {
     /// The node does not run.
     Down,
@@ -125,6 +128,7 @@ pub enum Life {
 
 /// A part of a journal.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Page {
     /// The entries, in order.
     pub entries: Vec<Entry>,
@@ -136,6 +140,7 @@ pub struct Page {
 
 /// An event of a message.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Entry {
     /// The Lamport clock of the node. An effect has a larger clock than its cause.
     pub clock: u64,
@@ -150,6 +155,7 @@ pub struct Entry {
 /// The types of events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Event {
     /// The node sent the message. Its `src` and the clock of this entry identify it.
     Sent,
@@ -170,6 +176,7 @@ pub enum Event {
 /// The reason why a carrier dropped a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Drop {
     /// The fault [`Faults::cut`].
     Cut,

@@ -1,7 +1,6 @@
 //! Runs a Rust node in the process of its carrier, without a pipe.
 
 use std::cell::RefCell;
-use std::hash::{BuildHasher, RandomState};
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,9 +10,10 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use clap::Parser;
 use glomer_runtime::driver::AnyNode;
+use glomer_runtime::driver::{Batch, Output};
 use glomer_runtime::log::{Level, Record};
 use glomer_runtime::store::{Directory, Durability, Store};
-use glomer_runtime::{Batch, Init, Node, Output};
+use glomer_runtime::{Init, Node};
 use tokio::sync::Notify;
 use tracing::level_filters::LevelFilter;
 
@@ -180,7 +180,7 @@ impl InProcessNode<'_> {
     }
 
     fn start(&mut self) -> Result<()> {
-        let mut node = (self.start)(RandomState::new().hash_one(0))?;
+        let mut node = (self.start)(getrandom::u64()?)?;
         node.set_log_level(self.level);
         node.set_max_line(self.carrier.max_line());
         node.warn_of_other_states();

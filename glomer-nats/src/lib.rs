@@ -81,8 +81,7 @@
 //! node has seen are then lost to the cluster.
 //!
 //! Of two lists of nodes, the one that more running carriers have remains. Otherwise, the carrier that started
-//! first remains, by the clocks of the two machines. A carrier of an older version that announces no start time
-//! counts as the first. Two conflicting carriers may both keep running if one is of an older version.
+//! first remains, by the clocks of the two machines.
 //!
 //! A carrier that has begun to end does not object, although its node may run for 5 s more. So wait for its
 //! exit before another carrier uses the same `GLOMER_DISK`, as the supervisor of the [deployment] does.

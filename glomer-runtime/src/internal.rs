@@ -11,7 +11,7 @@ pub use crate::message::error_fields::with_fields_of_body;
 pub use crate::rng::RandomStream;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;
-pub use crate::sim::check::{quoted, state_budget};
+pub use crate::sim::check::state_budget;
 pub use crate::sim::failure::{FailedCluster, FailureReport};
 pub use crate::sim::host::{HostExt, incarnation_at};
 pub use crate::sim::invariant::{HostInvariants, InvariantExt};

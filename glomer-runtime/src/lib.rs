@@ -117,8 +117,6 @@ mod registry;
 mod rng;
 mod services;
 pub mod sim;
-#[doc(hidden)]
-pub mod spread;
 mod stdio;
 mod watch;
 
@@ -132,12 +130,7 @@ pub use crate::node::Node;
 pub use crate::registry::{Part, StartError};
 pub use crate::rng::Rng;
 pub use crate::services::{Kv, KvDone, KvValue, KvValueOr, Tso};
-#[doc(hidden)]
-pub use crate::stdio::run_with;
 pub use crate::stdio::{Stdio, run};
-// The former paths of what `driver` has.
-#[doc(hidden)]
-pub use crate::driver::{Action, Batch, Contents, Outgoing, Output, Write, Writes};
 pub use glomer_macros::{Parts, every, handler, handlers};
 
 /// The items that most nodes need.

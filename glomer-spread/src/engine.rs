@@ -33,7 +33,6 @@ use super::storage::Storage;
 use super::timing::{
     DEFAULT_JITTER, DEFAULT_ROUND_TRIP, DEFAULT_TIMEOUT, HELLO_DELAY, STRETCH, Smoothed, Typical,
 };
-use super::wire::AnyWire;
 use glomer_runtime::internal::room_for_fields;
 use glomer_runtime::{Context, Error, Message, Timer};
 
@@ -87,8 +86,6 @@ pub(super) struct Engine<T> {
     pub(super) done: Option<u64>,
     /// The messages to send at the end of this step, by receiver.
     drafts: BTreeMap<u32, News<T>>,
-    /// Converts news to another type of message, if set.
-    wire: Option<Box<AnyWire<T>>>,
     /// The timer for the next duty.
     alarm: Option<Timer>,
     next_ping: u32,
@@ -103,8 +100,8 @@ where
     }
 
     /// Starts with the values on the disk, and stores all values there from now on.
-    pub(super) fn start_stored(cx: &Context, log: &str) -> Result<Self, Error> {
-        let (storage, holdings, loose) = Storage::load(cx, log, Self::limits(cx))?;
+    pub(super) fn start_stored(cx: &Context) -> Result<Self, Error> {
+        let (storage, holdings, loose) = Storage::load(cx, Self::limits(cx))?;
         Ok(Self::start_with(cx, storage, holdings, loose))
     }
 
@@ -115,14 +112,6 @@ where
     /// Returns whether values are stored on the disk.
     pub(super) fn is_stored(&self) -> bool {
         self.storage.is_on_disk()
-    }
-
-    /// Sets another type of message.
-    pub(super) fn set_wire(&mut self, cx: &Context, wire: Box<AnyWire<T>>) {
-        self.limits = Limits::new(wire.room(cx));
-        self.wire = Some(wire);
-        self.alarm = None;
-        self.work(cx);
     }
 
     fn start_with(cx: &Context, storage: Storage, holdings: Holdings<T>, loose: Vec<T>) -> Self {
@@ -154,7 +143,6 @@ where
             polls: 0,
             done: None,
             drafts: BTreeMap::new(),
-            wire: None,
             alarm: None,
             next_ping: rng.next_u64() as u32,
         };
@@ -534,10 +522,7 @@ where
             }
             let name = self.order.name(cx, to);
             for message in news.split(self.limits) {
-                match &self.wire {
-                    Some(wire) => wire.send(cx, name, message),
-                    None => cx.send(name, message),
-                }
+                cx.send(name, message);
             }
         }
     }
@@ -546,13 +531,10 @@ where
     pub(super) fn set_alarm(&mut self, cx: &Context, next: Option<Duration>) {
         let Some(next) = next else { return };
         if self.alarm.as_ref().is_none_or(|alarm| next < alarm.due()) {
-            let mut alarm = News::new(self.run);
+            let mut alarm = News::<T>::new(self.run);
             alarm.alarm = true;
             let delay = next.saturating_sub(cx.now());
-            self.alarm = Some(match &self.wire {
-                Some(wire) => wire.wake(cx, delay, alarm),
-                None => cx.timer(delay, alarm),
-            });
+            self.alarm = Some(cx.timer(delay, alarm));
         }
     }
 }

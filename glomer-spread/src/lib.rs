@@ -92,7 +92,6 @@ mod peer;
 mod storage;
 mod timing;
 mod value;
-mod wire;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -105,9 +104,8 @@ use serde::de::DeserializeOwned;
 use self::engine::Engine;
 pub use self::json::Json;
 pub use self::news::News;
-use self::storage::LOG;
 pub use self::timing::STRETCH;
-use glomer_runtime::{Body, Context, Disk, Error, Message, Timer, handlers};
+use glomer_runtime::{Body, Context, Disk, Error, Timer, handlers};
 
 /// A grow-only set that every node of the cluster eventually holds.
 ///
@@ -181,25 +179,13 @@ where
     }
 
     /// Starts a set that cannot be a `#[part]`, such as one in an `Option`. Call this or
-    /// `start_on_disk` in `init`, and [`receive`](Self::receive) in a handler of `spread`. Each
-    /// further such set needs [`start_as`](Self::start_as) or `start_on_disk_as`.
+    /// `start_on_disk` in `init`, and [`receive`](Self::receive) in a handler of `spread`.
     ///
     /// A restarted node without a disk has lost its values. It announces itself, and the other
     /// nodes send the values again.
     #[doc(hidden)]
     pub fn start(&mut self, cx: &Context) {
         self.started(cx);
-    }
-
-    /// Like [`start`](Self::start), with another type of message. Pass the message of the handler
-    /// that calls [`receive`](Self::receive).
-    #[doc(hidden)]
-    pub fn start_as<M>(&mut self, cx: &Context, message: fn(News<T>) -> M)
-    where
-        T: 'static,
-        M: Message + Serialize + 'static,
-    {
-        self.started(cx).set_wire(cx, Box::new(message));
     }
 
     /// Starts the set, and stores it on the node's [disk](Context::disk). Call this in `init`.
@@ -216,36 +202,10 @@ where
     ///
     /// Returns an error if the log contains values of another type.
     pub fn start_on_disk(&mut self, cx: &Context) -> Result<(), Error> {
-        self.start_stored(cx, LOG)
-    }
-
-    /// Like [`start_on_disk`](Self::start_on_disk), with another type of message, as in
-    /// [`start_as`](Self::start_as), and another log on the disk.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the log contains values of another type.
-    #[doc(hidden)]
-    pub fn start_on_disk_as<M>(
-        &mut self,
-        cx: &Context,
-        message: fn(News<T>) -> M,
-        log: &str,
-    ) -> Result<(), Error>
-    where
-        T: 'static,
-        M: Message + Serialize + 'static,
-    {
-        self.start_stored(cx, log)?;
-        self.start_as(cx, message);
-        Ok(())
-    }
-
-    fn start_stored(&mut self, cx: &Context, log: &str) -> Result<(), Error> {
         if self.engine.as_ref().is_some_and(Engine::is_stored) {
             return Ok(());
         }
-        let mut engine = Engine::start_stored(cx, log)?;
+        let mut engine = Engine::start_stored(cx)?;
         // Also store the values that were inserted before.
         for value in self.iter() {
             engine.insert(cx, value.clone());

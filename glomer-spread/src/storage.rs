@@ -12,21 +12,20 @@ use super::news::{Limits, json_len};
 use super::timing::STORE_DELAY;
 use glomer_runtime::{Context, Error};
 
-/// The default log. Each entry contains values and, if they are in a stream, their position there.
-pub(super) const LOG: &str = "spread";
+/// The log. Each entry contains values and, if they are in a stream, their position there.
+const LOG: &str = "spread";
 
-/// The suffix of the key that stores the version of the entries. The first entry sets it. A log
+/// The key that stores the version of the entries. The first entry sets it. A log
 /// without this key has version 1.
-const VERSION_KEY: &str = " version";
+const VERSION_KEY: &str = "spread version";
 const VERSION: u64 = 1;
 
 type Position = Option<(u32, u32, u64)>;
 
-/// The log of a set, if it is stored, and the changes to store.
+/// The changes of a set to store.
 #[derive(Default)]
 pub(super) struct Storage {
-    /// The name of the log; `None` without a disk.
-    log: Option<String>,
+    is_on_disk: bool,
     /// The streams with unstored values, and the position of the first one.
     grown: BTreeMap<usize, u64>,
     /// The time at which to store them.
@@ -40,13 +39,12 @@ impl Storage {
     /// send. The node keeps it to itself.
     pub(super) fn load<T>(
         cx: &Context,
-        log: &str,
         limits: Limits,
     ) -> Result<(Storage, Holdings<T>, Vec<T>), Error>
     where
         T: Ord + Clone + Serialize + DeserializeOwned,
     {
-        let version = cx.disk().load(&version_key(log))?.unwrap_or(VERSION);
+        let version = cx.disk().load(VERSION_KEY)?.unwrap_or(VERSION);
         if version != VERSION {
             return Err(Error::crash(format!(
                 "the set on the disk is written by a newer version of Glomer, in version {version} \
@@ -57,7 +55,7 @@ impl Storage {
         let fits = |value: &T| json_len(value) <= limits.value;
         let mut holdings = Holdings::new();
         let mut loose = Vec::new();
-        for (_, (position, mut values)) in cx.disk().entries::<(Position, Vec<T>)>(log, ..)? {
+        for (_, (position, mut values)) in cx.disk().entries::<(Position, Vec<T>)>(LOG, ..)? {
             match position {
                 Some((owner, run, at)) => {
                     let index = holdings.index_or_insert(StreamId { owner, run });
@@ -76,26 +74,26 @@ impl Storage {
         let too_long = loose.extract_if(.., |value| !fits(value)).count();
         if too_long > 0 {
             cx.log(format_args!(
-                "this node does not send {too_long} of the values in its log `{log}`, because their JSON \
+                "this node does not send {too_long} of the values in its log `{LOG}`, because their JSON \
                  is longer than {} bytes; to spread them, raise GLOMER_MAX_LINE on all nodes, or over NATS, `max_payload`",
                 limits.value
             ));
         }
         let storage = Storage {
-            log: Some(log.to_owned()),
+            is_on_disk: true,
             ..Storage::default()
         };
         Ok((storage, holdings, loose))
     }
 
     pub(super) fn is_on_disk(&self) -> bool {
-        self.log.is_some()
+        self.is_on_disk
     }
 
     /// Stores a value of this node.
     pub(super) fn value<T: Serialize>(&mut self, cx: &Context, value: &T) {
-        if let Some(log) = &self.log {
-            append(cx, log, &(Position::None, [value]));
+        if self.is_on_disk {
+            append(cx, &(Position::None, [value]));
             // The messages of this step wait for the disk anyway, so store everything.
             self.due = Some(cx.now());
         }
@@ -103,7 +101,7 @@ impl Storage {
 
     /// Notes that a stream grew.
     pub(super) fn grew(&mut self, index: usize, from: u64, now: Duration) {
-        if self.log.is_some() {
+        if self.is_on_disk {
             self.grown.entry(index).or_insert(from);
             self.due.get_or_insert(now + STORE_DELAY);
         }
@@ -123,25 +121,18 @@ impl Storage {
         if !is_due {
             return;
         }
-        let Some(log) = self.log.as_ref() else {
-            return;
-        };
         for (index, from) in std::mem::take(&mut self.grown) {
             let stream = &holdings.streams()[index];
             let position = Some((stream.id.owner, stream.id.run, from));
-            append(cx, log, &(position, stream.from(from)));
+            append(cx, &(position, stream.from(from)));
         }
     }
 }
 
-fn append(cx: &Context, log: &str, entry: &impl Serialize) {
+fn append(cx: &Context, entry: &impl Serialize) {
     let disk = cx.disk();
-    if disk.range(log).end == 0 {
-        disk.put(&version_key(log), &VERSION);
+    if disk.range(LOG).end == 0 {
+        disk.put(VERSION_KEY, &VERSION);
     }
-    disk.append(log, entry);
-}
-
-fn version_key(log: &str) -> String {
-    format!("{log}{VERSION_KEY}")
+    disk.append(LOG, entry);
 }

@@ -21,16 +21,6 @@ pub mod diagram {
 
 pub mod explanation {
     pub use crate::explanation::*;
-
-    // Former paths, which programs reach through `glomer_workbench::why`.
-    pub use crate::explanation::index::{fields, journal_body};
-    pub use crate::explanation::{
-        experiments as stall, experiments as suspects, experiments as unhandled, text as wrap,
-    };
-
-    pub mod incident {
-        pub use crate::explanation::without_backtraces;
-    }
 }
 
 pub mod judge {
@@ -47,11 +37,6 @@ pub mod results {
 
 pub mod search {
     pub use crate::search::*;
-}
-
-/// Former parent of these modules.
-pub mod outcome {
-    pub use super::{case, checks, explanation, judge, results, search};
 }
 
 pub mod stored {

@@ -91,7 +91,6 @@ mod checks;
 mod diagram;
 mod environment;
 mod explanation;
-mod former;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
@@ -123,17 +122,11 @@ pub mod prelude {
         ConsistencyModel, CounterOp, Effect, ListOp, Model, RegisterOp, SetOp, counter,
         linearizable, list_append, rw_register, sequentially_consistent, set_full, unique,
     };
-    #[allow(deprecated)]
-    #[doc(hidden)]
-    pub use glomer_checkers_core::history::typed::History;
     pub use glomer_checkers_core::history::typed::{Operation, Outcome, TypedHistory};
     pub use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
     pub use glomer_engine::workloads::{
         Client, Errors, FinalContext, FinalStep, OpContext, Setting, Workload,
     };
-    #[allow(deprecated, reason = "programs may use the former names")]
-    #[doc(hidden)]
-    pub use glomer_engine::workloads::{FinalTurn, Turn};
     pub use glomer_runtime::{Error, Message};
     pub use serde::{Deserialize, Serialize};
 }

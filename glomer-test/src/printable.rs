@@ -34,6 +34,15 @@ fn after_color(text: &str) -> Option<&str> {
         .strip_prefix('m')
 }
 
+/// Quotes a string as one shell word.
+pub(crate) fn quoted(text: &str) -> String {
+    shlex::Quoter::new()
+        .allow_nul(true)
+        .quote(text)
+        .expect("only NUL cannot be quoted")
+        .into_owned()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -36,7 +36,7 @@ pub use glomer_engine::internal::engine::journal::{
 };
 #[doc(inline)]
 pub use glomer_engine::internal::engine::problem::{
-    FirstTurnFailure, NonReply, Problem, ProblemKind,
+    FirstTurnFailure, Limit, NonReply, Problem, ProblemKind,
 };
 #[doc(inline)]
 pub use glomer_engine::internal::engine::wire::LineError;

@@ -264,7 +264,7 @@ fn measure(launch: &Launch, plan: &Plan, runs: u32) -> io::Result<Costs> {
             progress: None,
             log_stderr: false,
         };
-        let delay = turn_latency(plan.workload.name(), 0);
+        let delay = turn_latency(0);
         virtual_processes::run(plan, delay, launch, logs.path(), control)
     };
     let add = |sum: &mut Cpu, cost: Cpu| *sum = sum.with(cost, |one, other| one + other);

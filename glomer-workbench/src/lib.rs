@@ -29,7 +29,6 @@
 mod command;
 #[cfg(feature = "command")]
 mod drivers;
-mod former;
 #[doc = include_str!("guide.md")]
 pub mod guide {}
 #[doc(hidden)]
@@ -39,7 +38,6 @@ mod report;
 
 #[cfg(feature = "command")]
 pub use command::cli::Cli;
-pub use former::*;
 // Hidden so that the API reference shows one path to each item.
 #[doc(hidden)]
 pub use glomer_checkers::history;

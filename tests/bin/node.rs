@@ -7,7 +7,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode, Termination};
 
-use glomer_runtime::{Stdio, run, run_with};
+use glomer_runtime::{Stdio, run};
 use glomer_tests::*;
 
 fn main() -> ExitCode {
@@ -31,13 +31,13 @@ fn main() -> ExitCode {
         "habits" => habits::main(),
         "journal" => journal::main(),
         "learner" => Stdio::new().run_programs(move |node| learner::program(&first, node)),
-        "mirror" => run_with(move |_| mirror::Mirror::with(&first)),
+        "mirror" => Stdio::new().run_with(move |_| mirror::Mirror::with(&first)),
         "planted" => planted::main(),
         "nobody" => run::<u8>(),
         "probe" => probe::main(),
-        "quiet" => run_with(move |_| quiet::Quiet::with(&first)),
+        "quiet" => Stdio::new().run_with(move |_| quiet::Quiet::with(&first)),
         "roles" => roles::main(),
-        "scenario" => run_with(move |_| scenarios::Scenario::new(&first)),
+        "scenario" => Stdio::new().run_with(move |_| scenarios::Scenario::new(&first)),
         "searched" => searched::main(),
         "solution" => solution::main(),
         "turns" => turns::main(),

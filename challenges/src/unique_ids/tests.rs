@@ -16,6 +16,7 @@ fn ids_are_unique_under_all_faults() {
 fn network_faults_do_not_delay_ids() {
     storm(UniqueIds, network())
         .availability(Availability::Total)
+        .turn_latency(std::time::Duration::from_millis(2))
         .judge(|tested| {
             for (asked, answered) in tested.run.history.pairs() {
                 let took = answered.map(|answer| answer.time - asked.time);

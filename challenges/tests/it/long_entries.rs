@@ -1,6 +1,6 @@
 //! Changes whose entries do not fit in a message.
 
-use glomer_runtime::Contents;
+use glomer_runtime::driver::Contents;
 use glomer_runtime::sim::{check, ms, secs};
 use serde_json::json;
 

@@ -1,8 +1,9 @@
 //! Founding, second clusters, and clusters that have lost their votes.
 
 use challenges::raft::{Founding, Raft};
+use glomer_runtime::Error;
+use glomer_runtime::driver::Contents;
 use glomer_runtime::sim::{Builder, Cluster, Program, check, ms, secs};
-use glomer_runtime::{Contents, Error};
 use serde_json::json;
 
 use super::support::{NODES, Read, State, added, builder, elect};

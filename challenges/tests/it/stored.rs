@@ -7,9 +7,10 @@ use std::fs;
 use std::path::Path;
 
 use challenges::raft::{Raft, StateMachine};
+use glomer_runtime::driver::Contents;
+use glomer_runtime::prelude::*;
 use glomer_runtime::sim::secs;
 use glomer_runtime::store::{Directory, Store};
-use glomer_runtime::{Contents, prelude::*};
 use glomer_spread::Spread;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

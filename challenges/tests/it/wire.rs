@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use glomer_runtime::Node;
+use glomer_runtime::driver::Contents;
 use glomer_runtime::sim::{ms, secs};
-use glomer_runtime::{Contents, Node};
 use serde_json::{Value, json};
 
 /// The default `max_payload` of NATS.

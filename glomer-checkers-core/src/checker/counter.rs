@@ -107,7 +107,7 @@ pub fn counter<Op, Output>(
     }
     reads.sort();
     let Some(acceptable) = possible_sums(sum, &indeterminate) else {
-        return Verdict::cannot_decide(format!(
+        return Verdict::unknown(format!(
             "the indeterminate additions allow more than {MAX_RANGES} separate ranges of sums: \
              add smaller numbers"
         ));

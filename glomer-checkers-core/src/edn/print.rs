@@ -104,6 +104,7 @@ fn character(f: &mut fmt::Formatter<'_>, c: char) -> fmt::Result {
 
 impl Edn {
     /// The width of `results.edn` in Jepsen.
+    #[doc(hidden)]
     pub const RESULTS_WIDTH: usize = 70;
 
     /// Formats the value for a terminal: [shortened](Self::shortened), in the layout of

@@ -161,13 +161,6 @@ impl Op {
         extra.find_map(|(other, value)| (other == name).then_some(value))
     }
 
-    /// Former name of [`extra`](Op::extra()).
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `extra`")]
-    pub fn beside(&self, name: &str) -> Option<&Edn> {
-        self.extra(name)
-    }
-
     /// Returns the operation as results print it: `#jepsen.history.Op{…}`.
     pub fn to_tagged(&self) -> Edn {
         Edn::Tagged("jepsen.history.Op".to_owned(), Box::new(self.to_edn()))

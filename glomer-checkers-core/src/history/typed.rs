@@ -140,11 +140,6 @@ pub struct TypedHistory<Op, Output> {
     pub(crate) is_literal: bool,
 }
 
-/// The former name of [`TypedHistory`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TypedHistory`")]
-pub type History<Op, Output> = TypedHistory<Op, Output>;
-
 impl<Op, Output> TypedHistory<Op, Output> {
     /// Returns the operations, in the order in which they began.
     pub fn operations(&self) -> &[Operation<Op, Output>] {

@@ -79,7 +79,7 @@ pub fn transfers(history: &TypedHistory<TransferOrRead, Edn>, bank: Bank) -> Ver
         ))
     });
     if let Some((index, wrong)) = wrong {
-        return Verdict::cannot_decide(format!(
+        return Verdict::unknown(format!(
             "a read returned {wrong}, which is not a map or a vector of balances: operation {index} \
              must return an integer for each account"
         ));

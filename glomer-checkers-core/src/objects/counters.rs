@@ -21,7 +21,7 @@ fn check(history: &TypedHistory<AddOrRead, Edn>) -> Verdict {
         !history.is_foreign() || history.iter().any(|operation| operation.is_final);
     let what = |operation: &Operation<AddOrRead, Edn>| what(history, operation, has_final_reads);
     if let Some(wrong) = history.iter().find_map(|operation| what(operation).err()) {
-        return Verdict::cannot_decide(wrong);
+        return Verdict::unknown(wrong);
     }
     let reads = history
         .iter()

@@ -18,7 +18,7 @@ pub fn advice(name: &str, history: &History, verdict: Verdict) -> Verdict {
     if likely.is_empty() || likely.contains(&name) {
         return verdict;
     }
-    Verdict::cannot_decide(format!(
+    Verdict::unknown(format!(
         "{error}. The history contains the operations {}: check it with `--workload {}`",
         listed(&functions(history)),
         likely.join("` or `--workload ")

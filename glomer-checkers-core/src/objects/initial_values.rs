@@ -99,7 +99,7 @@ fn with_given_value(
     match find(history, WRITE, |key, value| {
         value == initial && read.contains(key)
     }) {
-        Some((index, key)) => Verdict::cannot_decide(format!(
+        Some((index, key)) => Verdict::unknown(format!(
             "operation {index} writes the initial value {initial} to key {key}, so a read of it does \
              not show which write it saw: check the history with `--workload multi-register`"
         )),
@@ -133,7 +133,7 @@ fn with_unknown_values(
     if verdict.validity() == Validity::False {
         return verdict;
     }
-    Verdict::cannot_decide(format!(
+    Verdict::unknown(format!(
         "the history is invalid unless a register began with a value that a transaction also writes, \
          such as key {} with {}, which operation {} read: give `--initial-value`, or write only new values",
         first.key,
@@ -152,7 +152,7 @@ fn unexplained_null(history: &History, has_value: impl Fn(&Edn) -> bool) -> Opti
 }
 
 fn read_of_null(index: usize, key: &Edn, initial: &Edn) -> Verdict {
-    Verdict::cannot_decide(format!(
+    Verdict::unknown(format!(
         "operation {index} read null from key {key}, although that register begins with {initial}: if \
          null means that value, log the value instead"
     ))

@@ -62,7 +62,7 @@ pub(super) fn each_key(history: &History, check: impl Fn(&History) -> Verdict) -
     });
     let mut merged = match (validity, error) {
         (Validity::Unknown, Some((error, true))) => Verdict::inconclusive(error),
-        (Validity::Unknown, Some((error, false))) => Verdict::cannot_decide(error),
+        (Validity::Unknown, Some((error, false))) => Verdict::unknown(error),
         _ => Verdict::new(validity),
     }
     .figure("results", Edn::Map(results.collect()))

@@ -58,9 +58,7 @@ pub fn fenced_lock(history: &TypedHistory<AcquireOrRelease, Edn>) -> Verdict {
         AcquireOrRelease::Release(_) => None,
     });
     if !acquired.any(|output| token(output).is_some()) {
-        return Verdict::cannot_decide(
-            "no acquisition returned a fencing token: check it as a mutex",
-        );
+        return Verdict::unknown("no acquisition returned a fencing token: check it as a mutex");
     }
     linearizable(&locks(history, token), &FencedLock::default())
 }

@@ -169,7 +169,7 @@ impl NotedOutput for LogsOutput {
 
 /// Checks that logs lose no message, and that clients see the messages in order.
 pub fn logs(history: &TypedHistory<LogsOp, LogsOutput>) -> Verdict {
-    checker::kafka::check(history, what).unwrap_or_else(Verdict::cannot_decide)
+    checker::kafka::check(history, what).unwrap_or_else(Verdict::unknown)
 }
 
 /// Returns the meaning of an operation for the logs, with its known result.

@@ -68,9 +68,6 @@ pub(crate) use logs::logs;
 pub use logs::{LogsOp, LogsOutput};
 pub use multi_register::multi_register;
 pub(crate) use queues::queues;
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use registers::Answer;
 pub use registers::{Function, KeyedOp, KeyedOutput, registers, with_key};
 pub(crate) use sets::set;
 pub use transactions::{NotedMop, Txn};
@@ -102,7 +99,7 @@ fn typed<Op: NotedOp, Output: NotedOutput>(
             history.is_literal = record.is_literal();
             check(&history)
         }
-        Err(error) => Verdict::cannot_decide(error),
+        Err(error) => Verdict::unknown(error),
     }
 }
 

@@ -48,7 +48,7 @@ pub fn queues(history: &TypedHistory<EnqueueOrDequeue, Edn>, delivery: Delivery)
         .filter(|operation| operation.op == EnqueueOrDequeue::Drain);
     let mut drained = drains.filter_map(|drain| Some((drain.invoked.index, drain.output()?)));
     if let Some((index, wrong)) = drained.find(|(_, all)| !all.is_nil() && all.as_seq().is_none()) {
-        return Verdict::cannot_decide(format!(
+        return Verdict::unknown(format!(
             "a drain returned {wrong}, which is not a collection: operation {index} must return a \
              list of the elements"
         ));

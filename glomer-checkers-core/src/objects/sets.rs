@@ -36,7 +36,7 @@ pub(super) fn whole<'h, Op>(
         ))
     });
     if let Some((index, wrong)) = wrong {
-        return Verdict::cannot_decide(format!(
+        return Verdict::unknown(format!(
             "a read returned {wrong}, which is not a collection: operation {index} must return a \
              list of the elements"
         ));

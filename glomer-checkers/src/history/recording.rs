@@ -181,6 +181,7 @@ impl Recording {
     }
 
     /// Rewrites a checker's reason to cite the file's line numbers, client names and timestamps.
+    #[doc(hidden)]
     pub fn cite_reason(&self, reason: &Reason) -> Reason {
         self.rewrite_reason(reason, false)
     }
@@ -206,11 +207,13 @@ impl Recording {
 
     /// Rewrites a checker's message, such as a warning, like [`cite_reason`](Self::cite_reason). Finds
     /// `operation 4`, `process 1` and `0.118 s` by their words.
+    #[doc(hidden)]
     pub fn cite(&self, text: &str) -> String {
         self.terms(false).rewrite(text, None)
     }
 
     /// Rewrites a message like [`cite`](Self::cite), but keeps the numbers of its operations.
+    #[doc(hidden)]
     pub fn annotate(&self, text: &str) -> String {
         self.terms(true).rewrite(text, None)
     }

@@ -65,12 +65,18 @@ fn ticks_of(pid: libc::pid_t) -> u64 {
     sum_of(&format!("/proc/{pid}/stat"), 11..13)
 }
 
-/// Adds fields of a `stat` file, counted from the one after the name.
 fn sum_of(path: &str, fields: Range<usize>) -> u64 {
-    let about = fs::read_to_string(path).unwrap_or_default();
-    let after_name = about.rsplit_once(") ").map_or("", |(_, rest)| rest);
-    let numbers = after_name.split(' ').take(fields.end).skip(fields.start);
-    numbers
-        .filter_map(|number| number.parse::<u64>().ok())
-        .sum()
+    let all = stat_fields(path);
+    let numbers = all.get(fields).unwrap_or_default().iter();
+    numbers.flat_map(|number| number.parse::<u64>()).sum()
+}
+
+/// Returns the fields of a `stat` file after the name, or none if the file is gone.
+pub(super) fn stat_fields(path: &str) -> Vec<String> {
+    let stat = fs::read_to_string(path).unwrap_or_default();
+    let fields = stat
+        .rsplit_once(") ")
+        .into_iter()
+        .flat_map(|(_, rest)| rest.split(' '));
+    fields.map(str::to_owned).collect()
 }

@@ -1,7 +1,6 @@
 //! Waits for threads to stop or to end.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::io;
 use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
@@ -15,6 +14,7 @@ use rustix::process::{
     waitpid,
 };
 
+use super::effort::stat_fields;
 use super::tasks::Process;
 use super::watch::Heartbeat;
 
@@ -108,12 +108,9 @@ pub(super) fn now(tid: Pid) -> Option<Stop> {
 
 /// Returns whether a thread in the kernel sleeps there.
 pub(super) fn is_asleep(tid: Pid) -> bool {
-    let state = fs::read_to_string(format!("/proc/{tid}/stat"));
-    let state = state
-        .as_deref()
-        .ok()
-        .and_then(|stat| stat.rsplit_once(") "));
-    state.is_none_or(|(_, rest)| rest.starts_with('S'))
+    stat_fields(&format!("/proc/{tid}/stat"))
+        .first()
+        .is_none_or(|state| state == "S")
 }
 
 /// Kills processes and everything that they are about to start, and waits for their ends.

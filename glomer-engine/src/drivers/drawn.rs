@@ -10,16 +10,12 @@ use glomer_runtime::Rng;
 use crate::faults::plan::Plan;
 use crate::faults::rounds::CutKind;
 use crate::faults::{Fault, Faults};
-use crate::workloads::{
-    AnyWorkload, FEW_WRITES, LinKv, TxnListAppend, TxnRwRegister, UniqueIds, Workload,
-};
+use crate::workloads::{AnyWorkload, FEW_WRITES, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
 /// Returns the maximum delay before a node handles a message: 2 ms for half of the seeds, otherwise
-/// 5 or 10 ms. Only long delays show reads from copies that lag behind. Unique ids need no copies, and
-/// tests of them may expect a fast reply.
-pub fn turn_latency(workload: &str, seed: u64) -> Duration {
+/// 5 or 10 ms. Only long delays show reads from copies that lag behind.
+pub fn turn_latency(seed: u64) -> Duration {
     let millis = match Rng::named(seed, &["turn latency"]).below(4) {
-        _ if workload == UniqueIds::NAME => 2,
         0 => 5,
         1 => 10,
         _ => 2,

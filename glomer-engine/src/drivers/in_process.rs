@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use glomer_runtime::driver::{Action as NodeAction, Output};
 use glomer_runtime::internal::{HostExt, HostInvariants, StateBudget};
 use glomer_runtime::log::Level;
 use glomer_runtime::sim::{
     Crash, DiskUse, Health, Host, Invariant, Latency, MessageChange, Program, Violation,
 };
-use glomer_runtime::{Action as NodeAction, Output};
 
 use super::causes::Tracer;
 use super::node_errors::NodeErrors;

@@ -39,6 +39,7 @@ const CAUSES_SHOWN: usize = 5;
 
 /// Errors that nodes reported, and their other lines on standard error.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct NodeErrors {
     /// The errors, grouped by node.
     pub causes: Vec<Cause>,
@@ -56,6 +57,7 @@ pub struct NodeErrors {
 
 /// The errors of a node that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[non_exhaustive]
 pub struct Cause {
     /// Name of the node.
     pub node: String,
@@ -77,6 +79,7 @@ impl Cause {
 
 /// The lines on a node's standard error that report no error in the known form.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct OtherLines {
     /// Name of the node.
     pub node: String,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::history::{History, Op, OpType};
 use glomer_checkers_core::internal::SENT_TO;
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::sim::{Chooser, Chosen};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,8 @@ use crate::engine::epilogue::Epilogue;
 use crate::engine::impact::Impact;
 use crate::engine::journal::{Journal, NetEvent};
 use crate::engine::problem::{Problem, ProblemKind};
+use crate::engine::sightings::Sightings;
+use crate::engine::stderr::Stderr;
 use crate::engine::{Engine, Hits};
 use crate::faults::schedule::Schedule;
 
@@ -27,6 +30,14 @@ pub struct Run {
     pub epilogue: Epilogue,
     /// Messages on the network.
     pub journal: Journal,
+    /// The verdict of the workload's checker, if it checked the operations themselves and not the history.
+    pub verdict: Option<Verdict>,
+    /// What the logs of processes show.
+    #[doc(hidden)]
+    pub stderr: Stderr,
+    /// Where a replay saw its markers.
+    #[doc(hidden)]
+    pub sightings: Sightings,
     /// Problems that did not end the run.
     pub warnings: Vec<String>,
     /// Caveats: what the driver saw that looks wrong but violates no guarantee.
@@ -81,6 +92,7 @@ impl std::error::Error for CrashedCheck {}
 
 /// A turn of a node in which something went wrong.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Incident {
     /// Time in ns, on the scale of the history.
     pub time: i64,
@@ -95,8 +107,27 @@ pub struct Incident {
     pub explains_itself: bool,
 }
 
+impl Incident {
+    #[doc(hidden)]
+    pub fn new(
+        time: i64,
+        node: String,
+        step: Option<String>,
+        states: Vec<(String, String)>,
+    ) -> Incident {
+        Incident {
+            time,
+            node,
+            step,
+            states,
+            explains_itself: false,
+        }
+    }
+}
+
 /// A check that did not hold after the faults had ended and the nodes had time to recover.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Unsettled {
     /// The message of the assertion.
     pub message: String,
@@ -164,31 +195,20 @@ impl Run {
         let (mut script, load_entries) = engine.take_script();
         let lacks_final_phase = engine.lacks_final_phase();
         let epilogue = engine.take_epilogue();
-        let (history, journal, problem) = engine.finish();
+        let run = engine.finish();
         // By now, the checker has released its copy of the operations.
-        script.add_invoked(&history.0[..load_entries]);
+        script.add_invoked(&run.history.0[..load_entries]);
         Run {
-            history,
             epilogue,
-            journal,
             warnings,
             node_errors,
-            unhandled: Vec::new(),
-            problem,
             lacks_final_phase,
             timing,
             startup,
             hits,
             impact,
             schedule: script.into(),
-            checked_states: Vec::new(),
-            violation: None,
-            first_error: None,
-            cases: BTreeMap::new(),
-            choices: BTreeMap::new(),
-            unsettled: None,
-            last_states: Vec::new(),
-            doubts: Vec::new(),
+            ..run
         }
     }
 
@@ -204,7 +224,7 @@ impl Run {
                 "the option `{name}` has no value {given}; set one that `choose` offers, such as {}",
                 chosen.value
             );
-            let kind = ProblemKind::past_limit("unknown-value", headline);
+            let kind = ProblemKind::UnknownValue { headline };
             self.problem.get_or_insert(Problem::without_node(kind));
             false
         });
@@ -246,6 +266,7 @@ impl Run {
     }
 
     /// Describes each option that nodes asked for: `pre_vote = true`.
+    #[doc(hidden)]
     pub fn described_choices(&self) -> impl Iterator<Item = String> {
         let choices = self.choices.iter();
         choices.map(|(name, chosen)| format!("{name} = {}", chosen.value))
@@ -263,6 +284,9 @@ impl Run {
         Run {
             history,
             journal,
+            verdict: None,
+            stderr: Stderr::default(),
+            sightings: Sightings::default(),
             epilogue: Epilogue::default(),
             warnings: Vec::new(),
             node_errors: NodeErrors::default(),
@@ -287,6 +311,7 @@ impl Run {
 
     /// Credits the faults that affected messages on a network other than the engine's. No client is
     /// among the ends of these events.
+    #[doc(hidden)]
     pub fn count_observed(&mut self, events: &[NetEvent]) {
         let end = self.epilogue.cut.unwrap_or(i64::MAX);
         self.impact
@@ -296,6 +321,7 @@ impl Run {
 
 /// Real or virtual time.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum Timing {
     /// The run had real time.
     Real {

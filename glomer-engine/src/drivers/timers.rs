@@ -32,7 +32,7 @@ impl Timers {
     pub fn finish(self, run: &mut Run) {
         for (now, node, timer) in self.0 {
             let time = run.time_of(now);
-            run.journal.add_fired_timer(time, node, &timer);
+            run.journal.add_timer(time, node, &timer);
         }
     }
 }

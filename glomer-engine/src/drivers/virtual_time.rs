@@ -10,7 +10,7 @@ use glomer_runtime::sim::{Health, Latency, NodeStep};
 use super::slowness::{Observation, Window};
 use crate::engine::problem::{Problem, ProblemKind};
 use crate::engine::sightings::{Lookout, Seen};
-use crate::engine::{Action, CrashDetails, Engine, Work, wire};
+use crate::engine::{Action, CrashDetails, Engine, wire};
 
 /// Maximum number of rounds at the same time. After that, nodes are in an endless loop.
 const ROUNDS_AT_ONCE: u32 = 10_000;
@@ -248,13 +248,9 @@ impl<N: VirtualNodes> World for VirtualRun<'_, N> {
         let halted = engine.halted_node();
         engine.perform_due(now, with_timeouts);
         let mut has_delivered = false;
-        for work in engine.take_work() {
-            has_delivered |= matches!(work, Work::Action(Action::Deliver { .. }));
-            match work {
-                Work::Action(action) => perform(engine, *nodes, now, action),
-                Work::SetWallClock(node, offset) => nodes.set_wall_clock(node, offset),
-                Work::CompleteCrash(details) => nodes.complete_crash(now, details),
-            }
+        for action in engine.actions() {
+            has_delivered |= matches!(action, Action::Deliver { .. });
+            perform(engine, *nodes, now, action);
         }
         if let Some(node) = halted
             && engine.halted_node() != halted
@@ -346,6 +342,8 @@ fn perform(engine: &mut Engine, nodes: &mut impl VirtualNodes, now: Duration, ac
         Action::Resume(node) => nodes.resume(now, node),
         Action::Rate(node, rate) => nodes.skew(now, node, rate),
         Action::Leap(node, ahead) => nodes.leap(now, node, ahead),
+        Action::SetWallClock(node, offset) => nodes.set_wall_clock(node, offset),
+        Action::CompleteCrash(details) => nodes.complete_crash(now, details),
         Action::DiskHealth(node, health) => nodes.set_disk_health(node, health),
         Action::DiskLatency(node, latency) => nodes.set_disk_latency(node, latency),
         Action::Log(line) => nodes.log(&line),

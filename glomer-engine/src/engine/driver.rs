@@ -7,7 +7,7 @@ use glomer_checkers_core::history::{History, Op};
 use super::epilogue::Epilogue;
 use super::impact::Impact;
 use super::journal::{Journal, NetEvent, StoredEvents};
-use super::problem::{Problem, ProblemKind};
+use super::problem::{Limit, Problem, ProblemKind};
 use super::sightings::{BEFORE_START, Lookout};
 use super::traffic::Frequent;
 use super::{Engine, Hits, NodeState, Phase, Status, Warn, nanos, shorten};
@@ -85,12 +85,12 @@ impl Engine {
 
     /// Ends a repetition at its bound. Real time is no part of that, so the seed decides.
     pub(crate) fn limit_work(&mut self, turns_and_polls: u64) {
-        if let Some(max_work) = self.plan.setting.experiment.max_work
+        if let Some(max_work) = self.plan.experiment.max_work
             && turns_and_polls + self.journal.total() > max_work
             && !self.is_over()
         {
             let headline = format!("the run exceeded {max_work} turns, message events and polls");
-            let kind = ProblemKind::past_limit("too-much-work", headline);
+            let kind = Limit::Work.exceeded(headline);
             self.stop(Problem::without_node(kind));
         }
     }
@@ -98,13 +98,13 @@ impl Engine {
     /// Returns `None` unless the run follows markers.
     #[inline]
     pub(crate) fn lookout(&mut self, now: Duration) -> Option<Lookout<'_>> {
-        let follow = self.plan.setting.experiment.follow.as_ref()?;
+        let follow = self.plan.experiment.follow.as_ref()?;
         let time = match self.origin {
             Some(origin) => nanos(now) - nanos(origin),
             None if follow.during.contains(&BEFORE_START) => BEFORE_START,
             None => return None,
         };
-        Some(Lookout::new(follow, &mut self.journal.sightings, time))
+        Some(Lookout::new(follow, &mut self.sightings, time))
     }
 
     /// Truncates long results in the history, from this entry on. The schedule needs the values of
@@ -170,7 +170,7 @@ impl Engine {
     }
 
     pub(crate) fn takes_shortcuts(&self, now: Duration) -> bool {
-        let since = self.plan.setting.experiment.full_speed_since;
+        let since = self.plan.experiment.full_speed_since;
         since.is_none_or(|since| now < since)
     }
 

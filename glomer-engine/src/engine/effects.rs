@@ -8,7 +8,7 @@ use glomer_runtime::sim::{Address, Handling, Health, Host, Latency, Role};
 
 use super::faults::PendingOp;
 use super::watch::Event;
-use super::{Action, Engine, NodeState, Phase, Work};
+use super::{Action, Engine, NodeState, Phase};
 use crate::faults::effect::noted_value;
 use crate::faults::grudge::{Grudge, with_services};
 use crate::faults::period::{Change, Condition, FaultPeriod, stop_active};
@@ -27,10 +27,6 @@ pub struct LinkState {
     /// Latency of a message.
     pub latency: Latency,
 }
-
-/// Former name of [`LinkState`].
-#[deprecated(note = "renamed to `LinkState`")]
-pub type Links = LinkState;
 
 impl Engine {
     /// Returns the current state of the links to a node, for drivers whose nodes use a network of
@@ -253,7 +249,7 @@ impl Engine {
         };
         // A node that is dead already can still lose its unsynced writes.
         let details = self.crashes.end_node(node, drops_unsynced);
-        self.work.extend(details.map(Work::CompleteCrash));
+        self.actions.extend(details.map(Action::CompleteCrash));
         condition
     }
 
@@ -364,7 +360,7 @@ impl Engine {
             }
             Effect::WallClock(node, offset) => {
                 self.hits.skewed += u64::from(offset != 0);
-                self.work.push(Work::SetWallClock(node, offset));
+                self.act(Action::SetWallClock(node, offset));
             }
             Effect::DiskHealth(node, health) => {
                 self.act(Action::DiskHealth(node, health));
@@ -399,7 +395,7 @@ impl Engine {
     /// Returns the effect that a fault has in this run. If killed nodes keep their memory, they pause
     /// without a network instead.
     fn effect_in_experiment(&mut self, now: Duration, effect: Effect) -> Effect {
-        if !self.plan.setting.experiment.keeps_memory {
+        if !self.plan.experiment.keeps_memory {
             return effect;
         }
         match effect {

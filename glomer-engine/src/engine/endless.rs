@@ -5,7 +5,7 @@ use std::time::Duration;
 use glomer_checkers_core::history::{OpType, Process};
 use glomer_checkers_core::internal::counted;
 
-use super::problem::{Problem, ProblemKind};
+use super::problem::{Limit, Problem};
 use super::watch::phase_length::{MAX_FINAL_STEPS, MAX_PROBES};
 use super::{Engine, Phase};
 use crate::workloads::text::excerpt;
@@ -53,7 +53,7 @@ impl Engine {
                 self.status(now).phase
             ),
         };
-        let kind = ProblemKind::past_limit("endless-phase", headline);
+        let kind = Limit::Phase.exceeded(headline);
         self.stop(Problem::without_node(kind));
     }
 

@@ -55,7 +55,7 @@ impl Engine {
                 }
             }
             Err(error) => {
-                self.journal.stderr.stray_lines.push(excerpt(line));
+                self.stderr.stray_lines.push(excerpt(line));
                 ProblemKind::Line {
                     line: excerpt(line),
                     error,
@@ -82,11 +82,11 @@ impl Engine {
     /// A stray line is often the first of a crash report.
     fn keep_after_stray(&mut self, node: usize, line: &[u8]) {
         if self.node_with_stray_line() == Some(node)
-            && self.journal.stderr.stray_lines.len() < MAX_AFTER_STRAY
+            && self.stderr.stray_lines.len() < MAX_AFTER_STRAY
             && !line.trim_ascii().is_empty()
             && wire::parse(line).is_err()
         {
-            self.journal.stderr.stray_lines.push(excerpt(line));
+            self.stderr.stray_lines.push(excerpt(line));
         }
     }
 

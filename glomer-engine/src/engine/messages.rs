@@ -8,11 +8,11 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
 
 use super::clients::{Clients, Expired, Owner};
-use super::journal::EventKind;
+use super::journal::{EventKind, NetEvent};
 use super::net::foreign::foreign_kind;
 use super::net::inboxes::Sender;
 use super::watch::Event;
-use super::{Action, Engine, NodeState, Phase, Work, nanos, wire};
+use super::{Action, Engine, NodeState, Phase, nanos, wire};
 use crate::faults::LinkKind;
 use crate::workloads::client_task::{ClientEvent, ClientRequest};
 use crate::workloads::received::ReceivedReply;
@@ -63,7 +63,7 @@ impl Engine {
         };
         self.clients
             .request(client, number, node, &mut body, deadline);
-        if let Some(follow) = &self.plan.setting.experiment.follow
+        if let Some(follow) = &self.plan.experiment.follow
             && let operation = self.journal.operation_of(self.next_message_id())
             && operation.is_none_or(|index| !follow.unmarked.contains(&index))
         {
@@ -87,7 +87,7 @@ impl Engine {
         dest: Address,
         body: Arc<str>,
     ) {
-        let chosen = &self.plan.setting.experiment.prompt;
+        let chosen = &self.plan.experiment.prompt;
         let is_prompt = self
             .prompt_messages
             .count(chosen, &self.names, (src, dest), &body);
@@ -106,9 +106,6 @@ impl Engine {
         };
         self.allowance.add_in_flight(&body);
         self.record(now, EventKind::Send, id, src, dest, &body);
-        if self.network.last_treatment().is_late {
-            self.journal.add_late(id);
-        }
         let event = Event::Sent {
             id,
             writer,
@@ -158,10 +155,12 @@ impl Engine {
             wire::write(&mut line, id, src, dest, body);
             let line = String::from_utf8_lossy(&line);
             let log = Action::Log(format!("{label} {}", line.trim_end()));
-            self.work.push(Work::Action(log));
+            self.actions.push(log);
         }
         let time = nanos(now) - nanos(self.origin.unwrap_or_default());
-        self.journal.record(time, kind, id, src, dest, body);
+        let mut event = NetEvent::new(time, kind, id, [src, dest, body].map(Arc::clone));
+        event.is_late = kind == EventKind::Send && self.network.last_treatment().is_late;
+        self.journal.record(event);
     }
 
     /// Records that a message was received or dropped.
@@ -292,7 +291,7 @@ impl Engine {
     fn reach_client(&mut self, now: Duration, passage: Passage<Arc<str>>) {
         let Passage { src, dest, .. } = passage;
         self.record_end(now, EventKind::Recv, &passage);
-        let body = match &self.plan.setting.experiment.follow {
+        let body = match &self.plan.experiment.follow {
             Some(follow) => follow.markers.unmark(&passage.message).into(),
             None => passage.message,
         };

@@ -29,13 +29,9 @@ mod steps;
 mod watch;
 
 pub use effects::LinkState;
-#[allow(deprecated, reason = "programs may use the former name")]
-#[doc(hidden)]
-pub use effects::Links;
 pub use faults::crashes::CrashDetails;
 pub use net::foreign::{foreign_kind, readable};
 pub use net::wire;
-pub(crate) use output::Work;
 pub use output::{Action, Status};
 pub use phases::CALM_LATENCY;
 pub use record::hits::Hits;
@@ -51,6 +47,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::history::History;
 use glomer_checkers_core::internal::Cast;
+use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::Rng;
 use glomer_runtime::sim::{Network, Role};
 
@@ -71,9 +68,12 @@ use self::net::services::Services;
 use self::phases::Phase;
 use self::problem::Problem;
 use self::record::warnings::Warnings;
+use self::sightings::Sightings;
+use self::stderr::Stderr;
 use self::watch::Watch;
 use self::watch::phase_length::PhaseLength;
 use self::watch::unread::UnreadNodes;
+use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
 use crate::faults::replay::CHECKED;
 use crate::faults::script::{FinalCrash, Script};
@@ -99,7 +99,10 @@ pub struct Engine {
     origin: Option<Duration>,
     /// Whether the final phase waits for the driver.
     waits_after_recovery: bool,
-    work: Vec<Work>,
+    actions: Vec<Action>,
+    verdict: Option<Verdict>,
+    stderr: Stderr,
+    sightings: Sightings,
 
     // The nodes and their messages.
     network: Network<Arc<str>>,
@@ -170,7 +173,7 @@ impl Engine {
         for node in &plan.setting.nodes {
             network.add(node, Role::Server);
         }
-        let has_fresh_reads = plan.setting.experiment.has_fresh_reads;
+        let has_fresh_reads = plan.experiment.has_fresh_reads;
         let services = Services::new(&mut network, seeds.next_u64(), has_fresh_reads);
         let names = network
             .addresses()
@@ -188,11 +191,7 @@ impl Engine {
             .as_deref()
             .map(|schedule| Script::decode(schedule).expect(CHECKED));
         let script = Script::start(&plan, followed.as_ref());
-        for change in script
-            .message_changes
-            .iter()
-            .chain(&plan.setting.experiment.change)
-        {
+        for change in script.message_changes.iter().chain(&plan.experiment.change) {
             network.change(change.clone());
         }
         let scheduled_crash = followed.as_ref().and_then(|script| script.final_crash);
@@ -244,7 +243,10 @@ impl Engine {
             impact: Impact::new(&plan),
             problem: None,
             lacks_final_phase: false,
-            work: Vec::new(),
+            actions: Vec::new(),
+            verdict: None,
+            stderr: Stderr::default(),
+            sightings: Sightings::default(),
             plan,
         }
     }
@@ -276,9 +278,6 @@ impl Engine {
             while self.problem.is_none()
                 && let Some(event) = self.network.poll(now)
             {
-                if self.network.was_disconnected() {
-                    self.journal.add_disconnected(event.id);
-                }
                 self.arrived(now, event);
             }
             while with_timeouts && let Some(request) = self.clients.take_expired(now) {
@@ -301,16 +300,7 @@ impl Engine {
 
     /// Returns the next actions, in order. The engine has no further ones until the next input.
     pub fn actions(&mut self) -> Vec<Action> {
-        let actions = self.take_work().into_iter().filter_map(|work| match work {
-            Work::Action(action) => Some(action),
-            Work::SetWallClock(..) | Work::CompleteCrash(_) => None,
-        });
-        actions.collect()
-    }
-
-    /// Like [`actions`](Engine::actions), including the work that only virtual time has.
-    pub(crate) fn take_work(&mut self) -> Vec<Work> {
-        std::mem::take(&mut self.work)
+        std::mem::take(&mut self.actions)
     }
 
     /// Returns the time of the engine's next event.
@@ -370,16 +360,21 @@ impl Engine {
         matches!(self.phase, Phase::Over)
     }
 
-    /// Returns the history, the journal and the problem of the run.
-    pub fn finish(mut self) -> (History, Journal, Option<Problem>) {
+    /// Checks the operations, unless that has happened, and returns what the engine has recorded.
+    pub fn finish(mut self) -> Run {
         let left = (0..self.threads.count()).filter_map(|thread| {
             let invoked = self.operations.get(thread)?.invoked();
             Some((thread, self.threads.process(thread), invoked))
         });
-        if self.journal.verdict().is_none() {
-            self.journal.judge(self.workload.check(left.collect()));
+        Run {
+            verdict: self
+                .verdict
+                .or_else(|| Some(self.workload.check(left.collect()))),
+            problem: self.problem,
+            stderr: self.stderr,
+            sightings: self.sightings,
+            ..Run::recorded(self.history, self.journal)
         }
-        (self.history, self.journal, self.problem)
     }
 
     /// Adds a warning to the run.
@@ -389,7 +384,7 @@ impl Engine {
     }
 
     fn act(&mut self, action: Action) {
-        self.work.push(Work::Action(action));
+        self.actions.push(action);
     }
 
     /// Converts a time to the history's clock, in ns.

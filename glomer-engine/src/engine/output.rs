@@ -44,20 +44,14 @@ pub enum Action {
     /// Set how long a node's disk takes to make writes durable. Only faults that need nodes in this
     /// process cause this action.
     DiskLatency(usize, Latency),
+    /// Set the offset of a node's wall clock, in ms. Only faults that need virtual time cause this action.
+    SetWallClock(usize, i64),
+    /// Complete the kill of a node in virtual time.
+    CompleteCrash(CrashDetails),
     /// Show a line that the user asked for.
     Log(String),
     /// Show a warning.
     Warn(String),
-}
-
-/// An entry in the driver's queue. Programs may match all variants of [`Action`], so new work goes here.
-#[derive(Debug)]
-pub(crate) enum Work {
-    Action(Action),
-    /// Set the offset of a node's wall clock, in ms.
-    SetWallClock(usize, i64),
-    /// Complete the kill of a node.
-    CompleteCrash(CrashDetails),
 }
 
 /// The state of a run, for the progress line.

@@ -40,11 +40,11 @@ impl Engine {
     /// Checks the history, and returns the next phase. The run continues only if there are reads to
     /// retry, nodes to probe or replies to wait for.
     pub(super) fn close_history(&mut self, now: Duration) -> Phase {
-        if self.plan.setting.asks == Asks::Nothing || self.lacks_a_function() {
+        if self.plan.asks == Asks::Nothing || self.lacks_a_function() {
             return Phase::Over;
         }
         let verdict = self.workload.check(Vec::new());
-        self.journal.judge(verdict);
+        self.verdict = Some(verdict);
         let mut threads = 0..self.threads.count();
         if !threads.any(|thread| self.workload.unseen(thread).is_some())
             && !self.needs_probes()
@@ -71,7 +71,7 @@ impl Engine {
     }
 
     fn main_validity(&self) -> Option<Validity> {
-        self.journal.verdict().map(|verdict| verdict.validity())
+        self.verdict.as_ref().map(Verdict::validity)
     }
 
     /// Returns whether a safety property is violated. A rejection alone does not prove that,
@@ -107,7 +107,7 @@ impl Engine {
     }
 
     fn needs_replies(&self) -> bool {
-        self.plan.setting.asks == Asks::Probes
+        self.plan.asks == Asks::Probes
             && self.status.ok > 0
             && !self.is_refuted()
             && self.replies.has_overdue()

@@ -13,6 +13,7 @@ use super::step_kind::StepKind;
 
 /// The nodes that a fault can target. Each variant includes the ones before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub enum Needs {
     /// Any nodes.
     Nothing,
@@ -83,6 +84,7 @@ pub enum Effect {
     AfterSteps(u64),
     /// Postpones the other effects until a node that they kill takes a step of this kind. That step is the first for
     /// [`AfterSteps`](Effect::AfterSteps), which then counts syncs and received messages, too.
+    #[doc(hidden)]
     #[non_exhaustive]
     FromStep(StepKind),
     /// Ends the first node that the other effects kill once more, after this number of calls on files in its restart.

@@ -1,5 +1,6 @@
 //! The plan of a run, and the trait of its faults.
 
+use std::any::Any;
 use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
@@ -12,15 +13,14 @@ use glomer_runtime::sim::{Chooser, Delivery, Host, Latency};
 use super::effect::{Effect, Needs};
 use super::rounds::CutKind;
 use super::schedule::Schedule;
-use super::tail_latency::TailLatency;
 use super::target::Target;
+use crate::workloads::experiment::Experiment;
 use crate::workloads::{AnyWorkload, Asks, Setting, Workload};
 
 /// Maelstrom's recovery time.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 /// The plan of a run: workload, nodes, network and faults.
-// Programs may name all fields, so a new setting belongs into `Setting`.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// The workload.
@@ -55,6 +55,15 @@ pub struct Plan {
     pub p_duplicate: Option<f64>,
     /// Time that nodes have to recover from faults before the final operations.
     pub recovery_time: Duration,
+    /// Whether the user set the recovery time, even if to its default.
+    #[doc(hidden)]
+    pub limits_recovery: bool,
+    /// What the run asks the nodes after the main phase.
+    #[doc(hidden)]
+    pub asks: Asks,
+    /// The change with which this run repeats a failing one.
+    #[doc(hidden)]
+    pub experiment: Experiment,
     /// Operations and faults to replay instead of random ones; see [`Schedule::plan`].
     pub schedule: Option<Arc<Schedule>>,
     /// Whether to log each message that is sent.
@@ -131,6 +140,9 @@ impl Plan {
             p_loss: None,
             p_duplicate: None,
             recovery_time: RECOVERY_TIME,
+            limits_recovery: false,
+            asks: Asks::Probes,
+            experiment: Experiment::default(),
             schedule: None,
             log_net_send: false,
             log_net_recv: false,
@@ -140,6 +152,7 @@ impl Plan {
     }
 
     /// Returns the source of the nodes' options. The values of the plan override those of its schedule.
+    #[doc(hidden)]
     pub fn chooser(&self) -> Chooser {
         let scheduled = self.schedule.iter().flat_map(|schedule| schedule.choices());
         let scheduled = scheduled.map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -152,14 +165,13 @@ impl Plan {
     /// Returns the recovery time if the user set it. A value that arrives later then fails the run.
     #[doc(hidden)]
     pub fn given_recovery_time(&self) -> Option<Duration> {
-        Some(self.recovery_time)
-            .filter(|time| self.setting.limits_recovery || *time != RECOVERY_TIME)
+        Some(self.recovery_time).filter(|time| self.limits_recovery || *time != RECOVERY_TIME)
     }
 
     /// Returns whether the run ends with probes, unless it fails earlier.
     #[doc(hidden)]
     pub fn has_probes(&self) -> bool {
-        self.setting.asks == Asks::Probes && self.workload.has_probes(&self.setting)
+        self.asks == Asks::Probes && self.workload.has_probes(&self.setting)
     }
 
     /// Returns the name of a fault that needs nodes under the tracer, if the plan has one.
@@ -191,6 +203,7 @@ impl Plan {
     ///
     /// # Errors
     /// If the run has no probes, a node has no client, or failover has no second node.
+    #[doc(hidden)]
     pub fn check_progress(&self) -> Result<(), String> {
         let workload = &self.workload;
         let nodes = self.setting.nodes.len();
@@ -210,7 +223,7 @@ impl Plan {
                 "{workload} cannot require {goal}, because it has no probes; implement `Workload::probe`"
             ));
         }
-        if self.setting.requires_every_node && self.setting.asks == Asks::Nothing {
+        if self.setting.requires_every_node && self.asks == Asks::Nothing {
             return Err(format!(
                 "{goal} needs the probes; turn them on, or do not require {goal}"
             ));
@@ -259,7 +272,7 @@ impl Plan {
 /// let mut plan = Plan::new(LinKv::default(), 3);
 /// plan.faults = (LeaderPauses, Kill).into();
 /// ```
-pub trait Fault: fmt::Debug + Send + Sync {
+pub trait Fault: Any + fmt::Debug + Send + Sync {
     /// Returns the name of the fault, as `--nemesis` takes it and the report shows it. No two
     /// faults of a run have the same name.
     fn name(&self) -> &str;
@@ -292,16 +305,19 @@ pub trait Fault: fmt::Debug + Send + Sync {
 
     /// Returns whether the fault chooses its targets by the states of nodes, as [`Aimed`](super::Aimed)
     /// does. Then a run calls the next two methods instead of [`begin`](Fault::begin). Default: `false`.
+    #[doc(hidden)]
     fn is_aimed(&self) -> bool {
         false
     }
 
     /// Returns the nodes that an aimed fault may target now.
+    #[doc(hidden)]
     fn targets(&self, _: &Host) -> Vec<usize> {
         Vec::new()
     }
 
     /// Begins an aimed fault at one of its [`targets`](Fault::targets).
+    #[doc(hidden)]
     fn begin_at(&self, _node: usize, plan: &Plan, rng: &Rng) -> Strike {
         self.begin(plan, rng)
     }
@@ -342,11 +358,10 @@ pub trait Fault: fmt::Debug + Send + Sync {
         false
     }
 
-    /// Returns whether this is the fault that `--nemesis` offers under its name. A custom fault counts as the
-    /// offered one of the same name, except for [`TailLatency`]: programs had that name first.
+    /// Returns whether this is the fault that `--nemesis` offers under its name.
     #[doc(hidden)]
     fn is_offered(&self) -> bool {
-        self.name() != TailLatency.name() && super::named(self.name()).is_ok()
+        super::named(self.name()).is_ok_and(|offered| (*offered).type_id() == self.type_id())
     }
 }
 

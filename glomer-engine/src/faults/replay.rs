@@ -183,7 +183,8 @@ impl Replay {
             self.undo.remove(end.fault.name());
             return end;
         };
-        if built_in(fault.name()).is_ok_and(|own| own.is_offered() == fault.is_offered()) {
+        let is_own = |own: Arc<dyn Fault>| (*own).type_id() == (*fault).type_id();
+        if fault.is_offered() || built_in(fault.name()).is_ok_and(is_own) {
             let undo = self.undo.entry(fault.name().to_owned()).or_default();
             undo.extend(strike.effects.iter().filter_map(|effect| effect.undo(plan)));
         }

@@ -18,7 +18,7 @@ const ALL: &str = "all";
 /// Returns all faults of the network, as `--nemesis network` does: [`Partition`], [`OneWayPartition`],
 /// [`Loss`], [`Duplicate`], [`Slow`], [`Hold`] and [`LateCopy`].
 ///
-/// A set fits any cluster, so a test does not warn if some of its faults have no effect. A tuple
+/// A set fits any cluster, so a test warns of its idle faults only if the nodes send each other no message. A tuple
 /// adds further faults: `(faults::network(), Pause)`.
 pub fn network() -> Faults {
     let faults = (
@@ -135,6 +135,10 @@ impl Fault for Member {
 
     fn drops_unsynced(&self) -> bool {
         self.0.drops_unsynced()
+    }
+
+    fn is_offered(&self) -> bool {
+        self.0.is_offered()
     }
 
     fn is_of_set(&self) -> bool {

@@ -39,10 +39,6 @@ impl Fault for TailLatency {
         true
     }
 
-    fn is_offered(&self) -> bool {
-        true
-    }
-
     fn begin(&self, plan: &Plan, _: &Rng) -> Strike {
         // A schedule stores whole milliseconds.
         let max = MAX_DELAY.max(plan.latency.mean() * MAX_FACTOR);

@@ -7,6 +7,7 @@ use super::grudge::{majority, minority_third};
 
 /// The groups of nodes that a fault chooses from, as in `jepsen.nemesis.combined`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Target {
     /// Any number of nodes from one.
     Any,

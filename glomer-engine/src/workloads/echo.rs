@@ -130,7 +130,7 @@ impl Workload for Echo {
         });
         let errors: Vec<Edn> = errors.collect();
         let verdict = if lacks_reply && errors.is_empty() {
-            Verdict::cannot_decide("an :ok entry lacks its reply, such as {:echo \"text\"}")
+            Verdict::unknown("an :ok entry lacks its reply, such as {:echo \"text\"}")
         } else {
             Verdict::new(errors.is_empty())
         };

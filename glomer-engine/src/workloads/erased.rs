@@ -53,6 +53,7 @@ impl AnyWorkload {
 
     /// Returns the same workload under another name.
     #[must_use]
+    #[doc(hidden)]
     pub fn renamed(self, name: &'static str) -> AnyWorkload {
         AnyWorkload(self.0, name)
     }
@@ -84,6 +85,7 @@ impl AnyWorkload {
     }
 
     /// Returns whether the results of reads grow with the run.
+    #[doc(hidden)]
     pub fn outputs_grow(&self) -> bool {
         self.0.outputs_grow()
     }
@@ -118,6 +120,7 @@ impl AnyWorkload {
     }
 
     /// Returns a checker for the entries that a run of this workload wrote.
+    #[doc(hidden)]
     pub fn recheck(&self, setting: &Setting) -> Box<dyn Recheck> {
         self.0.recheck(setting)
     }
@@ -253,7 +256,7 @@ impl<W: Workload> Erased for W {
         workload.begin(setting);
         let verdict = match TypedHistory::read(record) {
             Ok(history) => workload.check(&history.with_cast(setting.cast())),
-            Err(error) => Verdict::cannot_decide(error),
+            Err(error) => Verdict::unknown(error),
         };
         objects::advice(W::NAME, record, verdict)
     }

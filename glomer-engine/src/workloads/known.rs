@@ -57,7 +57,7 @@ impl Workloads {
 impl AnyWorkload {
     /// Returns whether Maelstrom has a workload of this name. The run of a seed depends on that, so that
     /// a workload with another checker has the same runs as the one that it extends.
-    pub fn is_maelstroms(&self) -> bool {
+    pub(crate) fn is_maelstroms(&self) -> bool {
         Workloads::default().get(self.name()).is_ok()
     }
 
@@ -72,12 +72,5 @@ impl AnyWorkload {
     #[doc(hidden)]
     pub fn is_built_in(&self, name: &str) -> bool {
         self.name() == name && !self.is_custom()
-    }
-
-    /// Former name of [`is_custom`](AnyWorkload::is_custom).
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_custom`")]
-    pub fn is_own(&self) -> bool {
-        self.is_custom()
     }
 }

@@ -134,7 +134,6 @@ use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::sim::catch_failure;
 use glomer_runtime::{Error, Rng};
 
-use self::experiment::Experiment;
 use self::link_kind::LinkKind;
 
 pub use self::threads::Threads;
@@ -457,15 +456,9 @@ pub struct Setting {
     pub requires_every_node: bool,
     /// Whether the other nodes must also pass their probes while each node in turn is cut off.
     pub requires_failover: bool,
-    /// What the run asks the nodes after the main phase.
-    #[doc(hidden)]
-    pub asks: Asks,
     /// Whether the run accepts any history, because only what the nodes report matters.
     #[doc(hidden)]
     pub skips_checker: bool,
-    /// Whether the user set the recovery time, even if to its default.
-    #[doc(hidden)]
-    pub limits_recovery: bool,
     /// Timeout for the reply to `init`.
     pub init_timeout: Duration,
     /// Values of the nodes' [options](glomer_runtime::Context::choose), as `Debug` prints them.
@@ -477,9 +470,6 @@ pub struct Setting {
     pub faults_share_time: bool,
     /// Whether partitions and kills follow the acknowledged writes instead of timers.
     pub faults_in_rounds: bool,
-    /// The change with which this run repeats a failing one.
-    #[doc(hidden)]
-    pub experiment: Experiment,
 }
 
 impl Setting {
@@ -504,15 +494,12 @@ impl Setting {
             requires_progress: false,
             requires_every_node: false,
             requires_failover: false,
-            asks: Asks::Probes,
             skips_checker: false,
-            limits_recovery: false,
             init_timeout: Duration::from_secs(10),
             choices: BTreeMap::new(),
             draws_choices: false,
             faults_share_time: false,
             faults_in_rounds: false,
-            experiment: Experiment::default(),
         }
     }
 
@@ -640,21 +627,6 @@ impl<'a> FinalContext<'a> {
         session
     }
 }
-
-/// Former name of [`ReplyForm`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ReplyForm`")]
-pub type Reply = ReplyForm;
-
-/// Former name of [`OpContext`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `OpContext`")]
-pub type Turn<'a, W> = OpContext<'a, W>;
-
-/// Former name of [`FinalContext`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `FinalContext`")]
-pub type FinalTurn<'a> = FinalContext<'a>;
 
 /// Removes a field from a reply whose form is already checked, and returns the field.
 fn take(reply: &mut Edn, field: &str) -> Edn {

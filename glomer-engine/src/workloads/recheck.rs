@@ -67,7 +67,7 @@ impl<W: Workload> Recheck for TypedRecheck<W> {
             .filter_map(|invocation| self.read(invocation, None))
             .collect();
         match self.error {
-            Some(error) => Verdict::cannot_decide(error),
+            Some(error) => Verdict::unknown(error),
             None => self.checking.verdict(unfinished),
         }
     }

@@ -22,7 +22,6 @@ mod throttle;
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap, VecDeque};
-use std::hash::{BuildHasher, RandomState};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -124,7 +123,7 @@ impl Carrier {
         max_payload: usize,
         metrics: Metrics,
     ) -> Self {
-        let random = RandomState::new().hash_one(0);
+        let random = getrandom::u64().expect("the system has random numbers");
         let epoch = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         let epoch = epoch.as_nanos().try_into().unwrap_or(u64::MAX);
         let announcer = Announcer::new(Presence::new(&identity, epoch, random));

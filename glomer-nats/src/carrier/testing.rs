@@ -77,12 +77,11 @@ pub(crate) struct NodeRecord {
     pub(crate) was_disconnected: bool,
     /// The service and the age of the node's oldest request without a reply.
     pub(crate) open_call: Option<(String, Duration)>,
-    #[serde(default)]
     pub(crate) lacks_disk: bool,
-    /// Missing outside of a run, and from carriers of older versions.
+    /// Missing outside of a run.
     pub(crate) link_counts: Option<LinkCounts>,
-    /// The number of the journal's next entry. Also missing from carriers of older versions.
-    pub(crate) journal_end: Option<u64>,
+    /// The number of the journal's next entry.
+    pub(crate) journal_end: u64,
 }
 
 /// The output of a node that is not in the journal, since the start of the run.
@@ -197,7 +196,7 @@ impl Carrier {
             mishap: self.run.as_ref().and_then(|run| run.failure.clone()),
             was_disconnected: self.run.as_ref().is_some_and(|run| run.was_disconnected),
             lacks_disk: self.disk.is_none(),
-            journal_end: self.journal.as_ref().map(Journal::end),
+            journal_end: self.journal.as_ref().map_or(0, Journal::end),
             link_counts: self.run.as_ref().map(|run| run.link_counts.clone()),
             open_call: self
                 .run

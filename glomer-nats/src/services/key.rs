@@ -1,6 +1,7 @@
 //! Represents keys in subjects.
 
 use glomer_runtime::sim::service::Json;
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 
 use super::reply::error;
 
@@ -26,14 +27,13 @@ pub(super) fn key_subject(key: &Json) -> Result<String, String> {
 /// Escapes a string for a subject or a stream name. `%` and two hex digits replace each byte with a
 /// special meaning.
 pub(super) fn escaped(text: &str) -> String {
-    use std::fmt::Write;
-    let mut escaped = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        if byte.is_ascii_graphic() && !b".*>%/\\".contains(&byte) {
-            escaped.push(char::from(byte));
-        } else {
-            let _ = write!(escaped, "%{byte:02X}");
-        }
-    }
-    escaped
+    const SPECIAL: &AsciiSet = &CONTROLS
+        .add(b' ')
+        .add(b'.')
+        .add(b'*')
+        .add(b'>')
+        .add(b'%')
+        .add(b'/')
+        .add(b'\\');
+    utf8_percent_encode(text, SPECIAL).to_string()
 }

@@ -221,7 +221,7 @@ impl Carriers {
     /// Returns the journal of one of so many nodes, and the number of missing entries.
     pub(super) async fn journal(&self, node: &Name, nodes: usize) -> Result<(Vec<Entry>, u64)> {
         // Nodes that gossip may add entries during each round trip, so that no page is ever empty.
-        let end = self.reserve(node).await?.journal_end.unwrap_or(u64::MAX);
+        let end = self.reserve(node).await?.journal_end;
         let mut entries = Vec::new();
         let mut lost = 0;
         let mut from = 0;
@@ -256,7 +256,7 @@ impl Carriers {
 
 /// Returns the problem of a run that cannot reach its server or a carrier.
 pub(super) fn out_of_reach(text: String) -> ProblemKind {
-    ProblemKind::past_limit("cluster-unreachable", text)
+    ProblemKind::Unreachable { headline: text }
 }
 
 /// An order for a carrier. Orders are executed in sequence.

@@ -182,16 +182,6 @@ impl LiveCluster {
                 names[node]
             ));
         }
-        if let Some(node) = before
-            .iter()
-            .position(|record| record.link_counts.is_none())
-        {
-            driver.engine.warn(format!(
-                "the carrier of {} is of an older version, so a message that NATS loses may count \
-                 against the nodes; use the same version for the test and the nodes",
-                names[node]
-            ));
-        }
         driver.watch();
         driver.engine.start(Duration::ZERO);
         let mut noticed = None;
@@ -434,6 +424,8 @@ impl LiveDriver {
                 Action::Wipe(_)
                 | Action::Rate(..)
                 | Action::Leap(..)
+                | Action::SetWallClock(..)
+                | Action::CompleteCrash(_)
                 | Action::DiskHealth(..)
                 | Action::DiskLatency(..) => {}
                 Action::Log(line) | Action::Warn(line) => progress.print_always(&line),
@@ -500,7 +492,7 @@ impl LiveDriver {
             },
             RunFailure::Dropped { text } => {
                 self.has_lost_messages = true;
-                ProblemKind::past_limit("dropped-by-carrier", text)
+                ProblemKind::DroppedByCarrier { headline: text }
             }
         };
         self.engine.failed(node, kind);

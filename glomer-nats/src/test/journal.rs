@@ -171,13 +171,8 @@ impl MergedJournal {
         let body: Arc<str> = message.body.get().into();
         let latest = self.latest.get(&node).copied().unwrap_or(i64::MIN);
         let time = time.max(latest);
-        let event = |time, kind, id| NetEvent {
-            time,
-            kind,
-            id,
-            src: src.clone(),
-            dest: dest.clone(),
-            body: body.clone(),
+        let event = |time, kind, id| {
+            NetEvent::new(time, kind, id, [src.clone(), dest.clone(), body.clone()])
         };
         let sent = match entry.event {
             Event::Sent => None,
@@ -264,14 +259,7 @@ mod tests {
     }
 
     fn client(time: i64, kind: EventKind, src: &str, dest: &str, body: &str) -> NetEvent {
-        NetEvent {
-            time,
-            kind,
-            id: 0,
-            src: src.into(),
-            dest: dest.into(),
-            body: body.into(),
-        }
+        NetEvent::new(time, kind, 0, [src.into(), dest.into(), body.into()])
     }
 
     const HELLO: &str = r#"{"src": "n1", "dest": "n2", "body": {"type": "hello"}}"#;

@@ -168,10 +168,5 @@ async fn link_counts<'a>(
 
 /// Returns the problem of a run that no node is to blame for.
 pub(super) fn cluster_problem(text: String) -> Problem {
-    Problem {
-        node: None,
-        kind: out_of_reach(text),
-        stderr: Vec::new(),
-        log: None,
-    }
+    Problem::without_node(out_of_reach(text))
 }

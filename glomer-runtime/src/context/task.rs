@@ -1,17 +1,9 @@
 //! Tasks that outlive the handler that spawned them.
 
-use std::borrow::Cow;
-use std::cell::{LazyCell, Ref, RefMut};
-use std::collections::binary_heap::PeekMut;
-use std::mem::ManuallyDrop;
-use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
-use std::rc::Rc;
-use std::sync::{Arc, LazyLock, MutexGuard, RwLockReadGuard, RwLockWriteGuard};
 
 use super::{Context, Shared};
 use crate::core::{Origin, OriginKind, Task};
-use crate::registry::Part;
 
 /// # Background tasks
 impl Context {
@@ -111,19 +103,7 @@ impl Context {
     /// `cx.spawn_with(state, …)`, the attribute fills it in. For another `Shared`, or in a helper function or a
     /// closure, write `cx.spawn_with::<State>(state, …)`.
     ///
-    /// With `::<State>`, `state` may also be a reference to one of the standard library's guards, or to a `Box`, `Rc` or `Arc`
-    /// of a type with `#[handlers]`. Dereference any other pointer yourself, as in `&*pointer`.
-    ///
-    /// # States that are pointers
-    ///
-    /// This method takes the state or a pointer to it, and the compiler cannot tell the two apart if
-    /// the state may itself be a pointer. Some earlier versions accepted these calls, which need an edit:
-    ///
-    /// | call | error | write |
-    /// | --- | --- | --- |
-    /// | `spawn_with(state, …)`, and the state is a `Box`, `Rc` or `Arc` of a type `T` with `#[handlers]` | type annotations needed | `spawn_with::<Box<T>>(state, …)` |
-    /// | `spawn_with(state, …)`, and the state is a `Cow<'static, T>` | type annotations needed | `spawn_with::<Cow<'static, T>>(state, …)` |
-    /// | `spawn_with::<T>(&boxed, …)` with a `Box`, `Rc` or `Arc`, and `T` has no `#[handlers]` | expects a `T` here, but got a `Box<T>` | `spawn_with::<T>(&*boxed, …)` |
+    /// If you hold the state through a guard or another pointer, pass `&*guard`.
     ///
     /// # Panics
     ///
@@ -183,44 +163,6 @@ impl<S: 'static> StateOrShared<S> for S {
         Box::new(move || (cx.shared_state(), cx))
     }
 }
-
-/// Lets `spawn_with::<State>` dereference these types, as the compiler would for a parameter `&State`.
-///
-/// An `impl` for every `Deref` would overlap with the one for `S`.
-macro_rules! dereference {
-    (impl [$($generics:tt)*] $Pointer:ty) => {
-        #[diagnostic::do_not_recommend]
-        impl<$($generics)*> StateOrShared<S> for $Pointer {
-            fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {
-                S::task_arguments(self, cx)
-            }
-        }
-    };
-    ($generics:tt $($Pointer:ty),+) => {$(
-        dereference!(impl $generics $Pointer);
-        dereference!(impl $generics &$Pointer);
-        dereference!(impl $generics &mut $Pointer);
-    )+};
-}
-
-dereference!([S: 'static] &S, &mut S, Pin<&S>, Pin<&mut S>);
-dereference!([S: 'static] Ref<'_, S>, Ref<'_, &S>, Ref<'_, &mut S>);
-dereference!([S: 'static] RefMut<'_, S>, RefMut<'_, &S>, RefMut<'_, &mut S>);
-dereference!([S: 'static] MutexGuard<'_, S>, MutexGuard<'_, &S>, MutexGuard<'_, &mut S>);
-dereference!([S: 'static] RwLockReadGuard<'_, S>, RwLockReadGuard<'_, &S>, RwLockReadGuard<'_, &mut S>);
-dereference!([S: 'static] RwLockWriteGuard<'_, S>, RwLockWriteGuard<'_, &S>, RwLockWriteGuard<'_, &mut S>);
-dereference!([S: 'static] Box<&S>, Box<&mut S>, Rc<&S>, Rc<&mut S>, Arc<&S>, Arc<&mut S>);
-dereference!([S: 'static] ManuallyDrop<&S>, ManuallyDrop<&mut S>);
-dereference!([S: 'static] AssertUnwindSafe<&S>, AssertUnwindSafe<&mut S>);
-dereference!([S: Clone + 'static] Cow<'_, S>);
-dereference!([S: Ord + 'static] PeekMut<'_, S>);
-
-// A pointer that owns its target may itself be the state, as `Arc<Mutex<T>>` is. Without the bound, the compiler
-// could not infer `S` for such a state. A target with `#[handlers]` is the state, since its handlers would not
-// run behind a pointer.
-dereference!([S: Part] Box<S>, Rc<S>, Arc<S>, Pin<Box<S>>, Pin<Rc<S>>, Pin<Arc<S>>);
-dereference!([S: Part] ManuallyDrop<S>, AssertUnwindSafe<S>);
-dereference!([S: Part, F: FnOnce() -> S] LazyCell<S, F>, LazyLock<S, F>);
 
 impl<S: 'static> StateOrShared<S> for Shared<S> {
     fn task_arguments(&self, cx: &Context) -> TaskArguments<S> {

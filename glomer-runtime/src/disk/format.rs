@@ -123,8 +123,8 @@ fn change<const N: usize>(record: &mut Vec<u8>, what: &str, name: &str, values: 
 
 /// Returns the numbers before the JSON of a record.
 fn head_of(json: &[u8]) -> String {
-    let head = format!("{:08x} {:08x}", json.len(), checksum(json));
-    let sum = checksum(head.as_bytes());
+    let head = format!("{:08x} {:08x}", json.len(), crc32fast::hash(json));
+    let sum = crc32fast::hash(head.as_bytes());
     format!("={head} {sum:08x} ")
 }
 
@@ -238,7 +238,7 @@ pub(super) fn read(bytes: &[u8], contents: &mut Contents) -> io::Result<End> {
 /// Returns the length of the JSON of a record, if the numbers before it are intact.
 fn length(bytes: &[u8]) -> Option<usize> {
     let head = bytes.get(..HEAD)?;
-    let is_whole = format!(" {:08x} ", checksum(&head[1..18])).as_bytes() == &head[18..];
+    let is_whole = format!(" {:08x} ", crc32fast::hash(&head[1..18])).as_bytes() == &head[18..];
     if is_whole { stated_length(head) } else { None }
 }
 
@@ -254,7 +254,7 @@ fn record(bytes: &[u8]) -> Result<Range<usize>, &'static str> {
     let json = bytes
         .get(HEAD..end)
         .ok_or("the file ends within this record")?;
-    if format!("{:08x}", checksum(json)).as_bytes() != &bytes[10..18] {
+    if format!("{:08x}", crc32fast::hash(json)).as_bytes() != &bytes[10..18] {
         return Err("the checksum of this record does not match");
     }
     // A crash may leave a zero in place of the first or last byte of the last record.
@@ -330,47 +330,4 @@ fn parse(json: &[u8], contents: &mut Contents) -> Result<(), String> {
         });
     }
     Ok(())
-}
-
-/// Returns the CRC-32 as in zlib. It detects any change within 32 consecutive bits.
-fn checksum(bytes: &[u8]) -> u32 {
-    // The contribution of each of eight bytes to the sum, the last byte first.
-    static TABLES: [[u32; 256]; 8] = {
-        let mut tables = [[0; 256]; 8];
-        let mut index = 0;
-        while index < 8 {
-            let mut byte = 0;
-            while byte < 256 {
-                let mut sum = byte as u32;
-                let mut bit = 0;
-                while bit < 8 * (index + 1) {
-                    sum = (sum >> 1) ^ (0xedb8_8320 * (sum & 1));
-                    bit += 1;
-                }
-                tables[index][byte] = sum;
-                byte += 1;
-            }
-            index += 1;
-        }
-        tables
-    };
-
-    let (eights, rest) = bytes.as_chunks::<8>();
-    let sum = eights.iter().fold(!0, |sum, eight| {
-        let eight = u64::from_le_bytes(*eight) ^ u64::from(sum);
-        // Without optimisation, an iterator over these bytes took nearly half the time of the tests of disks.
-        let bytes = eight.to_le_bytes();
-        TABLES[7][bytes[0] as usize]
-            ^ TABLES[6][bytes[1] as usize]
-            ^ TABLES[5][bytes[2] as usize]
-            ^ TABLES[4][bytes[3] as usize]
-            ^ TABLES[3][bytes[4] as usize]
-            ^ TABLES[2][bytes[5] as usize]
-            ^ TABLES[1][bytes[6] as usize]
-            ^ TABLES[0][bytes[7] as usize]
-    });
-
-    !rest.iter().fold(sum, |sum: u32, byte| {
-        (sum >> 8) ^ TABLES[0][((sum ^ u32::from(*byte)) & 0xff) as usize]
-    })
 }

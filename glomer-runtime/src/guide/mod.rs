@@ -27,21 +27,3 @@ pub mod handlers {}
 
 #[doc = include_str!("clock.md")]
 pub mod clock {}
-
-// These were chapters of the tutorial. The modules keep their paths valid.
-#[doc(hidden)]
-pub mod broadcast {}
-#[doc(hidden)]
-pub mod consensus {}
-#[doc(hidden)]
-pub mod disk {}
-#[doc(hidden)]
-pub mod echo {}
-#[doc(hidden)]
-pub mod own {}
-#[doc(hidden)]
-pub mod state {}
-#[doc(hidden)]
-pub mod transactions {}
-#[doc(hidden)]
-pub mod waiting {}

@@ -77,6 +77,7 @@ impl NodeName {
     ///
     /// # Errors
     /// If a name is invalid, reserved, or occurs twice. Returns its index, and the reason.
+    #[doc(hidden)]
     pub fn of_test<T: AsRef<str>>(names: &[T]) -> Result<Vec<NodeName>, (usize, NodeNameError)> {
         let mut known = HashSet::new();
         let checked = names.iter().enumerate().map(|(index, name)| {

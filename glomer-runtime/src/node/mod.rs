@@ -435,16 +435,6 @@ impl<S: 'static> Node<S> {
             self.run_timers(due);
         }
     }
-
-    /// Runs a whole [turn](Self::begin). `feed` passes the new lines to [`handle`](Self::handle).
-    #[deprecated(note = "call `begin`, `receive` for each line, and `end`")]
-    #[doc(hidden)]
-    pub fn turn<R>(&mut self, now: Duration, feed: impl FnOnce(&mut Self) -> R) -> R {
-        self.begin(now);
-        let fed = feed(self);
-        self.end();
-        fed
-    }
 }
 
 /// # Polling after a turn

@@ -244,34 +244,6 @@ impl Kv {
         };
         KvDone(self.call(cas).with_reply_of())
     }
-
-    /// The former name of [`read`](Self::read).
-    #[deprecated(note = "`read` sends its request at once, too")]
-    #[doc(hidden)]
-    pub fn start_read<T: DeserializeOwned>(&self, key: impl Serialize) -> KvValue<T> {
-        self.read(key)
-    }
-
-    /// The former name of [`write`](Self::write).
-    #[deprecated(note = "`write` sends its request at once, too")]
-    #[doc(hidden)]
-    pub fn start_write(&self, key: impl Serialize, value: impl Serialize) -> KvDone {
-        self.write(key, value)
-    }
-
-    /// The former name of [`cas`](Self::cas).
-    #[deprecated(note = "`cas` sends its request at once, too")]
-    #[doc(hidden)]
-    pub fn start_cas<T: Serialize>(&self, key: impl Serialize, from: T, to: T) -> KvDone {
-        self.cas(key, from, to)
-    }
-
-    /// The former name of [`cas_or_create`](Self::cas_or_create).
-    #[deprecated(note = "`cas_or_create` sends its request at once, too")]
-    #[doc(hidden)]
-    pub fn start_cas_or_create<T: Serialize>(&self, key: impl Serialize, from: T, to: T) -> KvDone {
-        self.cas_or_create(key, from, to)
-    }
 }
 
 /// The future of a value in a key-value store; see [`Kv::read`]. Dropping it cancels the request.

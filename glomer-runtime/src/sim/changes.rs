@@ -5,7 +5,6 @@ use super::warning::warn;
 use std::collections::BTreeMap;
 use std::env;
 use std::fmt;
-use std::panic::UnwindSafe;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -98,6 +97,7 @@ impl MessageChange {
     /// If the text is not a list of changes, or names another node.
     #[doc(hidden)]
     #[track_caller]
+    #[doc(hidden)]
     pub fn of_test(nodes: &[String]) -> Vec<MessageChange> {
         let Ok(text) = env::var(WHAT_IF_VARIABLE) else {
             return Vec::new();
@@ -177,9 +177,6 @@ pub(super) struct Changes<T> {
     in_flight: BTreeMap<MessageId, ChangedFate>,
     delayed: BTreeMap<(Duration, MessageId), Passage<T>>,
 }
-
-// A `BTreeMap` demands `RefUnwindSafe` of its values, although it owns them. `Network` must not.
-impl<T: UnwindSafe> UnwindSafe for Changes<T> {}
 
 impl<T> Default for Changes<T> {
     fn default() -> Changes<T> {

@@ -129,7 +129,7 @@ pub fn command_for(seed: u64) -> String {
 }
 
 /// Quotes a string as one shell word, unless the string is empty.
-pub fn quoted(text: &str) -> String {
+fn quoted(text: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "_-.,:/@+".contains(c);
     if text.chars().all(is_plain) {
         text.to_owned()

@@ -19,9 +19,6 @@ pub(super) struct Holds<M> {
     copies: Waiting<M>,
 }
 
-// A `BTreeMap` demands `RefUnwindSafe` of its values, although it owns them. `Network` must not.
-impl<M: std::panic::UnwindSafe> std::panic::UnwindSafe for Holds<M> {}
-
 impl<M> Default for Holds<M> {
     fn default() -> Holds<M> {
         Holds {

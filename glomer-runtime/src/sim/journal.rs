@@ -146,7 +146,7 @@ impl fmt::Display for Journal<'_> {
 pub(super) fn describe(fate: Fate) -> &'static str {
     match fate {
         Fate::Delivered => "delivered",
-        Fate::Dropped(Dropped::Loss) => "lost",
+        Fate::Dropped(Dropped::Loss | Dropped::Connection) => "lost",
         Fate::Dropped(Dropped::Partition) => "partitioned",
         Fate::Dropped(Dropped::Down) => "down",
     }

@@ -321,21 +321,6 @@ pub use crate::hooks::Chooser;
 
 use std::time::Duration;
 
-/// The former name of [`EntryKind`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `EntryKind`")]
-pub type What<'a> = EntryKind<'a>;
-
-/// The former name of [`Fate`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Fate`")]
-pub type Outcome = Fate;
-
-/// The former name of [`Passage`], whose field `fate` was called `outcome`.
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Passage`, and its field `outcome` to `fate`")]
-pub type Event<T> = Passage<T>;
-
 /// Returns a duration in milliseconds.
 pub const fn ms(milliseconds: u64) -> Duration {
     Duration::from_millis(milliseconds)

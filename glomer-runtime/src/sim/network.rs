@@ -160,7 +160,6 @@ pub struct Network<T> {
     connections: Option<Connections>,
     changes: Changes<T>,
     last: Treatment,
-    was_disconnected: bool,
 }
 
 impl<T> fmt::Debug for Network<T> {
@@ -285,7 +284,6 @@ impl<T> Network<T> {
             connections: None,
             changes: Changes::default(),
             last: Treatment::default(),
-            was_disconnected: false,
         }
     }
 
@@ -379,12 +377,6 @@ impl<T> Network<T> {
     #[doc(hidden)]
     pub fn last_treatment(&self) -> Treatment {
         self.last
-    }
-
-    /// Returns whether the last message from [`poll`](Network::poll) is lost only because its connection broke.
-    #[doc(hidden)]
-    pub fn was_disconnected(&self) -> bool {
-        self.was_disconnected
     }
 
     /// Returns when the next message arrives, or `None` if none is in flight.
@@ -526,14 +518,10 @@ impl<T> Network<T> {
     /// Drops an arriving message whose connection has broken, or breaks the connection that drops one.
     fn pass_connection(&mut self, mut passage: Passage<T>) -> Passage<T> {
         let Passage { src, dest, id, .. } = passage;
-        self.was_disconnected = false;
         if let Some(connections) = self.connection(src, dest) {
             match (connections.carries(src, dest, id), passage.fate) {
                 (true, Fate::Dropped(_)) => connections.close(src, dest),
-                (false, Fate::Delivered) => {
-                    passage.fate = Fate::Dropped(Dropped::Loss);
-                    self.was_disconnected = true;
-                }
+                (false, Fate::Delivered) => passage.fate = Fate::Dropped(Dropped::Connection),
                 _ => {}
             }
         }

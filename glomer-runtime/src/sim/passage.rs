@@ -22,10 +22,12 @@ pub type MessageId = u64;
 
 /// The reason why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub enum Dropped {
     /// The link lost it ([`Cluster::set_loss`](super::Cluster::set_loss)). The network decides this when the message is sent.
-    /// A broken connection loses messages, too.
     Loss,
+    /// Its connection had broken.
+    Connection,
     /// The receiver did not accept messages from the sender when this one arrived
     /// ([`Cluster::partition`](super::Cluster::partition)).
     Partition,

@@ -9,4 +9,4 @@ mod run;
 mod stderr;
 mod stdout;
 
-pub use self::run::{Stdio, run, run_with};
+pub use self::run::{Stdio, run};

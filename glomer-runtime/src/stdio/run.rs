@@ -67,12 +67,6 @@ pub fn run<S: Default + 'static>() -> ExitCode {
     Stdio::new().run::<S>()
 }
 
-/// Shorthand for [`Stdio::run_with`] with the default options.
-#[doc(hidden)]
-pub fn run_with<S: 'static>(make: impl FnMut(&Init) -> S + 'static) -> ExitCode {
-    Stdio::new().run_with(make)
-}
-
 /// Options for running a node on standard input and output.
 #[derive(Clone, Copy, Debug, Default)]
 #[must_use = "call `run` to run the node"]

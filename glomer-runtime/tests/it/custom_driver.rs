@@ -9,8 +9,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use futures_channel::oneshot;
+use glomer_runtime::Node;
+use glomer_runtime::driver::{Action, Output};
 use glomer_runtime::prelude::*;
-use glomer_runtime::{Action, Node, Output};
 use serde_json::{Value, json};
 
 #[derive(Default)]

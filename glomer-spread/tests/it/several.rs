@@ -2,7 +2,8 @@
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
-use glomer_spread::{News, Spread};
+use glomer_spread::Spread;
+use serde::de::IgnoredAny;
 
 #[derive(Default, Parts)]
 struct State {
@@ -12,6 +13,7 @@ struct State {
     tags: Spread<String>,
     #[part(prefix = "doubles")]
     doubles: Spread<u64>,
+    #[part(prefix = "squares")]
     squares: Spread<u64>,
 }
 
@@ -20,12 +22,36 @@ fn init(state: &mut State, cx: &Context) -> Result<(), Error> {
     state.numbers.start_on_disk(cx)?;
     state.tags.start_on_disk(cx)?;
     state.doubles.start_on_disk(cx)?;
-    state.squares.start_on_disk_as(cx, Squares, "squares")
+    state.squares.start_on_disk(cx)?;
+
+    // The changelog's step for a set that had a log with a custom name.
+    for (_, (_, values)) in cx.disk().entries::<(IgnoredAny, Vec<u64>)>("squares", ..)? {
+        for value in values {
+            state.squares.insert(cx, value);
+        }
+    }
+    Ok(())
 }
 
-#[handler("squares")]
-fn squares(state: &mut State, cx: &Context, Body(news): Body<News<u64>>) {
-    state.squares.receive(cx, news);
+/// Writes what `844cf0d6` stored for the log `squares`: a value of this node, and two of a peer.
+#[handler("write_named_log")]
+fn write_named_log(_: &State, cx: &Context) {
+    cx.disk().put("squares version", &1);
+    cx.disk().append("squares", &((), [1]));
+    cx.disk().append("squares", &((1, 77, 0), [4, 9]));
+}
+
+#[test]
+fn a_log_with_a_custom_name_moves_into_a_part() {
+    let mut cluster = Cluster::<State>::new(2).start();
+    cluster.call("n0", WriteNamedLog {}).unwrap();
+    cluster.restart("n0");
+    cluster.run_for(secs(5));
+    for node in ["n0", "n1"] {
+        cluster.restart(node);
+        let squares = cluster.state(node, |state| format!("{:?}", state.squares));
+        assert_eq!(squares, "{1, 4, 9}");
+    }
 }
 
 #[handler("add")]
@@ -58,7 +84,7 @@ fn each_set_has_its_own_messages_and_its_own_log() {
     let value = 7;
     let panics = false;
     cluster.call("n1", Add { value, panics }).unwrap();
-    for log in ["spread", "tags.spread", "doubles.spread", "squares"] {
+    for log in ["spread", "tags.spread", "doubles.spread", "squares.spread"] {
         assert!(!cluster.disk("n1").range(log).is_empty(), "{log}");
     }
     assert_sets_survive(cluster);

@@ -98,10 +98,10 @@ table! {
     max_writes_per_key: u64, POSITIVE, Operations, |plan, value| plan.setting.max_writes_per_key = value;
     topology: Topology, listed(), Applies, |plan, value| plan.setting.topology = value;
 
-    probes: bool, BOOL, Applies, |plan, value| plan.setting.asks = if value { Asks::Probes } else { Asks::Nothing };
+    probes: bool, BOOL, Applies, |plan, value| plan.asks = if value { Asks::Probes } else { Asks::Nothing };
     client_timeout: Duration, INTERVAL, Applies, |plan, value| plan.setting.client_timeout = Some(value);
     init_timeout: Duration, SECONDS, Applies, |plan, value| plan.setting.init_timeout = value;
-    recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.setting.limits_recovery) = (value, true);
+    recovery_time: Duration, SECONDS, Applies, |plan, value| (plan.recovery_time, plan.limits_recovery) = (value, true);
     require_progress: bool, BOOL, Applies, |plan, value| (plan.setting.requires_progress, plan.setting.requires_every_node) = (value, value);
     require_failover: bool, BOOL, Applies, |plan, value| { plan.setting.requires_failover = value; plan.setting.requires_every_node |= value };
     tolerate_panics: bool, BOOL, Applies;

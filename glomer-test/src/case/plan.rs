@@ -82,7 +82,7 @@ impl Case {
 
     /// Returns the maximum delay before a node handles a message, or `None` in real time.
     pub fn turn_latency_of(&self, plan: &Plan) -> Option<Duration> {
-        let drawn = || drivers::turn_latency(plan.workload.name(), plan.seed);
+        let drawn = || drivers::turn_latency(plan.seed);
         self.is_virtual()
             .then(|| self.turn_latency.unwrap_or_else(drawn))
     }

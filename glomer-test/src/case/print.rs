@@ -5,10 +5,10 @@ use std::path::Path;
 use glomer_engine::faults::LinkKind;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
-use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::Delivery;
 
 use super::{Case, InReplay, millis, seconds};
+use crate::printable::quoted;
 
 /// The way in which a user gives settings.
 #[derive(Clone, Copy, Debug)]

@@ -135,6 +135,14 @@ pub struct Identity {
 }
 
 impl Identity {
+    /// Returns the identity of a failure of which only the description is known.
+    pub fn from_words(text: &str) -> Identity {
+        Identity {
+            kind: Kind::NodeError,
+            what: glomer_checkers_core::internal::without_numbers(text),
+        }
+    }
+
     pub(crate) fn what(&self) -> &str {
         &self.what
     }

@@ -10,7 +10,7 @@ use super::finding::{Finding, Kind};
 
 pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     let mut all = Vec::new();
-    let panics = &run.journal.stderr.panics;
+    let panics = &run.stderr.panics;
     let fatal = run.problem.as_ref().and_then(|problem| {
         let has_ended = problem.has_ended_by_itself();
         panics
@@ -45,9 +45,6 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
             all.extend(idle.map(Finding::IdleInvariant));
         }
     }
-    for warning in run.epilogue.former_doubts.iter().flatten() {
-        all.push(reported(warning));
-    }
     for name in plan.setting.choices.keys() {
         if !run.choices.contains_key(name) {
             all.push(Finding::UnusedOption(name.clone()));
@@ -62,18 +59,6 @@ pub(super) fn findings(run: &Run, plan: &Plan) -> Vec<Finding> {
     all.extend(unasked(plan));
     all.extend(refused_message(run, plan));
     all
-}
-
-/// Returns the finding for a warning that a node or an earlier version wrote, with its remedy after a semicolon.
-fn reported(warning: &str) -> Finding {
-    let (what, remedy) = match warning.split_once("; ") {
-        Some((what, remedy)) => (what, Some(remedy.to_owned())),
-        None => (warning, None),
-    };
-    Finding::Reported {
-        what: what.to_owned(),
-        remedy,
-    }
 }
 
 /// Finds nodes without a client. Only the clients of a custom workload ask other nodes.

@@ -74,9 +74,7 @@ fn dropped(unanswered: &[&SentRequest], run: &Run, plan: &Plan) -> Option<Findin
 /// Returns the requests that nodes refused before any fault. Conflicts and failed preconditions are no refusals.
 fn refusals(run: &Run, plan: &Plan) -> Option<Requests> {
     // A custom workload may expect errors, and the reason of a stuck node says more.
-    // A run from before Glomer had probes keeps its stored caveats.
-    let epilogue = &run.epilogue;
-    if plan.workload.is_custom() || !epilogue.stuck.is_empty() || epilogue.former_doubts.is_some() {
+    if plan.workload.is_custom() || !run.epilogue.stuck.is_empty() {
         return None;
     }
     let fault_free_until = first_fault(run);
@@ -115,11 +113,10 @@ impl<'a> Failures<'a> {
         let cast = plan.setting.cast();
         let fault_free_until = first_fault(run);
         // The reason of a stuck node, or of a run without any answer, says more.
-        let reports_timeouts =
-            epilogue.stuck.is_empty() && epilogue.former_doubts.is_none() && answers.has_answer;
+        let reports_timeouts = epilogue.stuck.is_empty() && answers.has_answer;
         // A panic has a finding of its own. A fault excuses no error 13, because many runs begin with a
         // fault.
-        let reports_crashes = epilogue.former_doubts.is_none() && run.node_errors.total() == 0;
+        let reports_crashes = run.node_errors.total() == 0;
         // A custom workload may expect rejections, and an unusable request type has a finding of its own.
         let reports_rejections = !plan.workload.is_custom() && epilogue.unusable.is_empty();
 

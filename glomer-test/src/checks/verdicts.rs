@@ -10,6 +10,7 @@ use glomer_engine::workloads::Setting;
 
 /// All verdicts on a history.
 #[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
 pub struct Verdicts {
     /// Verdict of [`exceptions`].
     pub exceptions: Verdict,
@@ -22,6 +23,17 @@ pub struct Verdicts {
 }
 
 impl Verdicts {
+    /// Returns the verdicts of a history that only the checker of its workload has judged.
+    #[doc(hidden)]
+    pub fn of_workload(workload: Verdict) -> Verdicts {
+        Verdicts {
+            exceptions: Verdict::new(true),
+            stats: Verdict::new(true),
+            availability: Verdict::new(true),
+            workload,
+        }
+    }
+
     /// Returns the verdicts with their names in the results.
     pub fn parts(&self) -> [(&'static str, &Verdict); 4] {
         [

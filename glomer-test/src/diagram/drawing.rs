@@ -361,7 +361,7 @@ impl Diagram<'_> {
                 let mut fate = String::new();
                 if let Some(EventKind::Drop(why)) = end.map(|end| end.kind) {
                     cells = cells.replace(['►', '◄'], &DROPPED.to_string());
-                    let _ = write!(fate, ": {}", words::dropped(why, message));
+                    let _ = write!(fate, ": {}", words::dropped(why));
                 }
                 if let Some(end) =
                     end.filter(|end| message.is_dropped() && self.cites_time(message, end))
@@ -391,9 +391,7 @@ impl Diagram<'_> {
                 let src = &*message.sent.src;
                 let dest = &*message.sent.dest;
                 let (mark, fate) = match end.kind {
-                    EventKind::Drop(why) => {
-                        (Mark::Sign(dest, DROPPED), words::dropped(why, message))
-                    }
+                    EventKind::Drop(why) => (Mark::Sign(dest, DROPPED), words::dropped(why)),
                     _ => (Mark::Delivered(src, dest), "delivered"),
                 };
                 let delay = (end.time - message.sent.time) as f64 / 1e9;
@@ -445,13 +443,8 @@ impl Diagram<'_> {
                 what: What::Sign(sent.src.to_string(), TIMER, text),
             });
         }
-        for (index, timer) in ran
-            .into_iter()
-            .filter_map(|index| Some((index, timers.get(index)?)))
-        {
-            if run.journal.causes.timeouts.contains_key(&index)
-                && timeouts.contains(&(timer.time, &timer.node))
-            {
+        for timer in ran.into_iter().filter_map(|index| timers.get(index)) {
+            if timer.timed_out.is_some() && timeouts.contains(&(timer.time, &timer.node)) {
                 continue;
             }
             let text = format!(

@@ -83,10 +83,9 @@ impl Diagram<'_> {
     /// Lists the last messages that a tail latency delayed before the failure. Such a message matters through what
     /// happens in its absence, so no chain of causes leads to it.
     fn late_lines(&self) -> Vec<(i64, String)> {
-        let journal = &self.tested.run.journal;
         let failure = self.end_of_cited();
         let late = self.traffic.messages.iter().rev().filter(|message| {
-            journal.is_late(message.sent.id) && failure.is_none_or(|end| message.sent.time <= end)
+            message.sent.is_late && failure.is_none_or(|end| message.sent.time <= end)
         });
         let lines = late.take(MAX_LATE).filter_map(|message| {
             let sent = &message.sent;

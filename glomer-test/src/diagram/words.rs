@@ -20,12 +20,12 @@ pub(super) fn likeness(traffic: &Traffic<'_>, message: &Message<'_>) -> String {
     content(message) + &request.unwrap_or_default()
 }
 
-pub(super) fn dropped(why: Dropped, message: &Message<'_>) -> &'static str {
+pub(super) fn dropped(why: Dropped) -> &'static str {
     match why {
-        Dropped::Loss if message.is_disconnected => "lost with its connection",
-        Dropped::Loss => "lost",
+        Dropped::Connection => "lost with its connection",
         Dropped::Partition => "dropped by a partition",
         Dropped::Down => "dropped, its receiver is down",
+        _ => "lost",
     }
 }
 

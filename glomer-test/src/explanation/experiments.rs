@@ -90,7 +90,7 @@ pub(crate) struct RestartChanges {
 impl Stall {
     /// Reads a replay, for this stuck node and the messages with these numbers.
     pub(crate) fn new(replay: &Run, stuck: &str, messages: &[u64]) -> Stall {
-        let sightings = &replay.journal.sightings;
+        let sightings = &replay.sightings;
         let mut handlers = BTreeMap::new();
         for sighting in &sightings.all {
             if let Seen::Step(step) = &sighting.seen

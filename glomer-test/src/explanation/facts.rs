@@ -57,7 +57,7 @@ pub(crate) enum Evidence<'a> {
     FirstReport(String, i64),
     /// The last messages to a node before such a turn, or before its exit. The flag says that one was lost with its
     /// connection.
-    LastMessages(String, Vec<(Cow<'a, NetEvent>, bool)>),
+    LastMessages(String, Vec<Cow<'a, NetEvent>>),
     /// The last panic or exception of a process that exited.
     LastPanic(&'a Panic),
     /// The lines of standard output that are not messages.
@@ -114,7 +114,7 @@ impl Evidence<'_> {
     pub(super) fn nodes(&self) -> Vec<&str> {
         match self {
             Evidence::LastMessages(node, events) => {
-                let senders = events.iter().map(|(event, _)| &*event.src);
+                let senders = events.iter().map(|event| &*event.src);
                 senders
                     .filter(|name| !is_client(name))
                     .chain([&**node])
@@ -137,7 +137,7 @@ impl Evidence<'_> {
             Evidence::BrokenTurn(_) | Evidence::FirstReport(..) => vec![Subject::FailedTurn],
             Evidence::LastMessages(_, events) => events
                 .iter()
-                .map(|(event, _)| Subject::Ended(event.id, event.time))
+                .map(|event| Subject::Ended(event.id, event.time))
                 .collect(),
             Evidence::LastEvent {
                 message,
@@ -162,7 +162,7 @@ impl Evidence<'_> {
         match self {
             Evidence::StaleRead(read) => vec![read.message],
             Evidence::ErrorInTurn(event, _) => vec![event.id],
-            Evidence::LastMessages(_, events) => events.iter().map(|(event, _)| event.id).collect(),
+            Evidence::LastMessages(_, events) => events.iter().map(|event| event.id).collect(),
             Evidence::Path(path) => path.messages.clone(),
             _ => Vec::new(),
         }

@@ -89,6 +89,7 @@ pub struct Explanation {
 impl Explanation {
     /// Explains the verdicts on a history. The verdicts have names, and the most important one
     /// comes first.
+    #[doc(hidden)]
     pub fn of_history<'v>(
         verdicts: impl IntoIterator<Item = (&'static str, &'v Verdict)>,
     ) -> Explanation {
@@ -104,6 +105,7 @@ impl Explanation {
 
     /// Replaces each reason, for example by one in the terms of a file.
     #[must_use]
+    #[doc(hidden)]
     pub fn map_reasons(mut self, new: impl Fn(&Reason) -> Reason) -> Explanation {
         self.reasons = self.reasons.iter().map(new).collect();
         self

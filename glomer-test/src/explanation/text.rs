@@ -7,7 +7,7 @@ pub(crate) fn seconds(ns: i64) -> String {
 
 /// Returns the number of columns that text takes in a terminal.
 pub fn columns(text: &str) -> usize {
-    text.chars().count()
+    unicode_width::UnicodeWidthStr::width(text)
 }
 
 /// Returns the number of rows that a string takes in a terminal of this width, which wraps long
@@ -60,6 +60,7 @@ mod tests {
         assert_eq!(wrap(text, 2, &[' ']), ["n1", "sent", "it", "to", "n2"]);
         assert_eq!(wrap(text, 16, &[' ']), [text]);
         assert_eq!(wrap("[1,2,3]", 4, &[' ', ',']), ["[1,", "2,3]"]);
+        assert_eq!(wrap("日本 語", 6, &[' ']), ["日本", "語"]);
         assert_eq!(wrap("", 4, &[' ']), [""]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use glomer_runtime::internal::quoted;
+use crate::printable::quoted;
 
 /// An unused file in a package. An existing one belongs to an earlier regression test.
 #[derive(Debug)]

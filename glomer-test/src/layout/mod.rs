@@ -140,7 +140,7 @@ impl Layout<'_> {
         if self.whole.has_reason(Kind::NodeError) {
             lines.push(errors_by_cause(removed));
         }
-        if self.shown().run.journal.stderr.panics.is_empty() {
+        if self.shown().run.stderr.panics.is_empty() {
             lines.extend(self.whole.panic());
         }
         lines.retain(|line| !line.is_empty());

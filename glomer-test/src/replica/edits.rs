@@ -123,7 +123,7 @@ impl Workload for Edits {
     /// The invariants compare the values, so a run in which no value changes is inconclusive.
     fn check(&self, history: &TypedHistory<Op, bool>) -> Verdict {
         if self.saves.is_none() {
-            return Verdict::cannot_decide(
+            return Verdict::unknown(
                 "a test of `Test::replicas` needs `run_replicas_with` instead of `run`",
             );
         }

@@ -180,12 +180,7 @@ impl<R: Replica<E>, E: DeserializeOwned + 'static> Programs for Nodes<R, E> {
             run.unsettled = None;
         } else {
             // Invariants do not see a failure in the last check, or during the probes.
-            let (place, states) = Default::default();
-            run.unsettled = Some(Unsettled {
-                message,
-                place,
-                states,
-            });
+            run.unsettled.insert(Unsettled::default()).message = message;
         }
     }
 }

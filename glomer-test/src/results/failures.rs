@@ -40,10 +40,6 @@ pub struct FailureGroup {
     pub index: usize,
 }
 
-/// Former name of [`FailureGroup`].
-#[deprecated(note = "renamed to `FailureGroup`")]
-pub type Kind = FailureGroup;
-
 impl Failures {
     /// Counts the failures of a history. Operations without an error are not counted.
     pub fn of(history: &History) -> Failures {

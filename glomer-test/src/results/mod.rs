@@ -40,6 +40,7 @@ const STALE_READS_MAY_HIDE: &str = "in turn, as under Maelstrom: requests of cli
 
 /// The results of a run.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Results {
     /// Verdicts of the checkers.
     pub checked: Verdicts,
@@ -62,6 +63,26 @@ pub struct Results {
 }
 
 impl Results {
+    /// Returns the results of a history that no run of Glomer recorded.
+    #[doc(hidden)]
+    pub fn of_history(
+        history: &History,
+        checked: &Verdicts,
+        why: Explanation,
+        warnings: Vec<String>,
+    ) -> Results {
+        Results {
+            validity: checked.validity(),
+            map: checked.to_edn(history),
+            checked: checked.clone(),
+            why,
+            warnings,
+            asked_nothing: false,
+            delivery: None,
+            messages_per_operation: None,
+        }
+    }
+
     /// Writes the warnings, the explanation and the verdict to the end of the map.
     #[doc(hidden)]
     #[must_use]
@@ -133,7 +154,7 @@ pub fn check_run(run: &Run, expected: &Expectations) -> Results {
 pub(super) fn verdicts(run: &Run, expected: &Expectations) -> Verdicts {
     let workload = &expected.workload;
     let availability = expected.availability;
-    let mut checked = match run.epilogue.refuted.as_ref().or(run.journal.verdict()) {
+    let mut checked = match run.epilogue.refuted.as_ref().or(run.verdict.as_ref()) {
         Some(verdict) => with_verdict(
             verdict.clone(),
             &run.history,
@@ -244,10 +265,9 @@ fn per_operation(these: Counts, invocations: usize) -> Option<f64> {
 fn net(journal: &Journal, invocations: usize) -> Edn {
     let clients = journal.clients();
     let servers = journal.servers();
-    let all = Counts {
-        sent: clients.sent + servers.sent,
-        received: clients.received + servers.received,
-    };
+    let mut all = clients;
+    all.sent += servers.sent;
+    all.received += servers.received;
     let counts = |counts: Counts| {
         Edn::map([
             ("send-count", counts.sent.into()),
@@ -274,7 +294,6 @@ fn net(journal: &Journal, invocations: usize) -> Edn {
 fn timing(timing: &Timing) -> (&'static str, Edn) {
     match timing {
         Timing::Real { lateness: how_late } => ("lateness", lateness(how_late)),
-        Timing::Elsewhere => ("clock", Edn::map([("time", Edn::kw("real"))])),
         Timing::Virtual {
             turn_latency,
             turns,
@@ -291,6 +310,7 @@ fn timing(timing: &Timing) -> (&'static str, Edn) {
             }
             ("clock", clock)
         }
+        _ => ("clock", Edn::map([("time", Edn::kw("real"))])),
     }
 }
 

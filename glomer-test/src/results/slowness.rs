@@ -34,9 +34,7 @@ pub enum Diagnosis {
 impl Judged {
     /// Returns the shortcuts of a run, if they may be the only cause of its failure or the cause of a caveat.
     pub(crate) fn suspected_shortcuts(&self, run: &Run, plan: &Plan) -> Option<Shortcuts> {
-        let mut taken = run.epilogue.shortcuts;
-        // Older runs record only this.
-        taken.delayed_loop |= run.epilogue.loops.iter().any(|found| found.is_delayed);
+        let taken = run.epilogue.shortcuts;
         if taken.is_empty() || self.answers.is_rejected() {
             return None;
         }

@@ -12,7 +12,6 @@ use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::{Script, SettingExt};
-use glomer_runtime::internal::quoted;
 
 use super::judged::Judged;
 use super::remarks::Remarks;
@@ -23,6 +22,7 @@ use crate::checks::answers::{Lack, Missing};
 use crate::checks::finding::{Finding, Identity, Kind};
 use crate::checks::verdicts::Verdicts;
 use crate::explanation::words::errors::{panicked, without_backtraces};
+use crate::printable::quoted;
 
 /// Width of the results in an explanation.
 pub(crate) const WIDTH: usize = 100;
@@ -402,10 +402,8 @@ impl Tested {
         if has_panic || self.has_reason(Kind::RefusedStart) {
             return None;
         }
-        let without_log = Problem {
-            log: None,
-            ..problem.clone()
-        };
+        let mut without_log = problem.clone();
+        without_log.log = None;
         let mut why = format!("Why: {}", without_log.to_string().trim_end());
         if let ProblemKind::Stranger { field: "dest", .. } = problem.kind {
             let nodes = self.plan.setting.nodes.iter().map(String::as_str);

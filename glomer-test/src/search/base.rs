@@ -23,7 +23,7 @@ impl Base {
     }
 
     pub(super) fn asking(mut self, asks: Asks) -> Base {
-        self.plan.setting.asks = asks;
+        self.plan.asks = asks;
         self
     }
 

@@ -98,8 +98,8 @@ fn repeat(nodes: &dyn Nodes, first: &Tested, thread: usize, detail: Detail) -> i
     let max_work = max_work(first);
     let at_full_speed = |since| {
         let mut plan = first.plan.clone();
-        plan.setting.experiment.full_speed_since = Some(since);
-        plan.setting.experiment.max_work = Some(max_work);
+        plan.experiment.full_speed_since = Some(since);
+        plan.experiment.max_work = Some(max_work);
         plan
     };
 
@@ -113,8 +113,8 @@ fn repeat(nodes: &dyn Nodes, first: &Tested, thread: usize, detail: Detail) -> i
     {
         let mut plan = at_full_speed(since);
         // Only retried reads tell a lost write from a late one.
-        if plan.setting.asks == Asks::Nothing {
-            plan.setting.asks = Asks::Reads;
+        if plan.asks == Asks::Nothing {
+            plan.asks = Asks::Reads;
         }
         match run(plan)? {
             None => return Ok(Outcome::Open),

@@ -137,6 +137,7 @@ fn describe(event: &NetEvent) -> String {
         src,
         dest,
         body,
+        ..
     } = event;
     let seconds = (*time).max(0) as f64 / 1e9;
     let kind = format!("{kind:?}").to_lowercase();
@@ -156,7 +157,7 @@ pub fn between_logs(
         let common = whole_lines(&logs[0]).min(whole_lines(&logs[1]));
         let logs = logs.each_ref().map(|log| String::from_utf8_lossy(log));
         let [first, second] = [0, 1].map(|index| {
-            let ids = &runs[index].0.journal.stderr.ids;
+            let ids = &runs[index].0.stderr.ids;
             let lines = logs[index].lines().map(move |text| LogLine { text, ids });
             lines.take(if are_truncated { common } else { usize::MAX })
         });

@@ -130,8 +130,8 @@ fn with_states(mut tested: Tested, second: Recording) -> Tested {
 fn explain_slowness(nodes: &dyn Nodes, mut tested: Tested, took: Duration) -> Tested {
     let mut plan = tested.plan.clone();
     plan.setting.skips_checker = true;
-    if !tested.run.epilogue.has_probed && plan.setting.asks == Asks::Probes {
-        plan.setting.asks = Asks::Reads;
+    if !tested.run.epilogue.has_probed && plan.asks == Asks::Probes {
+        plan.asks = Asks::Reads;
     }
     let without_checker = nodes.repeat(&tested.case, plan, 0, Detail::States);
     let unchecked = without_checker.map_or(took, |recording| recording.took);

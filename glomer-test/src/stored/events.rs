@@ -50,9 +50,6 @@ const VERSION: u64 = 2;
 /// Maximum size of all lines that a reader holds in memory, in bytes.
 const MAX_BYTES: usize = 512 << 20;
 
-/// The cause of a loss on a broken connection.
-const CONNECTION: &str = "connection";
-
 /// Earlier versions stored the `msg_id` of a timeout only behind these words.
 const FORMER_TIMEOUT: &str = "the timeout of its request with msg_id ";
 
@@ -61,7 +58,11 @@ const KINDS: [(EventKind, &str, Option<&str>); 6] = [
     (EventKind::Send, "send", None),
     (EventKind::Recv, "receive", None),
     (EventKind::Drop(Dropped::Loss), "drop", Some("loss")),
-    (EventKind::Drop(Dropped::Loss), "drop", Some(CONNECTION)),
+    (
+        EventKind::Drop(Dropped::Connection),
+        "drop",
+        Some("connection"),
+    ),
     (
         EventKind::Drop(Dropped::Partition),
         "drop",
@@ -151,10 +152,10 @@ pub fn write(dir: &Path, journal: &Journal, nodes: &[String], logs: &Path) -> io
             write_line(&mut out, &network_line(journal, &event, &mut in_flight))?;
         }
         journal.readable()?;
-        for (index, timer) in journal.timers().iter().enumerate() {
+        for timer in journal.timers() {
             let line = Line {
                 event: "timer",
-                msg_id: journal.causes.timeouts.get(&index).copied(),
+                msg_id: timer.timed_out,
                 time: Some(timer.time),
                 node: Some(timer.node.as_str().into()),
                 text: Some(timer.what.as_str().into()),
@@ -203,11 +204,8 @@ fn network_line<'a>(journal: &Journal, event: &'a NetEvent, in_flight: &mut InFl
             None
         },
         ignored: event.kind == EventKind::Recv && journal.causes.ignored.contains(&event.id),
-        late: event.kind == EventKind::Send && journal.is_late(event.id),
-        cause: match event.kind {
-            EventKind::Drop(Dropped::Loss) if journal.is_disconnected(event.id) => Some(CONNECTION),
-            _ => cause,
-        },
+        late: event.is_late,
+        cause,
         ..Line::default()
     };
     let message = [&event.src, &event.dest, &event.body].map(Arc::clone);
@@ -358,7 +356,7 @@ impl Reader<'_> {
                 let msg_id = line
                     .msg_id
                     .or_else(|| what.strip_prefix(FORMER_TIMEOUT)?.parse().ok());
-                self.loader.journal.add_fired_timer(
+                self.loader.journal.add_timer(
                     needed(line.time, "time")?,
                     needed(line.node, "node")?.into_owned(),
                     &msg_id.map_or(FiredTimer::Other(what), FiredTimer::Timeout),
@@ -401,7 +399,6 @@ impl Reader<'_> {
             self.held += size(&message);
             self.in_flight.insert(id, message.clone());
         }
-        let [src, dest, body] = message;
         let time = needed(line.time, "time")?;
         if let Some(operation) = line.operation {
             self.held += 16;
@@ -415,22 +412,9 @@ impl Reader<'_> {
             self.held += 16;
             self.loader.journal.causes.ignored.insert(id);
         }
-        if line.late {
-            self.held += 16;
-            self.loader.journal.add_late(id);
-        }
-        if line.cause == Some(CONNECTION) {
-            self.held += 16;
-            self.loader.journal.add_disconnected(id);
-        }
-        self.loader.add(&NetEvent {
-            time,
-            kind,
-            id,
-            src,
-            dest,
-            body,
-        })
+        let mut event = NetEvent::stored(time, kind, id, message);
+        event.is_late = line.late;
+        self.loader.add(event)
     }
 
     fn add_to_node(&mut self, line: Line<'_>) -> io::Result<()> {

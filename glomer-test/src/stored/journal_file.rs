@@ -15,16 +15,17 @@ use glomer_runtime::sim::Dropped;
 /// Number of events between two seek points, from which a reader can start.
 const STRIDE: usize = 4_096;
 /// Size of an event without its body.
-const HEAD: usize = 29;
+const HEAD: usize = 31;
 const BUFFER: usize = 256 << 10;
 
 /// A kind of event with its number in the file.
-const KINDS: [EventKind; 5] = [
+const KINDS: [EventKind; 6] = [
     EventKind::Send,
     EventKind::Recv,
     EventKind::Drop(Dropped::Loss),
     EventKind::Drop(Dropped::Partition),
     EventKind::Drop(Dropped::Down),
+    EventKind::Drop(Dropped::Connection),
 ];
 
 /// A file with network events, to which a run adds.
@@ -79,7 +80,7 @@ impl JournalFile {
             bytes.extend(self.number(&event.src).to_le_bytes());
             bytes.extend(self.number(&event.dest).to_le_bytes());
             bytes.extend(length.to_le_bytes());
-            bytes.push(kind);
+            bytes.extend([kind, event.is_truncated.into(), event.is_late.into()]);
             bytes.extend(event.body.as_bytes());
         }
         self.file.write_all_at(&bytes, self.bytes)?;
@@ -170,14 +171,16 @@ impl Events<'_> {
         self.body.resize(short(24), 0);
         self.file.read_exact(&mut self.body)?;
         let body = str::from_utf8(&self.body).map_err(io::Error::other)?;
-        Ok(NetEvent {
-            time: i64::from_le_bytes(long(0)),
-            kind: KINDS[usize::from(head[28])],
-            id: u64::from_le_bytes(long(8)),
-            src: self.names[short(16)].clone(),
-            dest: self.names[short(20)].clone(),
-            body: body.into(),
-        })
+        let name = |at: usize| self.names[short(at)].clone();
+        let mut event = NetEvent::new(
+            i64::from_le_bytes(long(0)),
+            KINDS[usize::from(head[28])],
+            u64::from_le_bytes(long(8)),
+            [name(16), name(20), body.into()],
+        );
+        event.is_truncated = head[29] != 0;
+        event.is_late = head[30] != 0;
+        Ok(event)
     }
 }
 
@@ -189,14 +192,23 @@ mod tests {
     fn all_events_are_read_back_from_any_time_on() {
         let folder = tempfile::tempdir().unwrap();
         let mut file = JournalFile::create(folder.path()).unwrap();
-        let event = |index: usize| NetEvent {
+        let event = |index: usize| {
+            let message = [
+                format!("n{}", index % 3),
+                format!("c{}", index % 70),
+                "é".repeat(index % 10),
+            ];
             // Many events have the same time.
-            time: (index / 1_000) as i64 - 2,
-            kind: KINDS[index % KINDS.len()],
-            id: index as u64,
-            src: format!("n{}", index % 3).into(),
-            dest: format!("c{}", index % 70).into(),
-            body: "é".repeat(index % 10).into(),
+            let time = (index / 1_000) as i64 - 2;
+            let mut event = NetEvent::new(
+                time,
+                KINDS[index % KINDS.len()],
+                index as u64,
+                message.map(Arc::from),
+            );
+            event.is_truncated = index.is_multiple_of(5);
+            event.is_late = index.is_multiple_of(7);
+            event
         };
         let events: Vec<NetEvent> = (0..3 * STRIDE).map(event).collect();
         for some in events.chunks(1_500) {

@@ -35,12 +35,8 @@ impl JournalLoader {
     ///
     /// # Errors
     /// If the file cannot be written, or exceeds the limit of a run.
-    pub(crate) fn add(&mut self, event: &NetEvent) -> io::Result<()> {
-        let NetEvent {
-            src, dest, body, ..
-        } = event;
-        self.journal
-            .record(event.time, event.kind, event.id, src, dest, body);
+    pub(crate) fn add(&mut self, event: NetEvent) -> io::Result<()> {
+        self.journal.record(event);
         if self.journal.waiting() >= BATCH {
             self.write()?;
         }

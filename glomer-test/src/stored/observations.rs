@@ -90,7 +90,7 @@ impl Observations {
             errors: run.node_errors.causes.clone(),
             ended: run.node_errors.ended.clone(),
             unhandled: run.unhandled.clone(),
-            stderr: run.journal.stderr.clone(),
+            stderr: run.stderr.clone(),
             missed_targets: tested.remarks.missed_targets.clone(),
             of_test: Some((
                 tested.remarks.failed_checks.clone(),
@@ -127,6 +127,6 @@ impl Observations {
         }
         run.node_errors.ended = self.ended;
         run.unhandled = self.unhandled;
-        run.journal.stderr = self.stderr;
+        run.stderr = self.stderr;
     }
 }

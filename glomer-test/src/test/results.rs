@@ -92,7 +92,10 @@ impl Tests {
             .into_iter()
             .take(WARNINGS_OF_RUNS);
         let own = self.warnings.iter().cloned();
-        own.chain(self.summary.warnings()).chain(of_runs).collect()
+        own.chain(self.summary.warnings())
+            .chain(of_runs)
+            .chain(self.summary.needless_faults_warning())
+            .collect()
     }
 
     /// Returns the number of runs with this verdict. Some runs after the first one that is not
@@ -132,12 +135,7 @@ impl Tests {
     #[track_caller]
     fn report(&self) {
         let Some(tested) = &self.refused else {
-            // Programs may expect that `warnings` is empty for nodes that need no network.
-            for warning in self
-                .warnings()
-                .into_iter()
-                .chain(self.summary.needless_faults_warning())
-            {
+            for warning in self.warnings() {
                 warn(&printable(&warning));
             }
             if let (_, Some(shortfall)) = self.summary.verdict() {

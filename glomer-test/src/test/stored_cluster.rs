@@ -12,7 +12,7 @@ use glomer_checkers_core::history::{History, Op, OpType, Process};
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Incident, Run};
-use glomer_engine::internal::engine::journal::{EventKind, Journal};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
 use glomer_engine::internal::period::{Change, Condition, FaultPeriod};
 use glomer_runtime::internal::{FailedCluster, FailureReport, OutageKind};
@@ -51,12 +51,13 @@ fn write(dir: &Path, failed: &FailedCluster<'_>) -> io::Result<()> {
     }
     let mut run = Run::recorded(history(failed), journal(failed));
     add_requests(&mut run, failed.operations);
-    run.violation = failed.violation.map(|violation| Incident {
-        time: nanos(failed.now),
-        node: violation.node.clone(),
-        step: violation.step.clone(),
-        states: violation.states.clone(),
-        explains_itself: false,
+    run.violation = failed.violation.map(|violation| {
+        Incident::new(
+            nanos(failed.now),
+            violation.node.clone(),
+            violation.step.clone(),
+            violation.states.clone(),
+        )
     });
     let verdict = Verdict::new(false).because(reason(failed, &run));
     // Without the first messages, a command for another fate would have the wrong number.
@@ -206,8 +207,8 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
         let Ok(Line { body }) = serde_json::from_str(&line) else {
             continue;
         };
-        let [src, dest, body]: [Arc<str>; 3] = [src.into(), dest.into(), body.get().into()];
-        journal.record(nanos(entry.at), kind, id, &src, &dest, &body);
+        let message = [src, dest, body.get()].map(Arc::from);
+        journal.record(NetEvent::new(nanos(entry.at), kind, id, message));
     }
     // Timers without the messages around them would mislead.
     let first = if failed.journal.forgotten() > 0 {
@@ -216,7 +217,7 @@ fn journal(failed: &FailedCluster<'_>) -> Journal {
         None
     };
     for (at, node, timer) in failed.timers.iter().filter(|timer| Some(timer.0) >= first) {
-        journal.add_fired_timer(nanos(*at), failed.nodes[*node].clone(), timer);
+        journal.add_timer(nanos(*at), failed.nodes[*node].clone(), timer);
     }
     for (at, node, crash) in &failed.crashes {
         journal.add_crash(nanos(*at), failed.nodes[*node].clone(), crash.clone());

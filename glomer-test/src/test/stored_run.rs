@@ -1,13 +1,14 @@
 //! Stores the run of a failed test in a folder beside the programs that Cargo built.
 
 use std::io;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use glomer_runtime::internal::quoted;
 use glomer_runtime::sim::command_for;
 
 use super::Tested;
 use super::paths::path_for_test;
+use crate::printable::quoted;
 use crate::search::shrink::Shrunk;
 use crate::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
@@ -21,7 +22,9 @@ const NOT_INSTALLED: &str = "\n  The PATH has no `glomer`: install glomer-workbe
 /// Returns whether the PATH has a `glomer`.
 pub fn is_installed() -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|folder| folder.join("glomer").is_file())
+    let mut files =
+        std::env::split_paths(&path).flat_map(|folder| folder.join("glomer").metadata());
+    files.any(|file| file.is_file() && file.mode() & 0o111 != 0)
 }
 
 /// Lets `fill` store runs in an empty folder for the test on this thread, and return the folder of the run that the

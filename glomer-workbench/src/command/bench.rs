@@ -139,7 +139,7 @@ impl Load {
     fn plan(&self, time_limit: Duration) -> Plan {
         let mut plan = Plan::of(self.workload.clone(), self.nodes);
         plan.setting.latency = self.latency;
-        plan.setting.asks = glomer_engine::workloads::Asks::Nothing;
+        plan.asks = glomer_engine::workloads::Asks::Nothing;
         Plan {
             seed: 1,
             interval: Some(Duration::from_secs_f64(1.0 / self.rate)),
@@ -165,7 +165,7 @@ impl Load {
             problem.map_or_else(|| format!("{ending:?}").to_lowercase(), Problem::headline);
         let late = |quantile| match &run.timing {
             Timing::Real { lateness } => lateness.value_at_quantile(quantile) as f64 / 1_000.0,
-            Timing::Virtual { .. } | Timing::Elsewhere => 0.0,
+            _ => 0.0,
         };
         let row = format!(
             "| {} × {}, rate {}, latency {} ms | {verdict} | {:.3} s | {} | {:.2} / {:.2} / {:.2} ms | {:.0} % / {:.0} % of a core |",

@@ -117,7 +117,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     };
     check_faults(dir, &schedule)?;
     let is_of_test = case.program.is_empty();
-    let is_trusted = consent::is_trusted(dir, &case);
+    let is_trusted = consent::is_trusted(&case);
     // An argument may name a program, too, as for `python3`.
     let names_program = if args.program.is_empty() {
         !is_of_test

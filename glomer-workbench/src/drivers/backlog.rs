@@ -1,7 +1,7 @@
 //! The limit on the bytes that wait at the pipes of all nodes: unread input, and unfinished lines.
 
 use glomer_engine::internal::engine::limits::{PER_NODE, memory_limit};
-use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::{Limit, ProblemKind};
 
 /// Returns a problem if one node's backlog has grown to `bytes` and the sum of `all` backlogs
 /// exceeds the limit.
@@ -17,6 +17,6 @@ pub(super) fn check(
              each node must read its standard input, and end each message with a line break",
             limit >> 20
         );
-        ProblemKind::past_limit("full-pipes", headline)
+        Limit::Pipes.exceeded(headline)
     })
 }

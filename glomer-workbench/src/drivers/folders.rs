@@ -12,6 +12,7 @@ use glomer_test::internal::stored::folder::{make_dir, with_path};
 use rustix::fs::{Mode, OFlags, SeekFrom, seek};
 use rustix::io::Errno;
 use tempfile::TempDir;
+use walkdir::WalkDir;
 
 /// The number of bytes that are copied at once.
 pub(super) const CHUNK: u64 = 256 << 10;
@@ -47,21 +48,20 @@ pub(super) fn is_folder(path: &Path) -> bool {
 
 /// Returns the relative paths of everything below a folder, sorted. A folder comes before its content.
 pub(super) fn list(root: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
-    let mut found = Vec::new();
-    let mut unlisted = Vec::from_iter(is_folder(root).then(PathBuf::new));
-    while let Some(folder) = unlisted.pop() {
-        let real = root.join(&folder);
-        for entry in fs::read_dir(&real).map_err(with_path(&real))? {
-            let path = folder.join(entry.map_err(with_path(&real))?.file_name());
-            let about = metadata(&root.join(&path))?;
-            if about.is_dir() {
-                unlisted.push(path.clone());
-            }
-            found.push((path, about));
-        }
+    if !is_folder(root) {
+        return Ok(Vec::new());
     }
-    found.sort_by(|(left, _), (right, _)| left.cmp(right));
-    Ok(found)
+    let entries = WalkDir::new(root)
+        .min_depth(1)
+        .sort_by_file_name()
+        .into_iter();
+    entries
+        .map(|entry| {
+            let entry = entry?;
+            let path = entry.path().strip_prefix(root).map_err(io::Error::other)?;
+            Ok((path.to_owned(), entry.metadata()?))
+        })
+        .collect()
 }
 
 /// Lets the owner change a folder, and all folders below it.

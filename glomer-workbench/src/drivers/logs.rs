@@ -308,7 +308,7 @@ impl NodeLogs {
             // In real time, a mark may come long after its line.
             let exact_marks: &[(Duration, u64)] = match run.timing {
                 Timing::Virtual { .. } => marks,
-                Timing::Real { .. } | Timing::Elsewhere => &[],
+                _ => &[],
             };
             errors.read(node, &*log, exact_marks)?;
             let log = String::from_utf8_lossy(&log);
@@ -327,7 +327,7 @@ impl NodeLogs {
                 mark.map(|(time, _)| run.time_of(*time))
             };
             let panics = panics::find(node, &log, fate, time);
-            run.journal.stderr.panics.extend(panics);
+            run.stderr.panics.extend(panics);
         }
         if let Some(NodeLog { node, .. }) = self.logs.iter().find(|log| log.is_overwritten) {
             run.doubts.push(format!(
@@ -335,7 +335,7 @@ impl NodeLogs {
                  or open /dev/stderr for appending"
             ));
         }
-        run.journal.stderr.ids = self.ids.clone();
+        run.stderr.ids = self.ids.clone();
         errors.finish(run);
         Ok(())
     }

@@ -86,7 +86,7 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
                 "faults of disks need nodes in the process of a `Test`, and these nodes are processes \
                  of their own"
             }
-            Needs::VirtualTime | Needs::Nothing => {
+            _ => {
                 "faults of clocks, held or late messages and power losses need virtual time, and these nodes run in real time; add --clock virtual"
             }
         };

@@ -265,6 +265,8 @@ impl ProcessDriver<'_> {
                 // `fits` refuses such faults before the run.
                 Action::Rate(..)
                 | Action::Leap(..)
+                | Action::SetWallClock(..)
+                | Action::CompleteCrash(_)
                 | Action::DiskHealth(..)
                 | Action::DiskLatency(..) => {}
                 Action::Log(line) => self.progress.print_always(&line),

@@ -5,10 +5,9 @@
 //! they have inherited a tag in their environment. Without `/bin/sh`, only the end of a run kills
 //! its nodes.
 
-use std::hash::{BuildHasher, RandomState};
 use std::io::Write;
 use std::os::unix::process::CommandExt;
-use std::process::{self, ChildStdin, Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
 use std::sync::LazyLock;
 
 /// The environment variable with the tag.
@@ -42,7 +41,10 @@ struct Reaper {
 }
 
 static REAPER: LazyLock<Reaper> = LazyLock::new(|| {
-    let tag = format!("{:016x}", RandomState::new().hash_one(process::id()));
+    let tag = format!(
+        "{:016x}",
+        getrandom::u64().expect("the system has random numbers")
+    );
     let shell = Command::new("/bin/sh")
         .args(["-c", SCRIPT, "glomer-reaper", &format!("{TAG}={tag}")])
         .current_dir("/")

@@ -35,11 +35,6 @@ inventory::submit! { PageWriter { write, link_smallest } }
 /// Styles of all pages.
 pub(crate) const STYLE: &str = include_str!("page.css");
 
-/// Former name of [`ReportInput`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ReportInput`")]
-pub type Input<'a> = ReportInput<'a>;
-
 /// Writes the report of a run to the directory `dir`, which exists and has the logs.
 ///
 /// The size of each file has a limit, and a file says what it leaves out. The page needs no other

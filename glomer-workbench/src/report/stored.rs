@@ -207,14 +207,8 @@ fn add_events(
         let (Some(src), Some(dest)) = (name(src), name(dest)) else {
             return Err("a message has an unknown sender or receiver".to_owned());
         };
-        let event = |kind, time| NetEvent {
-            time,
-            kind,
-            id,
-            src: src.clone(),
-            dest: dest.clone(),
-            body: body.clone(),
-        };
+        let event =
+            |kind, time| NetEvent::stored(time, kind, id, [&src, &dest, &body].map(Arc::clone));
         events
             .entry(sent)
             .or_insert_with(|| event(EventKind::Send, sent_at));

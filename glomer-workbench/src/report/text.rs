@@ -90,15 +90,7 @@ pub(super) fn excerpt(value: &impl Display, max_chars: usize) -> String {
 
 /// Formats a count with separators: `1,234,567`.
 pub(super) fn count(n: usize) -> String {
-    let digits = n.to_string();
-    let mut text = String::new();
-    for (i, digit) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
+    thousands::Separable::separate_with_commas(&n)
 }
 
 /// Formats a time in ns with a suitable unit.

@@ -59,10 +59,12 @@ impl Workspace {
         let notes = self.path("ran");
         let _ = fs::remove_dir_all(&notes);
         fs::create_dir(&notes).unwrap();
-        let output = Command::new(GLOMER)
-            .args(args.split_whitespace())
-            .arg("--store")
-            .arg(self.path("store"))
+        let mut command = Command::new(GLOMER);
+        command.args(args.split_whitespace());
+        if !args.starts_with("shrink") {
+            command.arg("--store").arg(self.path("store"));
+        }
+        let output = command
             .current_dir(self.path("crates").join(folder))
             .env("CARGO_TARGET_DIR", self.path("target"))
             .env("GLOMER_PROFILE", "dev")
@@ -207,18 +209,27 @@ fn default_run_chooses_among_several_binaries() {
 fn a_choice_that_differs_from_cargo_run_has_a_warning() {
     let programs = ["bin/node", "bin/server", "examples/echo"];
     let workspace = Workspace::new().with("node", SERVER, &programs);
-    let tested = workspace.glomer("node", &format!("{TEST} --package node"));
-    tested.assert("node/bin/node", &["server"]);
     let tested = workspace.glomer("node", "challenge 1");
     tested.assert("node/examples/echo", &["server"]);
+}
 
-    // Without its name, the stored run would be repeated with `node`.
-    workspace
-        .glomer("node", TEST)
-        .assert("node/bin/server", &[]);
-    let run = fs::read(workspace.path("store/latest/run.json")).unwrap();
-    let run: serde_json::Value = serde_json::from_slice(&run).unwrap();
-    assert_eq!(run["case"]["program"]["bin"], "server");
+#[test]
+fn default_run_wins_over_the_name_of_the_package_except_in_a_stored_run() {
+    let workspace = Workspace::new().with("node", SERVER, &["bin/node", "bin/server"]);
+    let path = workspace.path("store/latest/run.json");
+    for args in [TEST, &format!("{TEST} --package node")] {
+        workspace
+            .glomer("node", args)
+            .assert("node/bin/server", &[]);
+        let run: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        assert_eq!(run["case"]["program"]["bin"], "server");
+    }
+
+    let mut run: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    run["case"]["program"] = serde_json::json!({"package": "node"});
+    fs::write(&path, run.to_string()).unwrap();
+    let shrunk = workspace.glomer("", "shrink ../store/latest --yes");
+    shrunk.assert("node/bin/node", &["server"]);
 }
 
 #[test]

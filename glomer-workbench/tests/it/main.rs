@@ -4,7 +4,6 @@ mod cargo;
 mod check;
 mod cli;
 mod new_crate;
-mod released_types;
 mod report;
 mod slow;
 mod terminal;

@@ -53,7 +53,7 @@ fn check_lock(seed: u64, rng: &Rng) -> (String, Tally) {
 
     let blamed = tests.refused().filter(|refused| {
         let mut plan = refused.plan.clone();
-        plan.setting.experiment.full_speed_since = Some(secs(0));
+        plan.experiment.full_speed_since = Some(secs(0));
         let run = in_process::run(plan.clone(), turn_latency, |_| Program::of::<SpinLock>());
         Tested::of(refused.case.clone(), plan, run).validity() != refused.validity()
     });

@@ -136,12 +136,14 @@ fn the_evidence_names_the_faults_that_no_seed_drew() {
 }
 
 #[test]
-fn a_set_fits_each_cluster_without_a_warning() {
+fn a_set_fits_each_cluster() {
     for nodes in [1, 2, 3, 5] {
         for set in [faults::network(), faults::all()] {
             let test = Test::new(Echo).nodes(nodes).time_limit(secs(10));
             let tests = test.nemesis(set).seeds(0..18).run::<Scenario>();
-            assert!(tests.warnings().is_empty(), "{:?}", tests.warnings());
+            let mut warnings = tests.warnings();
+            warnings.retain(|text| !text.starts_with("the nodes sent each other no message"));
+            assert!(warnings.is_empty(), "{warnings:?}");
             tests.assert_valid();
         }
     }

@@ -212,7 +212,7 @@ fn a_value_that_is_lost_after_the_main_phase_violates_safety() {
 fn an_option_of_check_changes_only_its_own_part_of_the_verdict() {
     let add = "held.add(body[\"message\"])";
     for (change, codes) in [
-        ("now > 1e9 and sys.exit(3)", [2, 2]),
+        ("now > 1e9 and sys.exit(3)", [255, 255]),
         ("if body['message'] == 9: body['msg_id'] = 0", [0, 1]),
     ] {
         let sandbox = Sandbox::new(GLOMER);

@@ -102,7 +102,14 @@ fn all_ways_to_run_a_test_agree_with_the_reference() {
         };
         let of_test = |tests: Tests| match tests.refused() {
             Some(tested) => tested.validity().to_string(),
-            None if tests.warnings().is_empty() => "valid".to_owned(),
+            // The warning of needless faults is no caveat.
+            None if tests
+                .warnings()
+                .iter()
+                .all(|text| text.starts_with("the nodes sent each other no message")) =>
+            {
+                "valid".to_owned()
+            }
             None => "valid, but".to_owned(),
         };
         let in_process = || of_test(test(name, 0..6));
@@ -182,7 +189,7 @@ fn check_blames_no_node_for_a_run_that_ended_early() {
     for (what, expected, part) in [
         ("store/latest", 255, "Why: n"),
         ("store -w broadcast", 255, "Why: n"),
-        ("store/latest --availability 0", 2, "time to agree"),
+        ("store/latest --availability 0", 255, "Why: n"),
         ("store/latest/history.edn", 2, "time to agree"),
         // Nothing says that this file is only the start of a run.
         ("copy.edn", 1, "is lost"),

@@ -200,7 +200,7 @@ where
     }
     // Elle stops with an exception here, so the verdict is unknown.
     let confusion = whole.repeated_append().or_else(|| txns.confused_lists());
-    let unknown = confusion.map(Verdict::cannot_decide);
+    let unknown = confusion.map(Verdict::unknown);
     let unknown = unknown.or_else(|| txns.without_writes().map(Verdict::inconclusive));
     if findings.valid != Validity::False {
         findings.add_witness(searched, unknown.is_some());
@@ -439,7 +439,7 @@ fn known_models(
 /// Returns the verdict for a history that may lack the starts of transactions, which this model needs.
 fn without_starts(verdict: Verdict, undecided: Option<ConsistencyModel>) -> Verdict {
     match undecided {
-        Some(model) if verdict.validity() == Validity::True => Verdict::cannot_decide(format!(
+        Some(model) if verdict.validity() == Validity::True => Verdict::unknown(format!(
             "the history does not say when transactions started, so it cannot show that it is {model}. \
              Choose a model without real time, such as `--consistency-models serializable`"
         )),

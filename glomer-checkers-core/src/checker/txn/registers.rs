@@ -97,7 +97,7 @@ impl RegisterSearch {
         }
         let verdict = match (confusion, txns.without_writes()) {
             (Some(confusion), _) if findings.valid != Validity::False => {
-                Verdict::cannot_decide(confusion)
+                Verdict::unknown(confusion)
             }
             (None, Some(reason)) if findings.anomalies.keys().all(|kind| kind == EMPTY) => {
                 Verdict::inconclusive(reason)

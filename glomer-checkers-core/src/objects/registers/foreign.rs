@@ -33,7 +33,7 @@ pub(in crate::objects) fn foreign_registers(
     let mut linearizable = linearizable_registers(history, &initial);
     if linearizable.validity() == Validity::False && !record.is_literal() && holds_in_parts(history)
     {
-        return Verdict::cannot_decide(
+        return Verdict::unknown(
             "the values are maps with different fields. The history is not linearizable if a write \
              replaces the whole map, but it may be if a write changes only its fields. Convert the \
              history for `glomer check --strict`: a whole map is the value of a `write`, and fields \
@@ -70,7 +70,7 @@ pub(in crate::objects) fn foreign_registers(
         None => converted
             .into_iter()
             .fold(verdict, |verdict, (_, warning)| verdict.warn(warning)),
-        Some(model) => Verdict::cannot_decide(format!(
+        Some(model) => Verdict::unknown(format!(
             "the registers are not linearizable, and `{model}` cannot be checked for registers: use \
              `--consistency-models linearizable` or `--consistency-models sequential`"
         )),

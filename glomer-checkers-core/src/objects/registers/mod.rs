@@ -14,7 +14,5 @@ mod versions;
 pub use check::registers;
 pub(super) use foreign::{foreign_registers, keys_with_unwritten_reads};
 pub use keys::with_key;
-#[allow(deprecated)]
-pub use operation::Answer;
 pub use operation::{Function, KeyedOp, KeyedOutput};
 pub use texts::integer;

@@ -42,11 +42,6 @@ pub struct KeyedOutput {
     pub value: Edn,
 }
 
-/// Former name of [`KeyedOutput`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `KeyedOutput`")]
-pub type Answer = KeyedOutput;
-
 impl NotedOutput for KeyedOutput {
     fn note(&self) -> Result<Edn, String> {
         Ok(Edn::vector([self.key.clone(), self.value.clone()]))

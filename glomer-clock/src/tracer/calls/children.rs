@@ -9,6 +9,7 @@ use nix::unistd::{Pid, getpgid, getsid};
 
 use super::{Answer, Call};
 use crate::tracer::Tracer;
+use crate::tracer::effort::stat_fields;
 use crate::tracer::tasks::{Children, For};
 
 impl Tracer {
@@ -92,9 +93,5 @@ impl Tracer {
 /// Returns whether a process exists, and is a child of this one. Another process may have the
 /// number by now.
 fn is_child(pid: Pid, parent_pid: Pid) -> bool {
-    let about = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    let parent = about
-        .rsplit_once(") ")
-        .and_then(|(_, rest)| rest.split(' ').nth(1));
-    parent.and_then(|parent| parent.parse().ok()) == Some(parent_pid.as_raw())
+    stat_fields(&format!("/proc/{pid}/stat")).get(1) == Some(&parent_pid.to_string())
 }

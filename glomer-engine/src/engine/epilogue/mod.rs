@@ -88,10 +88,6 @@ pub struct Epilogue {
     /// The first node that lacked such a write or one of the main phase, or that missed an edge case.
     #[doc(hidden)]
     pub first_isolated: Option<Stuck>,
-    /// The liveness caveats, if the run was stored by a version without an epilogue.
-    #[serde(skip)]
-    #[doc(hidden)]
-    pub former_doubts: Option<Vec<String>>,
 }
 
 impl Epilogue {

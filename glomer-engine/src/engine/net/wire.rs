@@ -20,10 +20,6 @@ pub struct WrittenMessage<'a> {
     pub body: &'a str,
 }
 
-/// Former name of [`WrittenMessage`].
-#[deprecated(note = "renamed to `WrittenMessage`")]
-pub type Message<'a> = WrittenMessage<'a>;
-
 /// Returns the type of a body. This takes no memory for the other fields, which may be large.
 pub(crate) fn type_of(body: &str) -> Option<String> {
     #[derive(Deserialize)]
@@ -36,6 +32,7 @@ pub(crate) fn type_of(body: &str) -> Option<String> {
 
 /// The reason why a line is not a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum LineError {
     /// The line is not JSON.
     NotJson(String),

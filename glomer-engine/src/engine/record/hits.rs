@@ -4,6 +4,7 @@ use glomer_checkers_core::internal::counted;
 
 /// Counts what the faults affected. A run in which they affected nothing proves little.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Hits {
     /// Messages to nodes and services that were sent but not delivered.
     pub dropped: u64,

@@ -462,7 +462,7 @@ impl Impact {
                     (TrapKind::Partition(partition), EventKind::Drop(Dropped::Partition)) => {
                         lasts && link.is_some_and(|(src, dest)| has_link(partition, src, dest))
                     }
-                    (TrapKind::Loss, EventKind::Drop(Dropped::Loss)) => true,
+                    (TrapKind::Loss, EventKind::Drop(Dropped::Loss | Dropped::Connection)) => true,
                     (TrapKind::Duplicate, _) => is_copy,
                     (TrapKind::Latency | TrapKind::Slow, EventKind::Send) => lasts,
                     _ => false,
@@ -498,14 +498,7 @@ mod tests {
             let src = "n0".into();
             let dest = "n1".into();
             let body = "{}".into();
-            let event = NetEvent {
-                time,
-                kind,
-                id,
-                src,
-                dest,
-                body,
-            };
+            let event = NetEvent::new(time, kind, id, [src, dest, body]);
             impact.count_observed(
                 &vec![event; count],
                 &plan.setting.nodes,

@@ -11,14 +11,11 @@ use std::io;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, OnceLock};
 
-use glomer_checkers_core::verdict::Verdict;
 use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::sim::{Crash, Dropped};
 use serde::{Deserialize, Serialize};
 
-use super::sightings::Sightings;
-use super::stderr::Stderr;
 use crate::faults::period::FaultPeriod;
 
 /// What happened to a message.
@@ -34,6 +31,7 @@ pub enum EventKind {
 
 /// An event of the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct NetEvent {
     /// Time in nanoseconds since the first operation was due. Earlier events have a negative time.
     pub time: i64,
@@ -48,25 +46,42 @@ pub struct NetEvent {
     /// The body as raw JSON. A long one may be truncated, with its length at the end:
     /// `{"type":"read_ok","messages":[1,2… (70123 bytes)`.
     pub body: Arc<str>,
+    /// Whether the body is truncated.
+    pub is_truncated: bool,
+    /// Whether this is the sending of a message that a tail latency delayed.
+    pub is_late: bool,
 }
 
 impl NetEvent {
-    /// Returns the length of the whole body in bytes, even if it is truncated.
+    /// Creates an event with a whole body.
     #[doc(hidden)]
-    pub fn size(&self) -> usize {
-        let noted = self
-            .body
-            .strip_suffix(" bytes)")
-            .and_then(|start| start.rsplit_once('('));
-        noted
-            .and_then(|(_, size)| size.parse().ok())
-            .unwrap_or(self.body.len())
+    pub fn new(time: i64, kind: EventKind, id: u64, [src, dest, body]: [Arc<str>; 3]) -> NetEvent {
+        NetEvent {
+            time,
+            kind,
+            id,
+            src,
+            dest,
+            body,
+            is_truncated: false,
+            is_late: false,
+        }
+    }
+
+    /// Creates an event of a stored run, whose files mark a truncated body only by its end. JSON never ends so.
+    #[doc(hidden)]
+    pub fn stored(time: i64, kind: EventKind, id: u64, message: [Arc<str>; 3]) -> NetEvent {
+        NetEvent {
+            is_truncated: message[2].ends_with(" bytes)"),
+            ..NetEvent::new(time, kind, id, message)
+        }
     }
 }
 
 /// A timer that a node ran: a periodic function, a delayed message to itself, the timeout of a request,
 /// or the end of a sleep.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct TimerEvent {
     /// Time in ns, on the scale of [`NetEvent::time`].
     pub time: i64,
@@ -74,6 +89,9 @@ pub struct TimerEvent {
     pub node: String,
     /// The timer and the function that ran, in words.
     pub what: String,
+    /// If the timer is the timeout of a request, the `msg_id` of that request.
+    #[serde(skip)]
+    pub timed_out: Option<u64>,
 }
 
 /// Why a node sent a message.
@@ -93,8 +111,6 @@ pub struct Causes {
     pub sent: BTreeMap<u64, Cause>,
     /// Likewise, the replies that no RPC waited for.
     pub ignored: BTreeSet<u64>,
-    /// The `msg_id` of each request that timed out, by the index of its timer.
-    pub timeouts: BTreeMap<usize, u64>,
 }
 
 /// The end of a simulated node.
@@ -111,6 +127,7 @@ pub struct CrashEvent {
 
 /// Numbers of messages of one kind, by the rules of Maelstrom's `net.checker`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Counts {
     /// Messages that entered the network.
     pub sent: u64,
@@ -144,6 +161,7 @@ impl Figures {
 
 /// A request without a reply, to which the node wrote something else.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct MissingReply {
     /// Type of the request.
     pub request: String,
@@ -191,37 +209,29 @@ pub struct Journal {
     /// Total size of the long bodies that are whole.
     whole: usize,
     missing_replies: Vec<MissingReply>,
-    verdict: Option<Verdict>,
     timers: Vec<TimerEvent>,
     /// What led to the messages.
     #[doc(hidden)]
     pub causes: Causes,
-    /// What the logs of processes show.
-    #[doc(hidden)]
-    pub stderr: Stderr,
-    /// Where a replay saw its markers.
-    #[doc(hidden)]
-    pub sightings: Sightings,
     crashes: Vec<CrashEvent>,
     faults: Vec<FaultPeriod>,
     /// The numbers of the requests of operations in ascending order, each with the index of its invocation.
     requests: Vec<(u64, usize)>,
-    /// The messages that a broken connection lost. Programs may match all variants of [`Dropped`], so the
-    /// events of these messages have [`Dropped::Loss`].
-    disconnected: BTreeSet<u64>,
-    /// The messages that a tail latency delayed.
-    late: BTreeSet<u64>,
 }
 
 impl Journal {
     /// Maximum size of the events in memory, about: enough for a million short messages.
+    #[doc(hidden)]
     pub const BYTES: usize = 128 << 20;
     /// Maximum total size of the long bodies that are whole. Each event counts its own body, so a
     /// message that is sent and received counts twice.
+    #[doc(hidden)]
     pub const WHOLE_BYTES: usize = 32 << 20;
     /// Length to which further long bodies are truncated. A body up to this length is always whole.
+    #[doc(hidden)]
     pub const EXCERPT_BYTES: usize = 512;
     /// Maximum number of timers. Later ones are left out.
+    #[doc(hidden)]
     pub const MOST_TIMERS: usize = 50_000;
 
     /// Returns the events in memory, oldest first. These are the first events of the run.
@@ -237,7 +247,6 @@ impl Journal {
             total: self.total,
             faults: self.faults.clone(),
             requests: self.requests.clone(),
-            disconnected: self.disconnected.clone(),
             ..Journal::default()
         }
     }
@@ -299,6 +308,7 @@ impl Journal {
 
     /// Returns the error that occurred when stored events were read, if any. It ended the events
     /// too early.
+    #[doc(hidden)]
     pub fn readable(&self) -> io::Result<()> {
         match self.unreadable.get() {
             None => Ok(()),
@@ -342,22 +352,20 @@ impl Journal {
         &self.timers
     }
 
-    /// Adds a timer, unless the journal has [`MOST_TIMERS`](Journal::MOST_TIMERS).
+    /// Adds a timer, unless the journal has `MOST_TIMERS`.
     #[doc(hidden)]
-    pub fn add_timer(&mut self, timer: TimerEvent) {
+    pub fn add_timer(&mut self, time: i64, node: String, timer: &FiredTimer) {
         if self.timers.len() < Journal::MOST_TIMERS {
-            self.timers.push(timer);
+            self.timers.push(TimerEvent {
+                time,
+                node,
+                what: timer.to_string(),
+                timed_out: match timer {
+                    FiredTimer::Timeout(msg_id) => Some(*msg_id),
+                    _ => None,
+                },
+            });
         }
-    }
-
-    /// Adds a timer that may be the timeout of a request.
-    #[doc(hidden)]
-    pub fn add_fired_timer(&mut self, time: i64, node: String, timer: &FiredTimer) {
-        if let FiredTimer::Timeout(msg_id) = timer {
-            self.causes.timeouts.insert(self.timers.len(), *msg_id);
-        }
-        let what = timer.to_string();
-        self.add_timer(TimerEvent { time, node, what });
     }
 
     /// Returns the ends of nodes, in order. Only a run of nodes in this process has them.
@@ -396,33 +404,6 @@ impl Journal {
         self.requests.insert(index, (message, operation));
     }
 
-    /// Returns whether the message with this number was lost because its connection had broken.
-    pub fn is_disconnected(&self, message: u64) -> bool {
-        self.disconnected.contains(&message)
-    }
-
-    /// Notes that a broken connection lost a message.
-    #[doc(hidden)]
-    pub fn add_disconnected(&mut self, message: u64) {
-        if !self.is_full {
-            self.disconnected.insert(message);
-        }
-    }
-
-    /// Returns whether a tail latency delayed the message with this number.
-    #[doc(hidden)]
-    pub fn is_late(&self, message: u64) -> bool {
-        self.late.contains(&message)
-    }
-
-    /// Notes that a tail latency delayed a message.
-    #[doc(hidden)]
-    pub fn add_late(&mut self, message: u64) {
-        if !self.is_full {
-            self.late.insert(message);
-        }
-    }
-
     /// Returns the first request of each type to which a node wrote something other than a reply.
     pub fn missing_replies(&self) -> &[MissingReply] {
         &self.missing_replies
@@ -437,18 +418,6 @@ impl Journal {
             self.missing_replies.push(reply);
         }
         is_new
-    }
-
-    /// Returns the verdict of the workload's checker, if it checked the operations themselves and
-    /// not the history.
-    pub fn verdict(&self) -> Option<&Verdict> {
-        self.verdict.as_ref()
-    }
-
-    /// Stores the verdict of the workload's checker.
-    #[doc(hidden)]
-    pub fn judge(&mut self, verdict: Verdict) {
-        self.verdict = Some(verdict);
     }
 
     /// Returns the number of all events, including those that are missing here.
@@ -503,43 +472,27 @@ impl Journal {
         }
     }
 
-    /// Adds an event. `body` is the whole body; the journal truncates it if necessary.
+    /// Adds an event, and truncates its body if necessary.
     #[doc(hidden)]
-    pub fn record(
-        &mut self,
-        time: i64,
-        kind: EventKind,
-        id: u64,
-        src: &Arc<str>,
-        dest: &Arc<str>,
-        body: &Arc<str>,
-    ) {
+    pub fn record(&mut self, mut event: NetEvent) {
         self.total += 1;
-        if self
-            .epilogue_start
-            .is_none_or(|epilogue_start| time <= epilogue_start)
-        {
-            *self.figures.counter_mut(kind, src, dest) += 1;
+        if self.epilogue_start.is_none_or(|start| event.time <= start) {
+            *self
+                .figures
+                .counter_mut(event.kind, &event.src, &event.dest) += 1;
         }
         // Events that wait for the driver may also fill the memory, if it is late.
         self.is_full |= self.bytes + self.waiting_bytes >= Self::BYTES;
         if self.is_full {
             return;
         }
-        let body = self.keep(body);
+
+        self.fit(&mut event);
         let mut bytes = size_of::<NetEvent>();
-        if kind == EventKind::Send || body.len() > Self::EXCERPT_BYTES {
+        if event.kind == EventKind::Send || event.body.len() > Self::EXCERPT_BYTES {
             // The other events share the body of the send event.
-            bytes += body.len();
+            bytes += event.body.len();
         }
-        let event = NetEvent {
-            time,
-            kind,
-            id,
-            src: src.clone(),
-            dest: dest.clone(),
-            body,
-        };
         if self.stores_after.is_some_and(|max| self.bytes >= max) {
             self.waiting_bytes += bytes;
             self.waiting.push(event);
@@ -557,30 +510,24 @@ impl Journal {
         let next = next.unwrap_or_default();
         for event in events {
             let id = next + event.id;
-            self.record(
-                event.time,
-                event.kind,
-                id,
-                &event.src,
-                &event.dest,
-                &event.body,
-            );
+            self.record(NetEvent { id, ..event });
         }
         self.events.sort_by_key(|event| event.time);
     }
 
-    fn keep(&mut self, body: &Arc<str>) -> Arc<str> {
-        // JSON never ends like the excerpt of a stored run.
-        let is_excerpt = body.len() <= 2 * Self::EXCERPT_BYTES && body.ends_with(" bytes)");
-        if body.len() <= Self::EXCERPT_BYTES || is_excerpt {
-            return body.clone();
+    fn fit(&mut self, event: &mut NetEvent) {
+        let length = event.body.len();
+        if length <= Self::EXCERPT_BYTES || event.is_truncated && length <= 2 * Self::EXCERPT_BYTES
+        {
+            return;
         }
-        if self.whole + body.len() <= Self::WHOLE_BYTES {
-            self.whole += body.len();
-            return body.clone();
+        if self.whole + length <= Self::WHOLE_BYTES {
+            self.whole += length;
+            return;
         }
-        let end = body.floor_char_boundary(Self::EXCERPT_BYTES);
-        format!("{}… ({} bytes)", &body[..end], body.len()).into()
+        let end = event.body.floor_char_boundary(Self::EXCERPT_BYTES);
+        event.body = format!("{}… ({length} bytes)", &event.body[..end]).into();
+        event.is_truncated = true;
     }
 }
 
@@ -601,10 +548,25 @@ mod tests {
         let body: Arc<str> = "x".repeat(1 << 20).into();
         let many = (Journal::BYTES / Journal::EXCERPT_BYTES) as u64;
         for id in 0..many {
-            journal.record(0, EventKind::Send, id, &n1, &n2, &body);
-            journal.record(1, EventKind::Recv, id, &n1, &c1, &body);
+            journal.record(NetEvent::new(
+                0,
+                EventKind::Send,
+                id,
+                [&n1, &n2, &body].map(Arc::clone),
+            ));
+            journal.record(NetEvent::new(
+                1,
+                EventKind::Recv,
+                id,
+                [&n1, &c1, &body].map(Arc::clone),
+            ));
         }
-        journal.record(2, EventKind::Drop(Dropped::Partition), 0, &n1, &n2, &body);
+        journal.record(NetEvent::new(
+            2,
+            EventKind::Drop(Dropped::Partition),
+            0,
+            [&n1, &n2, &body].map(Arc::clone),
+        ));
 
         let kept: usize = (journal.events().iter())
             .map(|event| size_of::<NetEvent>() + event.body.len())
@@ -640,8 +602,18 @@ mod tests {
         let long: Arc<str> = "é".repeat(Journal::WHOLE_BYTES / 8).into();
         let short: Arc<str> = "é".repeat(Journal::EXCERPT_BYTES / 2).into();
         for id in 0..8 {
-            journal.record(0, EventKind::Send, id, &n1, &n2, &long);
-            journal.record(0, EventKind::Send, id, &n1, &n2, &short);
+            journal.record(NetEvent::new(
+                0,
+                EventKind::Send,
+                id,
+                [&n1, &n2, &long].map(Arc::clone),
+            ));
+            journal.record(NetEvent::new(
+                0,
+                EventKind::Send,
+                id,
+                [&n1, &n2, &short].map(Arc::clone),
+            ));
         }
         let (long_ones, short_ones): (Vec<&NetEvent>, Vec<&NetEvent>) = journal
             .events()

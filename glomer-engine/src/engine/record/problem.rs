@@ -17,6 +17,7 @@ pub fn directory() -> PathBuf {
 
 /// A problem that ends a run: a node broke the protocol, or the run cannot continue.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Problem {
     /// The node that caused the problem, if one did.
     pub node: Option<String>,
@@ -30,6 +31,7 @@ pub struct Problem {
 
 /// The kinds of problems.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum ProblemKind {
     /// A line on standard output is not a message.
     Line {
@@ -139,14 +141,81 @@ pub enum ProblemKind {
     },
     /// The user pressed Ctrl-C.
     Interrupted,
-    /// A problem of which only the name and the headline are known: one of a stored run, or one
-    /// without a variant.
+    /// The run exceeded a limit.
+    Limit {
+        /// The limit.
+        limit: Limit,
+        /// The description in one line.
+        headline: String,
+    },
+    /// The test set an option of the nodes to a value that they do not offer.
+    UnknownValue {
+        /// The description in one line.
+        headline: String,
+    },
+    /// A run over NATS cannot reach its server or a carrier.
+    Unreachable {
+        /// The description in one line.
+        headline: String,
+    },
+    /// A carrier dropped a message of a run over NATS.
+    DroppedByCarrier {
+        /// The description in one line.
+        headline: String,
+    },
+    /// A problem of a stored run, which lacks the other fields of the problem's variant.
     Stored {
         /// The short name.
         name: String,
         /// The description in one line.
         headline: String,
     },
+}
+
+/// What a run has too much of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Limit {
+    /// Turns, message events and polls of a repeated run.
+    Work,
+    /// Time or turns in one phase.
+    Phase,
+    /// Bytes of messages in a second of virtual time.
+    Traffic,
+    /// Bytes of replies to clients.
+    Replies,
+    /// Bytes in the services.
+    Services,
+    /// Bytes that wait in the pipes of nodes.
+    Pipes,
+    /// Bytes of states for `--eventually`.
+    States,
+    /// Bytes of cases, triggers and options.
+    Notes,
+    /// Bytes that a node writes in one turn.
+    Turn,
+}
+
+/// The names of the limits in stored results, in the order of the variants.
+const LIMITS: [(Limit, &str); 9] = [
+    (Limit::Work, "too-much-work"),
+    (Limit::Phase, "endless-phase"),
+    (Limit::Traffic, "message-storm"),
+    (Limit::Replies, "large-replies"),
+    (Limit::Services, "full-services"),
+    (Limit::Pipes, "full-pipes"),
+    (Limit::States, "large-states"),
+    (Limit::Notes, "large-notes"),
+    (Limit::Turn, "large-turn"),
+];
+
+impl Limit {
+    /// Returns the problem of a run that exceeds this limit.
+    #[doc(hidden)]
+    pub fn exceeded(self, headline: String) -> ProblemKind {
+        let limit = self;
+        ProblemKind::Limit { limit, headline }
+    }
 }
 
 /// Maximum number of characters of a quoted log line: two rows of a terminal.
@@ -175,6 +244,7 @@ const VIOLATIONS: [&str; 5] = [
 
 /// The reason why a node did not complete its first turn in virtual time.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum FirstTurnFailure {
     /// The node wrote a line that does not end the turn.
     Wrote {
@@ -195,6 +265,7 @@ pub enum FirstTurnFailure {
 
 /// The output of a node that did not reply to `init`.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum NonReply {
     /// A message whose `in_reply_to` is not the `msg_id` of the request.
     NoReply {
@@ -210,14 +281,6 @@ pub enum NonReply {
     },
 }
 
-/// Former name of [`FirstTurnFailure`].
-#[deprecated(note = "renamed to `FirstTurnFailure`")]
-pub type Instead = FirstTurnFailure;
-
-/// Former name of [`NonReply`].
-#[deprecated(note = "renamed to `NonReply`")]
-pub type NotAnAnswer = NonReply;
-
 impl NonReply {
     /// Returns the text that a node wrote after its last line break, if any.
     pub fn unfinished(written: &[u8]) -> Option<NonReply> {
@@ -232,14 +295,15 @@ impl Problem {
     /// Returns whether a node hung, or the run exceeded a limit.
     #[doc(hidden)]
     pub fn is_past_limit(&self) -> bool {
-        use ProblemKind::{Flood, Hangs, Stored, Storm};
+        use ProblemKind::{Flood, Hangs, Limit, Storm};
         matches!(
             self.kind,
-            Hangs { .. } | Storm { .. } | Flood { .. } | Stored { .. }
+            Hangs { .. } | Storm { .. } | Flood { .. } | Limit { .. }
         )
     }
 
     /// Creates a problem with a node.
+    #[doc(hidden)]
     pub fn of(node: &str, kind: ProblemKind) -> Problem {
         Problem {
             node: Some(node.to_owned()),
@@ -250,27 +314,30 @@ impl Problem {
     }
 
     /// Creates the problem of an interruption by the user.
+    #[doc(hidden)]
     pub fn interrupted() -> Problem {
         Problem::without_node(ProblemKind::Interrupted)
     }
 
     /// Creates a problem with the workload.
-    pub fn of_workload(error: String) -> Problem {
+    pub(crate) fn of_workload(error: String) -> Problem {
         Problem::without_node(ProblemKind::Workload { error })
     }
 
     /// Creates the problem of nodes that send messages without end at the same moment.
-    pub fn stands_still(nodes: Vec<String>) -> Problem {
+    pub(crate) fn stands_still(nodes: Vec<String>) -> Problem {
         Problem::without_node(ProblemKind::StandsStill { nodes })
     }
 
     /// Creates the problem of a history that exceeds the limit of its files in bytes.
+    #[doc(hidden)]
     pub fn large_history(limit: u64) -> Problem {
         Problem::without_node(ProblemKind::LargeHistory { limit })
     }
 
     /// Explains a missing reply to `init` by the unfinished line of the node, unless the node wrote
     /// another message. `lines` has the unfinished lines of all nodes by name.
+    #[doc(hidden)]
     pub fn add_unfinished(&mut self, lines: Vec<(String, NonReply)>) {
         if let ProblemKind::NoInit { instead, .. } = &mut self.kind
             && instead.is_none()
@@ -281,7 +348,8 @@ impl Problem {
         }
     }
 
-    pub(crate) fn without_node(kind: ProblemKind) -> Problem {
+    #[doc(hidden)]
+    pub fn without_node(kind: ProblemKind) -> Problem {
         Problem {
             node: None,
             kind,
@@ -299,21 +367,7 @@ impl Problem {
             | ProblemKind::Stranger { .. }
             | ProblemKind::LineTooLong { .. }
             | ProblemKind::Invariant { .. } => true,
-            ProblemKind::Crashed { .. }
-            | ProblemKind::ClosedOutput
-            | ProblemKind::NotStarted { .. }
-            | ProblemKind::NoInit { .. }
-            | ProblemKind::InitFailed { .. }
-            | ProblemKind::SetupFailed { .. }
-            | ProblemKind::NotReading { .. }
-            | ProblemKind::Flood { .. }
-            | ProblemKind::Workload { .. }
-            | ProblemKind::StandsStill { .. }
-            | ProblemKind::Storm { .. }
-            | ProblemKind::NoVirtualTime { .. }
-            | ProblemKind::Hangs { .. }
-            | ProblemKind::LargeHistory { .. }
-            | ProblemKind::Interrupted => false,
+            _ => false,
         }
     }
 
@@ -374,6 +428,7 @@ impl Problem {
     }
 
     /// Reads the problem of a stored run from its results.
+    #[doc(hidden)]
     pub fn of_results(problem: &Edn) -> Problem {
         let text = |key: &str| {
             let text = problem.get(key).and_then(Edn::name);
@@ -383,10 +438,7 @@ impl Problem {
         let lines = lines.unwrap_or_default().iter().filter_map(Edn::name);
         Problem {
             node: problem.get("node").and_then(Edn::name).map(str::to_owned),
-            kind: ProblemKind::Stored {
-                name: text("type"),
-                headline: text("text"),
-            },
+            kind: ProblemKind::stored(text("type"), text("text")),
             stderr: lines.map(str::to_owned).collect(),
             log: None,
         }
@@ -426,7 +478,11 @@ impl Problem {
     pub fn headline(&self) -> String {
         let node = self.node.as_deref().unwrap_or("?");
         match &self.kind {
-            ProblemKind::Stored { headline, .. } => headline.clone(),
+            ProblemKind::Limit { headline, .. }
+            | ProblemKind::UnknownValue { headline }
+            | ProblemKind::Unreachable { headline }
+            | ProblemKind::DroppedByCarrier { headline }
+            | ProblemKind::Stored { headline, .. } => headline.clone(),
             ProblemKind::Invariant { message, place } => {
                 let (first, details) =
                     message.split_at(message.find("\n\n").unwrap_or(message.len()));
@@ -598,17 +654,25 @@ impl Problem {
 }
 
 impl ProblemKind {
-    /// Creates a problem that has no variant, such as an exceeded limit. A new variant would break
-    /// programs that match exhaustively.
-    #[doc(hidden)]
-    pub fn past_limit(name: &str, headline: String) -> ProblemKind {
-        let name = name.to_owned();
-        ProblemKind::Stored { name, headline }
+    fn stored(name: String, headline: String) -> ProblemKind {
+        if let Some((limit, _)) = LIMITS.iter().find(|(_, known)| *known == name) {
+            return limit.exceeded(headline);
+        }
+        match &*name {
+            "unknown-value" => ProblemKind::UnknownValue { headline },
+            "cluster-unreachable" => ProblemKind::Unreachable { headline },
+            "dropped-by-carrier" => ProblemKind::DroppedByCarrier { headline },
+            _ => ProblemKind::Stored { name, headline },
+        }
     }
 
     fn name(&self) -> &str {
         match self {
             ProblemKind::Stored { name, .. } => name,
+            ProblemKind::Limit { limit, .. } => LIMITS[*limit as usize].1,
+            ProblemKind::UnknownValue { .. } => "unknown-value",
+            ProblemKind::Unreachable { .. } => "cluster-unreachable",
+            ProblemKind::DroppedByCarrier { .. } => "dropped-by-carrier",
             ProblemKind::Line {
                 error: LineError::Malformed(_),
                 ..

@@ -4,7 +4,7 @@
 
 use glomer_checkers_core::edn::Edn;
 
-use crate::engine::record::problem::{Problem, ProblemKind};
+use crate::engine::record::problem::{Limit, Problem, ProblemKind};
 
 /// The share of a node in the [`memory_limit`], in bytes.
 pub const PER_NODE: usize = 2 << 20;
@@ -69,7 +69,7 @@ impl Allowance {
                 body.len(),
                 LARGE_REPLIES >> 20
             );
-            Problem::of(node, ProblemKind::past_limit("large-replies", headline))
+            Problem::of(node, Limit::Replies.exceeded(headline))
         })
     }
 
@@ -84,7 +84,7 @@ impl Allowance {
                 body.len(),
                 limit >> 20
             );
-            Problem::of(node, ProblemKind::past_limit("full-services", headline))
+            Problem::of(node, Limit::Services.exceeded(headline))
         })
     }
 }

@@ -28,7 +28,7 @@ use glomer_runtime::sim::{Address, Network, Passage, Role};
 use self::loops::{Loop, Loops};
 use self::storm::{Excess, MessageCount};
 use self::traffic::{Frequent, Sent, Traffic};
-use crate::engine::record::problem::ProblemKind;
+use crate::engine::record::problem::{Limit, ProblemKind};
 use crate::engine::record::shortcuts::Shortcuts;
 use crate::workloads::text::excerpt;
 
@@ -189,7 +189,7 @@ impl Watch {
                     limit / 1_000_000,
                     excerpt(line)
                 );
-                Some(ProblemKind::past_limit("message-storm", headline))
+                Some(Limit::Traffic.exceeded(headline))
             }
             Excess::Messages(limit) => {
                 // A storm has long queues, so most replies among the last messages lack their requests.

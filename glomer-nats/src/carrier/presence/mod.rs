@@ -45,7 +45,7 @@ pub(crate) struct Presence {
     incarnation: String,
     /// Whether the carrier has started to carry.
     is_settled: bool,
-    /// Older versions send neither this field nor the next.
+    /// A carrier of `844cf0d6`, which may run during an update, sends neither this field nor the next.
     backing: Option<Backing>,
     /// When the announcement was sent, by the announcer's clock. An objection repeats the time of the
     /// announcement that it answers.
@@ -68,8 +68,7 @@ impl Presence {
         Self {
             id: identity.id.to_string(),
             nodes: identity.nodes.iter().map(Name::to_string).collect(),
-            // Carriers of all versions prefer the larger string, so an earlier start gets a larger one.
-            // Older versions send only random digits. These sort above the `-`, and so count as earlier.
+            // The larger string wins, so an earlier start gets a larger one.
             incarnation: format!("-{:016x}{random:016x}", u64::MAX - started),
             is_settled: false,
             backing: None,
@@ -231,7 +230,7 @@ impl Announcer {
         }
     }
 
-    /// Handles a reply to this carrier's announcement. Older versions reply even without a conflict.
+    /// Handles a reply to this carrier's announcement.
     ///
     /// # Errors
     /// Returns an error if this carrier must end.

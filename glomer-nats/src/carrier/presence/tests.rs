@@ -17,8 +17,7 @@ fn presence(id: &str, nodes: &str, started: Duration) -> Presence {
 struct Member {
     announcer: Announcer,
     starts_at: Duration,
-    /// Whether it follows the rules of `08fb2924`: it announces itself only until it has heard itself,
-    /// replies to all announcements, and also ends at an announcement.
+    /// Whether its announcements lack the fields that `844cf0d6` did not have.
     is_released: bool,
     has_ended: bool,
     /// A frozen carrier reads its messages when it thaws.
@@ -36,8 +35,7 @@ impl Member {
         }
     }
 
-    fn released(mut self, incarnation: u64) -> Member {
-        self.announcer.own.incarnation = format!("{incarnation:016x}");
+    fn released(mut self) -> Member {
         self.is_released = true;
         self
     }
@@ -104,16 +102,15 @@ impl Network {
         let announcer = &mut member.announcer;
         if member.is_released {
             announcer.own.backing = None;
-            member.has_ended =
-                announcer.own.conflicts_with(other) && other.outranks(&announcer.own);
-        } else if packet.is_reply {
+        }
+        if packet.is_reply {
             member.has_ended = announcer.handle_reply(self.now, other).is_err();
         }
         if packet.is_reply || member.has_ended {
             return;
         }
         let objection = announcer.handle_announcement(self.now, other);
-        if let Some(reply) = objection.or(member.is_released.then(|| announcer.own.clone())) {
+        if let Some(reply) = objection {
             self.send(packet.to, packet.from, true, reply);
         }
     }
@@ -125,13 +122,8 @@ impl Network {
             self.deliver_all();
             for from in 0..self.members.len() {
                 let member = &mut self.members[from];
-                let is_silent = member.is_released
-                    && (member.announcer.is_settled() || member.announcer.settles_at.is_some());
                 let is_due = member.runs(self.now) && member.announcer.deadline() <= self.now;
-                if is_due
-                    && let Some(announcement) = member.announcer.tick(self.now)
-                    && !is_silent
-                {
+                if is_due && let Some(announcement) = member.announcer.tick(self.now) {
                     for to in 0..self.members.len() {
                         self.send(from, to, false, announcement.clone());
                     }
@@ -182,7 +174,7 @@ fn one_of_several_carriers_remains_whatever_happens_to_announcements() {
             };
             let member = Member::new(&id, &nodes, seconds(5).mul_f64(rng.unit()));
             if index == 0 && rng.chance(0.5) {
-                member.released(rng.next_u64())
+                member.released()
             } else {
                 member
             }
@@ -213,7 +205,7 @@ fn the_later_carrier_ends_soon_after_a_partition() {
 
 #[test]
 fn a_running_carrier_of_a_released_version_stays() {
-    let released = Member::new("n1", "n1", seconds(0)).released(0);
+    let released = Member::new("n1", "n1", seconds(0)).released();
     let mut network = Network::new(0, vec![released, Member::new("n1", "n1", seconds(1))]);
     network.is_partitioned = true;
     network.run(seconds(2));
@@ -258,7 +250,7 @@ fn a_late_announcement_of_an_ended_carrier_does_not_end_its_successor() {
 #[test]
 fn all_nodes_of_a_cluster_start_although_their_first_announcements_are_lost() {
     let member = |id| Member::new(id, "n1,n2,n3", seconds(0));
-    let members = vec![member("n1"), member("n2"), member("n3").released(1)];
+    let members = vec![member("n1"), member("n2"), member("n3").released()];
     let mut network = Network::new(0, members);
     network.loss = 1.0;
     network.run(seconds(3));

@@ -17,16 +17,6 @@ use serde_json::value::RawValue;
 use std::collections::{HashMap, VecDeque};
 use std::time::Duration;
 
-/// The former name of [`KvRequest`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `KvRequest`")]
-pub type Request = KvRequest;
-
-/// The former name of [`KvEffect`].
-#[doc(hidden)]
-#[deprecated(note = "renamed to `KvEffect`")]
-pub type Step = KvEffect;
-
 /// A service on the network, such as a key-value store. It only replies to requests.
 ///
 /// Bodies are JSON text, so that numbers of any size keep their digits.

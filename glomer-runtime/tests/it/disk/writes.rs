@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use glomer_runtime::driver::{Action, Contents, Output, Write};
 use glomer_runtime::sim::{Cluster, Health, Latency, ms, secs};
-use glomer_runtime::{Action, Contents, Node, Output, Write, prelude::*};
+use glomer_runtime::{Node, prelude::*};
 
 use crate::journal::{Add, Journal, Read, cluster};
 

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use glomer_runtime::driver::{Action, Contents, Write};
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Latency, ms, secs};
-use glomer_runtime::{Action, Contents, Node, Timer, Write};
+use glomer_runtime::{Node, Timer};
 use serde_json::{Value, json};
 
 // The writes and messages of a turn.
@@ -467,17 +468,15 @@ fn an_rpc_fails_if_its_timeout_passes_during_a_pause() {
 }
 
 #[test]
-#[expect(deprecated, reason = "`turn` must keep working")]
 fn overdue_timers_run_before_lines_with_every_driver() {
     // Two drivers run turns, one calls `tick` first, and one forgets to.
     type Drive = fn(&mut Node<Caller>, Duration, &[u8]);
-    let drives: [Drive; 4] = [
+    let drives: [Drive; 3] = [
         |node, now, line| {
             node.begin(now);
             node.receive(line);
             node.end();
         },
-        |node, now, line| node.turn(now, |node| node.handle(now, line)),
         |node, now, line| {
             node.tick(now);
             node.handle(now, line);
@@ -521,19 +520,13 @@ async fn ask(_: &Shared<Follower>, cx: &Context) -> Option<u32> {
 }
 
 #[test]
-#[expect(deprecated, reason = "`turn` must keep working")]
 fn what_arrives_at_the_moment_of_a_timeout_is_in_time_with_every_driver() {
     type Drive = fn(&mut Node<Follower>, Duration, &[Vec<u8>]);
-    let drives: [Drive; 3] = [
+    let drives: [Drive; 2] = [
         |node, now, lines| {
             node.begin(now);
             lines.iter().for_each(|line| node.receive(line));
             node.end();
-        },
-        |node, now, lines| {
-            node.turn(now, |node| {
-                lines.iter().for_each(|line| node.handle(now, line))
-            })
         },
         |node, now, lines| {
             lines.iter().for_each(|line| node.handle(now, line));

@@ -1,13 +1,7 @@
 //! A handler starts a task that uses the state.
 
 use std::borrow::Cow;
-use std::cell::{LazyCell, RefCell};
-use std::collections::BinaryHeap;
-use std::mem::ManuallyDrop;
-use std::panic::AssertUnwindSafe;
-use std::pin::Pin;
-use std::rc::Rc;
-use std::sync::{Arc, LazyLock, Mutex, RwLock};
+use std::sync::{Arc, Mutex};
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, secs};
@@ -67,12 +61,6 @@ async fn add_left(sums: &Shared<Sums>, _: &Context) {
     sums.with(|sums| sums.left.0 += 1);
 }
 
-#[handler("add_twice")]
-fn add_twice(sums: &mut Sums, cx: &Context) {
-    cx.spawn_with::<Sums>(&sums, add_left);
-    cx.spawn_with::<Sums>(&&*sums, add_left);
-}
-
 #[handler("add_to_each")]
 async fn add_to_each(state: &Shared<Sums>, cx: &Context) {
     cx.spawn_with(state, async |sums, _| sums.with(|sums| sums.left.0 += 10));
@@ -109,55 +97,9 @@ fn the_task_of_a_part_gets_that_part_and_its_context() {
     assert_eq!(cluster.call("n0", Both {}), Ok((1, 5, Some(5))));
 }
 
-#[test]
-fn a_named_state_type_accepts_a_borrowed_reference() {
-    let mut cluster = Cluster::<Sums>::new(1).start();
-    cluster.call("n0", AddTwice {}).unwrap();
-    assert_eq!(cluster.call("n0", Both {}), Ok((2, 0, None)));
-}
-
 /// A state without `#[handlers]`.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Default)]
 struct Plain(u64);
-
-/// Spawns a task that adds 1 for each pointer.
-macro_rules! count_through {
-    ($cx:ident, $State:ty: $($pointer:expr),+ $(,)?) => {$(
-        $cx.spawn_with::<$State>(&$pointer, async |state, _| state.with(|state| state.0 += 1));
-    )+};
-}
-
-#[handler("borrow_plain")]
-fn borrow_plain(state: &mut Plain, cx: &Context) {
-    let cell = RefCell::new(state.clone());
-    let lock = RwLock::new(state.clone());
-    count_through!(cx, Plain:
-        cell.borrow(), cell.borrow_mut(), &cell.borrow(), lock.read().unwrap(), lock.write().unwrap(),
-        Mutex::new(state.clone()).lock().unwrap(), BinaryHeap::from([state.clone()]).peek_mut().unwrap(),
-        RefCell::new(&mut *state).borrow(), Mutex::new(&*state).lock().unwrap(), Cow::Borrowed(state),
-        Pin::new(&mut *state), Box::new(&mut *state), Rc::new(&*state), AssertUnwindSafe(&*state), &&*state,
-    );
-}
-
-#[handler("own_sum")]
-fn own_sum(_: &Sum, cx: &Context) {
-    count_through!(cx, Sum:
-        Box::new(Sum(0)), &Box::new(Sum(0)), Rc::new(Sum(0)), Arc::new(Sum(0)), Box::pin(Sum(0)),
-        Rc::pin(Sum(0)), Arc::pin(Sum(0)), ManuallyDrop::new(Sum(0)), AssertUnwindSafe(Sum(0)),
-        LazyCell::new(|| Sum(0)), LazyLock::new(Sum::default),
-    );
-}
-
-#[test]
-fn a_named_state_type_accepts_pointers_and_guards() {
-    let mut cluster = Cluster::<Plain>::new(1).start();
-    cluster.call("n0", BorrowPlain {}).unwrap();
-    assert_eq!(cluster.state("n0", |state| state.0), 15);
-
-    let mut cluster = Cluster::<Sum>::new(1).start();
-    cluster.call("n0", OwnSum {}).unwrap();
-    assert_eq!(cluster.call("n0", ReadSum {}), Ok(11));
-}
 
 #[handler("add_boxed")]
 fn add_boxed(state: &mut Box<Plain>, cx: &Context) {
@@ -182,36 +124,36 @@ fn a_state_that_is_itself_a_pointer_is_inferred() {
     assert_eq!(cluster.state("n0", |sum| *sum.lock().unwrap()), 1);
 }
 
-#[handler("cure_box")]
-fn cure_box(state: &mut Box<Sum>, cx: &Context) {
-    cx.spawn_with::<Box<Sum>>(state, async |state, _| state.with(|sum| sum.0 += 1));
+#[handler("add_to_box")]
+fn add_to_box(state: &mut Box<Sum>, cx: &Context) {
+    cx.spawn_with(state, async |state, _| state.with(|sum| sum.0 += 1));
 }
 
-#[handler("cure_cow")]
-fn cure_cow(state: &mut Cow<'static, Plain>, cx: &Context) {
-    cx.spawn_with::<Cow<'static, Plain>>(state, async |state, _| {
+#[handler("add_to_cow")]
+fn add_to_cow(state: &mut Cow<'static, Plain>, cx: &Context) {
+    cx.spawn_with(state, async |state, _| {
         state.with(|plain| plain.to_mut().0 += 1)
     });
 }
 
-#[handler("cure_pointer")]
-fn cure_pointer(state: &Plain, cx: &Context) {
+#[handler("add_through_pointer")]
+fn add_through_pointer(state: &Plain, cx: &Context) {
     let boxed = Box::new(state.clone());
-    cx.spawn_with::<Plain>(&*boxed, async |state, _| state.with(|plain| plain.0 += 1));
+    cx.spawn_with(&*boxed, async |state, _| state.with(|plain| plain.0 += 1));
 }
 
 #[test]
-fn the_cures_of_the_page_on_upgrading_work() {
+fn pointers_need_no_annotation() {
     let mut cluster = Cluster::<Box<Sum>>::new(1).start();
-    cluster.call("n0", CureBox {}).unwrap();
+    cluster.call("n0", AddToBox {}).unwrap();
     assert_eq!(cluster.state("n0", |state| state.0), 1);
 
     let mut cluster = Cluster::<Cow<'static, Plain>>::new(1).start();
-    cluster.call("n0", CureCow {}).unwrap();
+    cluster.call("n0", AddToCow {}).unwrap();
     assert_eq!(cluster.state("n0", |state| state.0), 1);
 
     let mut cluster = Cluster::<Plain>::new(1).start();
-    cluster.call("n0", CurePointer {}).unwrap();
+    cluster.call("n0", AddThroughPointer {}).unwrap();
     assert_eq!(cluster.state("n0", |state| state.0), 1);
 }
 

@@ -933,7 +933,7 @@ fn random_numbers_depend_only_on_seed_node_and_start() {
             host.deliver(ms(0), node, line.as_bytes());
         }
         host.state(node, |probe: &Probe| assert_eq!(probe.name, name));
-        let mut output = glomer_runtime::Output::default();
+        let mut output = glomer_runtime::driver::Output::default();
         host.swap_output(ms(0), node, &mut output);
         let line = output.messages().last().unwrap().line.to_owned();
         String::from_utf8(line).unwrap()

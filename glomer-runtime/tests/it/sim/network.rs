@@ -21,17 +21,6 @@ fn drain(net: &mut Network<u32>, until: Duration) -> Vec<Passage<u32>> {
     std::iter::from_fn(|| net.poll(until)).collect()
 }
 
-/// The former names of `Passage` and `Fate`.
-#[test]
-#[allow(deprecated)]
-fn former_names_still_work() {
-    use glomer_runtime::sim::{Event, Outcome};
-    let (mut net, nodes) = network(Latency::constant(ms(1)), 2);
-    net.send(ms(0), nodes[0], nodes[1], 7);
-    let event: Event<u32> = net.poll(ms(1)).unwrap();
-    assert_eq!((event.message, event.fate), (7, Outcome::Delivered));
-}
-
 fn messages(events: &[Passage<u32>], fate: Fate) -> Vec<u32> {
     events
         .iter()

@@ -21,9 +21,7 @@ pub(in crate::explanation) fn draft<'a>(
         Finding::EarlyEnd { problem, panic, .. } => incident::problem(run, problem, panic.as_ref()),
         Finding::NodeErrors { .. } => Draft::new(errors::errors_reason(&run.node_errors.causes))
             .with_evidence(incident::first_report(run)),
-        Finding::Panicked(first) => {
-            Draft::new(errors::panics_reason(first, &run.journal.stderr.panics))
-        }
+        Finding::Panicked(first) => Draft::new(errors::panics_reason(first, &run.stderr.panics)),
         Finding::Stuck {
             symptoms,
             is_excused,

@@ -96,13 +96,12 @@ pub(crate) fn first_error(run: &Run) -> Option<Incident> {
     };
     crashes.retain(|node, (_, count)| *count == errors(node));
     let (reply, _) = crashes.into_values().min_by_key(|(first, _)| first.id)?;
-    Some(Incident {
-        time: reply.time,
-        node: reply.src.to_string(),
-        step: None,
-        states: Vec::new(),
-        explains_itself: false,
-    })
+    Some(Incident::new(
+        reply.time,
+        reply.src.to_string(),
+        None,
+        Vec::new(),
+    ))
 }
 
 /// Returns the last messages to the node, and the states.
@@ -127,10 +126,7 @@ fn circumstances<'a>(run: &'a Run, incident: &Incident) -> [Evidence<'a>; 2] {
         .filter(to_node)
         .take(LAST_MESSAGES)
         .collect();
-    let last = last
-        .into_iter()
-        .rev()
-        .map(|event| (Cow::Borrowed(event), run.journal.is_disconnected(event.id)));
+    let last = last.into_iter().rev().map(Cow::Borrowed);
     [
         Evidence::LastMessages(incident.node.clone(), last.collect()),
         Evidence::States(incident.states.clone(), run.schedule.nodes.len()),

@@ -22,7 +22,7 @@ pub(super) fn evidence<'a>(
     let Some(node) = &problem.node else {
         return Vec::new();
     };
-    let mut strays = &run.journal.stderr.stray_lines[..];
+    let mut strays = &run.stderr.stray_lines[..];
     // The problem quotes the first line itself, unless it was stored.
     if let [first, later @ ..] = strays
         && (first.trim().is_empty() || matches!(problem.kind, ProblemKind::Line { .. }))
@@ -53,6 +53,5 @@ fn last_messages<'a>(node: &str, run: &'a Run) -> Evidence<'a> {
             last.pop_front();
         }
     }
-    let events = last.into_iter().map(|event| (event, false));
-    Evidence::LastMessages(node.to_owned(), events.collect())
+    Evidence::LastMessages(node.to_owned(), last.into())
 }

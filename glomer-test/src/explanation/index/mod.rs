@@ -17,8 +17,6 @@ use glomer_engine::internal::engine::journal::involves_client;
 pub use self::messages::hops::hops;
 use self::traffic::Traffic;
 pub use self::traffic::kind_of;
-// The former path of this type.
-pub use super::experiments::Experiments;
 use crate::checks::Symptom;
 
 /// In a run with at most this many operations, as after shrinking, each of them may cause the failure.

@@ -66,8 +66,6 @@ pub(crate) struct Message<'a> {
     pub(crate) is_late: bool,
     /// The time at which the sender stopped waiting for a reply, if the journal has that timer.
     pub(crate) timeout: Option<i64>,
-    /// Whether a broken connection lost the message.
-    pub(crate) is_disconnected: bool,
     /// The index of the message that this one replies to.
     pub(crate) request: Option<usize>,
     /// The indices of the messages that made the sender send this one.
@@ -247,10 +245,7 @@ impl<'a> Traffic<'a> {
                 let node: Arc<str> = timer.node.as_str().into();
                 let turn = turns.entry(node.clone()).or_default().at(timer.time);
                 turn.timers.push(number);
-                if let Some(id) = recorded
-                    .timeouts
-                    .get(&number)
-                    .and_then(|id| i64::try_from(*id).ok())
+                if let Some(id) = timer.timed_out.and_then(|id| i64::try_from(id).ok())
                     && let Some(&index) = requests.get(&(node, Edn::Int(id)))
                 {
                     traffic.messages[index].timeout = Some(timer.time);
@@ -306,7 +301,6 @@ impl<'a> Traffic<'a> {
                 let kind = foreign_kind(&event.body).unwrap_or_else(|| body.kind.clone());
                 traffic.messages.push(Message {
                     kind: kind.replace(char::is_control, " "),
-                    is_disconnected: run.journal.is_disconnected(event.id),
                     is_ignored: recorded.ignored.contains(&event.id),
                     timers,
                     sent: event,

@@ -1,8 +1,10 @@
+use std::sync::Arc;
+
 use glomer_checkers_core::history::History;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::journal::{EventKind, Journal};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_engine::workloads::Echo;
 
 use super::*;
@@ -15,7 +17,12 @@ fn run_with_two_messages() -> Run {
     let mut journal = Journal::default();
     for id in 0..2 {
         let body = r#"{"type":"join"}"#.into();
-        journal.record(0, EventKind::Send, id, &"n0".into(), &"n1".into(), &body);
+        journal.record(NetEvent::new(
+            0,
+            EventKind::Send,
+            id,
+            [&"n0".into(), &"n1".into(), &body].map(Arc::clone),
+        ));
     }
     Run::recorded(History::default(), journal)
 }

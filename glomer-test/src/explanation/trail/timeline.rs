@@ -42,7 +42,7 @@ pub(super) struct Timeline<'a> {
 impl<'a> Timeline<'a> {
     pub(super) fn new(replay: &'a Run) -> Self {
         Timeline {
-            sightings: &replay.journal.sightings.all,
+            sightings: &replay.sightings.all,
             nodes: &replay.schedule.nodes,
         }
     }

@@ -173,20 +173,16 @@ fn with_evidence(mut reason: Reason, evidence: &Evidence<'_>, stall: &Stall) -> 
     reason.about(evidence.subjects())
 }
 
-fn with_last_messages(
-    mut reason: Reason,
-    node: &str,
-    events: &[(Cow<'_, NetEvent>, bool)],
-) -> Reason {
+fn with_last_messages(mut reason: Reason, node: &str, events: &[Cow<'_, NetEvent>]) -> Reason {
     if !events.is_empty() {
         reason = reason.conclude(&format!("The last messages to {node}:"));
     }
-    for (event, is_disconnected) in events {
+    for event in events {
         let fate = match event.kind {
-            EventKind::Drop(_) if *is_disconnected => ", lost with its connection",
-            EventKind::Drop(Dropped::Loss) => ", lost",
+            EventKind::Drop(Dropped::Connection) => ", lost with its connection",
             EventKind::Drop(Dropped::Partition) => ", dropped by a partition",
             EventKind::Drop(Dropped::Down) => ", while the node was down",
+            EventKind::Drop(_) => ", lost",
             EventKind::Send | EventKind::Recv => "",
         };
         let body = shortened(&readable(&event.body), MAX_BODY);

@@ -169,9 +169,9 @@ fn passes(
         Ending::Unknown
     };
     let mut plan = tested.plan.clone();
-    plan.setting.experiment = Experiment {
-        full_speed_since: plan.setting.experiment.full_speed_since,
-        max_work: plan.setting.experiment.max_work,
+    plan.experiment = Experiment {
+        full_speed_since: plan.experiment.full_speed_since,
+        max_work: plan.experiment.max_work,
         ..experiment
     };
     let tried = budget.experiment(tested.case.clone(), plan)?;

@@ -33,8 +33,8 @@ pub(super) fn trails(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<Vec
     if replayed.is_none() && !std::mem::take(&mut follow.unmarked).is_empty() {
         replayed = replay(tested, &follow, budget)?;
     }
-    if let Some(first) = replayed.take_if(|run| !run.journal.sightings.gaps.is_empty()) {
-        let sightings = &first.journal.sightings;
+    if let Some(first) = replayed.take_if(|run| !run.sightings.gaps.is_empty()) {
+        let sightings = &first.sightings;
         let changes = sightings
             .all
             .iter()
@@ -85,10 +85,9 @@ pub(super) fn replay(
     budget: &mut Budget<'_>,
 ) -> io::Result<Option<Run>> {
     let mut plan = tested.plan.clone();
-    plan.setting.experiment.follow = Some(follow.clone());
+    plan.experiment.follow = Some(follow.clone());
     let marked = budget.replay(tested.case.clone(), plan)?;
-    let usable = marked.filter(|marked| {
-        !marked.run.journal.sightings.is_incomplete() && has_same_events(tested, marked)
-    });
+    let usable = marked
+        .filter(|marked| !marked.run.sightings.is_incomplete() && has_same_events(tested, marked));
     Ok(usable.map(|marked| marked.run))
 }

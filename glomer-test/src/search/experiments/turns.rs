@@ -94,7 +94,7 @@ pub(super) fn turns(
         Some(replayed) => Some(replayed),
         None => replay(tested, &follow, budget)?,
     };
-    let Some(mut sightings) = replayed.map(|replay| replay.journal.sightings) else {
+    let Some(mut sightings) = replayed.map(|replay| replay.sightings) else {
         return Ok(None);
     };
     // After a gap, a function would get the changes of others.

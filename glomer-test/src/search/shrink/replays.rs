@@ -83,7 +83,7 @@ impl<'a> Replays<'a> {
 
     /// Returns the settings of a smaller run, with all that the user asks of a run.
     fn base(&self, smaller: &Tested) -> Base {
-        Base::new(smaller).asking(self.runner.whole.plan.setting.asks)
+        Base::new(smaller).asking(self.runner.whole.plan.asks)
     }
 
     /// Returns whether a stored schedule fails in the same way.
@@ -169,7 +169,7 @@ impl<'a> Replays<'a> {
             outcome: None,
         };
         let base = Base::new(from);
-        let asks = from.plan.setting.asks;
+        let asks = from.plan.asks;
 
         let attempt = move |thread, Candidate { script, has_probes }| {
             let base = base.clone().asking(match asks {

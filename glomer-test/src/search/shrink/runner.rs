@@ -72,7 +72,7 @@ impl Runner<'_> {
         // A smaller cluster may never end the final phase of a correct workload.
         let run = &self.whole.run;
         let max_work = 2 * (run.timing.turns() + run.journal.total()) + SPARE_WORK;
-        plan.setting.experiment.max_work.get_or_insert(max_work);
+        plan.experiment.max_work.get_or_insert(max_work);
         case.rules.is_shrunk |= !self.whole.results.why.names_maelstrom();
 
         let Some(tested) = run_unless_check_crashes(self.nodes, case, plan, purpose)? else {

@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 /// Returns a plan that ends with the load phase.
 fn plan(workload: impl Workload, nodes: usize) -> Plan {
     let mut plan = plan_of(&AnyWorkload::new(workload), nodes);
-    plan.setting.asks = Asks::Nothing;
+    plan.asks = Asks::Nothing;
     plan
 }
 
@@ -141,7 +141,12 @@ fn run_with(plan: Plan, node: &mut Node<'_>, prepare: impl FnOnce(&mut Engine)) 
     let warnings = engine.warnings().to_vec();
     let status = engine.status(now);
     let schedule = engine.schedule();
-    let (history, journal, problem) = engine.finish();
+    let glomer_test::Run {
+        history,
+        journal,
+        problem,
+        ..
+    } = engine.finish();
     let ended = |kind| {
         let ops = history.client_ops().filter(|op| op.kind == kind);
         ops.count() as u64
@@ -800,7 +805,7 @@ fn a_node_that_breaks_the_protocol_ends_the_run() {
         engine.line(ms(1), 1, line.as_bytes());
         assert!(engine.is_over());
         assert_eq!(engine.deadline(), None);
-        let problem = engine.finish().2.unwrap();
+        let problem = engine.finish().problem.unwrap();
         assert!(
             problem.headline().contains(expected),
             "{}",
@@ -821,7 +826,7 @@ fn a_crash_at_the_end_is_reported_and_the_first_problem_wins() {
         ready: false,
     };
     engine.failed(0, crashed());
-    let problem = engine.finish().2.unwrap();
+    let problem = engine.finish().problem.unwrap();
     assert_eq!(problem.node.as_deref(), Some("n1"));
 
     let mut empty = plan(Echo, 1);
@@ -835,7 +840,7 @@ fn a_crash_at_the_end_is_reported_and_the_first_problem_wins() {
     engine.tick(secs(11));
     assert!(engine.is_over());
     engine.failed(0, crashed());
-    assert!(engine.finish().2.is_some());
+    assert!(engine.finish().problem.is_some());
 }
 
 #[test]

@@ -143,19 +143,11 @@ fn a_checker_says_in_a_field_that_a_run_is_inconclusive() {
     fn if_odd(count: usize, verdict: Verdict) -> Verdict {
         [Verdict::new(true), verdict][count % 2].clone()
     }
-    let inconclusive: [fn(usize) -> Verdict; 3] = [
-        |count| if_odd(count, Verdict::inconclusive("too few.")),
-        // Older checkers rely on this phrase.
-        |count| if_odd(count, Verdict::unknown("so it shows nothing")),
-        |count| if_odd(count, Verdict::unknown("so it shows nothing.")),
-    ];
-    for verdict in inconclusive {
-        let tests = counted(verdict);
-        assert!(tests.count(Validity::Unknown) > 0, "{tests}");
-        tests.assert_valid();
-    }
-    // The errors of Glomer's own checkers may quote any text.
-    assert!(!Verdict::cannot_decide("a reply says: so it shows nothing").is_inconclusive());
+    let tests = counted(|count| if_odd(count, Verdict::inconclusive("too few.")));
+    assert!(tests.count(Validity::Unknown) > 0, "{tests}");
+    tests.assert_valid();
+
+    assert!(!Verdict::unknown("so it shows nothing").is_inconclusive());
     let text = failure(counted(|count| if_odd(count, Verdict::unknown("too few."))));
     assert!(text.contains("\nWhy: too few.\n"), "{text}");
     assert!(text.contains("`Verdict::inconclusive`"), "{text}");

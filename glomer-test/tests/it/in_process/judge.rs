@@ -175,7 +175,7 @@ fn faults_of_a_network_that_nodes_do_not_use_are_evidence() {
         let tests = test.run::<EchoNode>();
         let expected = format!("; the nodes sent each other no message, so `{name}` had no effect");
         assert_has(&tests.evidence(), &[&expected]);
-        assert!(!tests.warnings().concat().contains(name), "{name}");
+        assert_has(&tests.warnings().concat(), &[&expected[2..]]);
     }
 }
 

@@ -320,7 +320,7 @@ impl Series<'_> {
             has_failed_start: last.run.schedule.operations.is_empty()
                 && (last.run.problem.as_ref()).is_some_and(|problem| problem.node.is_some()),
             seed: last.seed,
-            has_threads: !last.run.journal.stderr.ids.is_empty(),
+            has_threads: !last.run.stderr.ids.is_empty(),
         }
     }
 }

@@ -139,14 +139,7 @@ pub(super) fn explanation(recording: &Recording, checked: &Verdicts) -> Explanat
 fn results(recording: &Recording, checked: &Verdicts, warnings: Vec<String>) -> Results {
     let of_checkers = checked.warnings().map(|warning| recording.cite(warning));
     let warnings = warnings.into_iter().chain(of_checkers);
-    Results {
-        validity: checked.validity(),
-        map: checked.to_edn(&recording.history),
-        checked: checked.clone(),
-        why: explanation(recording, checked),
-        warnings: warnings.map(|warning| capital(&warning) + ".").collect(),
-        asked_nothing: false,
-        delivery: None,
-        messages_per_operation: None,
-    }
+    let warnings = warnings.map(|warning| capital(&warning) + ".");
+    let why = explanation(recording, checked);
+    Results::of_history(&recording.history, checked, why, warnings.collect())
 }

@@ -96,16 +96,7 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
             page::write_run(into, dir, tested)?.display()
         ));
     }
-    // With an option, released scripts expect the code of the verdict also for a run that ended early.
-    let has_option = args.report.is_some()
-        || args.availability.is_some()
-        || !args.has_default_models
-        || args.needs_other_checker(workload.name());
-    Ok(if has_option {
-        Ending::of(None, tested.validity()).exit_code()
-    } else {
-        tested.ending().exit_code()
-    })
+    Ok(tested.ending().exit_code())
 }
 
 /// Returns whether the file is the history of a run that ended before its final phase was over.
@@ -131,7 +122,7 @@ pub(super) fn lacks_final_phase(file: &Path, history: &History) -> io::Result<bo
 /// Withdraws the checker's invalid verdict: without a final phase, values may still be in flight.
 pub(super) fn excuse(checked: &mut Verdicts) {
     if checked.workload.validity() == Validity::False {
-        let unknown = Verdict::cannot_decide("the run ended before the nodes had time to agree");
+        let unknown = Verdict::unknown("the run ended before the nodes had time to agree");
         let figures = checked.workload.figures().iter().cloned();
         checked.workload = figures.fold(unknown, |verdict, (name, value)| {
             verdict.figure(name, value)

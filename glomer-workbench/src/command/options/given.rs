@@ -153,7 +153,7 @@ mod tests {
             [of_help, Case::default()].map(|case| case.plan(&workload, 1).unwrap());
         // An omitted --concurrency or --recovery-time differs from a given default, as their help explains.
         used.setting.concurrency = 5;
-        used.setting.limits_recovery = true;
+        used.limits_recovery = true;
         assert_eq!(format!("{shown:?}"), format!("{used:?}"));
     }
 

@@ -59,6 +59,10 @@ pub struct ProgramOptions {
     /// The binary of the package that Glomer has chosen. Unlike `bin`, it is never a path.
     #[arg(skip)]
     binary: Option<String>,
+
+    /// Whether a stored run has these options. With only a package, it ran the binary of that name.
+    #[arg(skip)]
+    is_stored: bool,
 }
 
 /// A program that is ready to run.
@@ -70,10 +74,6 @@ pub(crate) struct Located {
     pub(crate) program: NodeProgram,
 }
 
-/// Former name of [`ProgramOptions`].
-#[deprecated(note = "renamed to `ProgramOptions`")]
-pub type Program = ProgramOptions;
-
 impl From<NodeProgram> for ProgramOptions {
     fn from(program: NodeProgram) -> ProgramOptions {
         ProgramOptions {
@@ -81,19 +81,16 @@ impl From<NodeProgram> for ProgramOptions {
             package: program.package,
             example: program.example,
             binary: None,
+            is_stored: true,
         }
     }
 }
 
 impl From<&ProgramOptions> for NodeProgram {
     fn from(options: &ProgramOptions) -> NodeProgram {
-        let mut bin = options.bin.as_ref().map(|path| path.display().to_string());
-        // `--package` alone selects the binary with the name of the package.
-        if options.binary.is_some() && options.binary != options.package {
-            bin.clone_from(&options.binary);
-        }
+        let bin = options.bin.as_ref().map(|path| path.display().to_string());
         NodeProgram {
-            bin,
+            bin: options.binary().or(bin),
             package: options.package.clone(),
             example: options.example.clone(),
         }
@@ -120,17 +117,31 @@ impl ProgramOptions {
 
     /// Returns the options that select a program of the workspace.
     pub(crate) fn selecting(Runnable { package, target }: Runnable<'_>) -> ProgramOptions {
+        let is_implied = target.name == package.name && package.other_default().is_none();
         ProgramOptions {
-            bin: None,
             package: Some(package.name.clone()),
             example: target.is("example").then(|| target.name.clone()),
-            binary: target.is("bin").then(|| target.name.clone()),
+            binary: (target.is("bin") && !is_implied).then(|| target.name.clone()),
+            ..ProgramOptions::default()
         }
+    }
+
+    /// Returns the binary that Glomer has chosen, or the `default-run` that wins over the package's name.
+    fn binary(&self) -> Option<String> {
+        if self.binary.is_some() || self.is_stored || self.bin.is_some() || self.example.is_some() {
+            return self.binary.clone();
+        }
+        let spec = self.package.as_ref()?;
+        let packages = metadata().ok()?.packages;
+        packages
+            .iter()
+            .find(|package| package.matches(spec))?
+            .other_default()
     }
 
     /// Returns whether the options name no program.
     pub(crate) fn is_empty(&self) -> bool {
-        *self == ProgramOptions::default()
+        self.bin.is_none() && self.package.is_none() && self.example.is_none()
     }
 
     /// Finds the program, or builds it.
@@ -203,7 +214,7 @@ impl ProgramOptions {
             command.args(SHOW_PROGRESS);
         }
         command.args(self.to_args()).args(packages);
-        match (&self.example, &self.binary) {
+        match (&self.example, &self.binary()) {
             (None, Some(binary)) => command.args(["--bin", binary]),
             (None, None) if self.bin.is_none() => command.arg("--bins"),
             _ => &mut command,
@@ -299,7 +310,6 @@ fn binary_of_package(spec: &str, built: &[PathBuf]) -> Option<PathBuf> {
         // Cargo also builds a dependency.
         return named(spec).cloned();
     };
-    // Unlike Cargo, Glomer prefers the name of the package, because released scripts rely on that.
     let path = match built {
         // Cargo skips the binaries whose `required-features` are off.
         [only] if package.binary_count() > 1 => only,

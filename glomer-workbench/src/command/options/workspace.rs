@@ -95,6 +95,13 @@ impl Package {
         })
     }
 
+    /// Returns the `default-run`, if another binary has the name of the package.
+    pub(super) fn other_default(&self) -> Option<String> {
+        let is_namesake = |target: &Target| target.is("bin") && target.name == self.name;
+        let default = self.default_run.clone()?;
+        (default != self.name && self.targets.iter().any(is_namesake)).then_some(default)
+    }
+
     pub(super) fn binary_count(&self) -> usize {
         self.targets
             .iter()

@@ -5,11 +5,11 @@
 //! any site can make its name resolve to this machine. The browser then lets the site's pages read the
 //! responses, but still sends the site's name as `Host`.
 
-use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::net::IpAddr;
 
 use hyper::header::SET_COOKIE;
+use hyper::http::uri::Authority;
 
 use super::http::{Request, Response};
 
@@ -106,7 +106,7 @@ impl Guard {
             || self
                 .names
                 .iter()
-                .any(|allowed| allowed.eq_ignore_ascii_case(name))
+                .any(|allowed| allowed.eq_ignore_ascii_case(&name))
     }
 
     /// Checks that a request comes from a page of this server.
@@ -135,16 +135,14 @@ impl Guard {
 
 fn new_secret() -> io::Result<String> {
     let mut bytes = [0; 16];
-    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    getrandom::fill(&mut bytes)?;
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
 /// Returns the name or address in a `Host`, without the port.
-fn without_port(host: &str) -> &str {
-    match host.rsplit_once(':') {
-        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
-        _ => host,
-    }
+fn without_port(host: &str) -> String {
+    host.parse::<Authority>()
+        .map_or(host.to_owned(), |authority| authority.host().to_owned())
 }
 
 /// Returns the values of a header. A value that is not ASCII becomes one that matches no name.

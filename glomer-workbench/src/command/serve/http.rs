@@ -4,7 +4,6 @@
 //! reads a file or replays a run.
 
 use std::convert::Infallible;
-use std::future::poll_fn;
 use std::io::{self, Cursor, Read};
 use std::net::{TcpListener, TcpStream};
 use std::pin::Pin;
@@ -12,6 +11,7 @@ use std::task::{Context, Poll};
 use std::thread;
 use std::time::Duration;
 
+use http_body_util::{BodyExt, LengthLimitError, Limited};
 use hyper::StatusCode;
 use hyper::body::{Body as _, Bytes, Frame, Incoming, SizeHint};
 use hyper::server::conn::http1;
@@ -92,19 +92,15 @@ async fn respond(request: hyper::Request<Incoming>, site: Site<'_>) -> Response 
     response
 }
 
-async fn read_body(mut body: Incoming) -> Result<Vec<u8>, StatusCode> {
-    let mut bytes = Vec::new();
-    loop {
-        // The hint is what remains of the announced length.
-        if body.size_hint().lower().saturating_add(bytes.len() as u64) > MAX_BYTES as u64 {
-            return Err(StatusCode::PAYLOAD_TOO_LARGE);
-        }
-        let Some(frame) = poll_fn(|cx| Pin::new(&mut body).poll_frame(cx)).await else {
-            return Ok(bytes);
-        };
-        if let Some(data) = frame.map_err(|_| StatusCode::BAD_REQUEST)?.data_ref() {
-            bytes.extend_from_slice(data);
-        }
+async fn read_body(body: Incoming) -> Result<Vec<u8>, StatusCode> {
+    // An announced length is refused before the body arrives.
+    if body.size_hint().lower() > MAX_BYTES as u64 {
+        return Err(StatusCode::PAYLOAD_TOO_LARGE);
+    }
+    match Limited::new(body, MAX_BYTES).collect().await {
+        Ok(body) => Ok(body.to_bytes().into()),
+        Err(error) if error.is::<LengthLimitError>() => Err(StatusCode::PAYLOAD_TOO_LARGE),
+        Err(_) => Err(StatusCode::BAD_REQUEST),
     }
 }
 

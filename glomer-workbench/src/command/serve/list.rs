@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::SystemTime;
 use std::{fs, io, iter};
 
-use glomer_checkers_core::internal::{counted, without_numbers};
+use glomer_checkers_core::internal::counted;
 use glomer_test::internal::stored::folder::SMALLEST;
 use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
@@ -108,7 +108,7 @@ fn listed(store: &Path, folder: Option<&str>, name: &str) -> Option<ListedRun> {
     let summary = if live::is_running(&dir) {
         RunSummary::running()
     } else {
-        stored::is_run(&dir).then(|| RunSummary::read(&dir))?
+        stored::is_run(&dir).then(|| stored::upgrade::with_failure(RunSummary::read(&dir)))?
     };
     let named = start(name).map(|time| time.timestamp().into());
     let workload = summary.workload.as_deref().or(folder);
@@ -242,23 +242,17 @@ fn group_failures<'a>(runs: impl Iterator<Item = &'a ListedRun>) -> Vec<Vec<&'a 
     let mut group_indices: HashMap<String, usize> = HashMap::new();
     for run in runs {
         let RunSummary {
-            reason,
+            failure,
             nodes,
             options,
             faults,
             clock,
             ..
         } = &run.summary;
-        let Some(reason) = reason else {
+        let Some(failure) = failure else {
             groups.push(vec![run]);
             continue;
         };
-        // Earlier versions stored only the words of a failure.
-        let failure = run
-            .summary
-            .failure
-            .as_ref()
-            .ok_or_else(|| without_numbers(reason));
         let kind = (
             &run.workload,
             run.verdict(),

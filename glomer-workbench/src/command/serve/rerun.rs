@@ -88,7 +88,7 @@ pub(super) fn run(
     let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;
-    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_trusted(dir, &case);
+    let is_allowed = form.agreed.as_ref() == Some(&agreed) || consent::is_trusted(&case);
     if !is_allowed && !case.program.is_empty() {
         return Ok(Rerun::Question(question(form, &programs, &agreed)));
     }

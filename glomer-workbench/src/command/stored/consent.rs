@@ -3,25 +3,16 @@
 //! A folder may come from another person, so nothing in it can prove who made it. Instead, a file of
 //! the user lists the programs that the user has named in commands on this machine.
 
-use std::fs::{self, DirBuilder, File, Permissions};
+use std::fs::{DirBuilder, File, Permissions};
 use std::io::{self, IsTerminal, Read, Seek, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{self, Path};
-use std::time::{Duration, SystemTime};
 
 use glomer_test::internal::case::Case;
-use glomer_test::internal::stored::folder::SCHEDULE;
-use glomer_test::internal::stored::summary::RunSummary;
-use jiff::Zoned;
 
 use super::home;
 use crate::command::terminal::shell::shell_command;
 use crate::drivers::terminal;
-use crate::report::store::NAME;
-
-/// Maximum time between the choice of a folder's name and the creation of the folder. The clock of
-/// files may also be a little behind.
-const CREATION: Duration = Duration::from_millis(250);
 
 /// Name of the list, and the number of its entries. Those that the user has not named for the longest time
 /// are dropped.
@@ -119,37 +110,9 @@ fn move_to_end(folder: &Path, entry: &str) -> io::Result<()> {
     list.set_len(text.len() as u64)
 }
 
-/// Returns whether the user has named the programs of the run in `dir`, which has this case.
-pub(crate) fn is_trusted(dir: &Path, case: &Case) -> bool {
-    is_listed(&entry(case)) || is_earlier_run_of_user(dir).unwrap_or(false)
-}
-
-/// Returns whether an earlier Glomer, which kept no list, created the folder for this user on this
-/// machine. Then the folder was created at the time in its name, and its schedule never moved. Neither
-/// an archive nor a copy can set these times.
-fn is_earlier_run_of_user(dir: &Path) -> Option<bool> {
-    let dir = dir.canonicalize().ok()?;
-    if RunSummary::open(&dir)
-        .ok()?
-        .is_some_and(|summary| summary.glomer.is_some())
-    {
-        return Some(false);
-    }
-    // The smallest run and the original of a comparison are within the folder of their run.
-    let (top, named) = dir.ancestors().take(2).find_map(|folder| {
-        let time = Zoned::strptime(NAME, folder.file_name()?.to_str()?).ok()?;
-        Some((folder, SystemTime::from(time.timestamp())))
-    })?;
-    let folder = top.metadata().ok()?;
-    let created = folder.created().ok()?;
-    let distance = created
-        .duration_since(named)
-        .unwrap_or_else(|error| error.duration());
-    let schedule = fs::symlink_metadata(dir.join(SCHEDULE)).ok()?;
-    let is_unmoved =
-        (schedule.ctime(), schedule.ctime_nsec()) == (schedule.mtime(), schedule.mtime_nsec());
-    let is_of_user = folder.uid() == tempfile::tempfile().ok()?.metadata().ok()?.uid();
-    Some(distance <= CREATION && schedule.is_file() && is_unmoved && is_of_user)
+/// Returns whether the user has named the programs of this case.
+pub(crate) fn is_trusted(case: &Case) -> bool {
+    is_listed(&entry(case))
 }
 
 /// Shows what the run in `dir` would start, and asks the user in the terminal.

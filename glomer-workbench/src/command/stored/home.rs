@@ -3,14 +3,16 @@
 use std::env;
 use std::path::PathBuf;
 
+use etcetera::base_strategy::{BaseStrategy, Xdg};
+
 /// Returns the folder for the list of programs.
 pub(crate) fn state() -> Option<PathBuf> {
-    folder("XDG_STATE_HOME", ".local/state")
+    folder(Xdg::state_dir)
 }
 
 /// Returns the folder for files that Glomer can build again.
 pub(crate) fn cache() -> Option<PathBuf> {
-    folder("XDG_CACHE_HOME", ".cache")
+    folder(|xdg| Some(xdg.cache_dir()))
 }
 
 /// Returns a warning if `GLOMER_HOME` has a path that [`folder`] ignores.
@@ -22,9 +24,13 @@ pub(crate) fn warning() -> Option<String> {
 
 /// Returns `GLOMER_HOME`, or a folder of the XDG Base Directory Specification. A relative path counts as
 /// unset, since it may lead into the folder of another person.
-fn folder(variable: &str, default: &str) -> Option<PathBuf> {
-    let absolute = |path: PathBuf| path.is_absolute().then_some(path);
-    let chosen = |name: &str| absolute(env::var_os(name)?.into());
-    let base = || chosen(variable).or_else(|| absolute(env::home_dir()?.join(default)));
-    chosen("GLOMER_HOME").or_else(|| Some(base()?.join("glomer")))
+fn folder(base: fn(&Xdg) -> Option<PathBuf>) -> Option<PathBuf> {
+    let given = env::var_os("GLOMER_HOME").map(PathBuf::from);
+    let usual = Xdg::new()
+        .ok()
+        .and_then(|xdg| Some(base(&xdg)?.join("glomer")));
+    given
+        .into_iter()
+        .chain(usual)
+        .find(|path| path.is_absolute())
 }

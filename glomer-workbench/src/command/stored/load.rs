@@ -272,7 +272,7 @@ impl Folder<'_> {
             ..Run::recorded(history, events.journal)
         };
         if let Some(verdict) = verdict {
-            run.journal.judge(verdict);
+            run.verdict = Some(verdict);
         }
         for reply in &summary.missing_replies {
             run.journal.add_missing_reply(reply.clone());

@@ -1,9 +1,9 @@
 //! Summarizes a run in a few lines for a terminal.
 
-use std::env;
 use std::fmt::Write;
 use std::io::{self, IsTerminal};
 
+use anstream::{AutoStream, ColorChoice};
 use clap::builder::styling::{AnsiColor, Style};
 use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::set_full;
@@ -24,12 +24,9 @@ pub(crate) struct Paint {
 
 impl Paint {
     pub(crate) fn for_stdout() -> Paint {
-        let is_unwanted = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty())
-            || env::var_os("TERM").is_some_and(|value| value == "dumb");
-        let is_terminal = io::stdout().is_terminal();
         Paint {
-            is_colored: is_terminal && !is_unwanted,
-            reader: if is_terminal {
+            is_colored: AutoStream::choice(&io::stdout()) != ColorChoice::Never,
+            reader: if io::stdout().is_terminal() {
                 Reader::Person
             } else {
                 Reader::Script

@@ -1,6 +1,5 @@
 //! The seeds of a command.
 
-use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io;
 use std::ops::Range;
 use std::path::Path;
@@ -109,5 +108,5 @@ fn read(file: &Path) -> io::Result<Vec<u64>> {
 
 /// Returns a random seed, which is short enough to copy by hand.
 pub(crate) fn any_seed() -> u64 {
-    RandomState::new().build_hasher().finish() % 1_000_000_000
+    getrandom::u64().expect("the system has random numbers") % 1_000_000_000
 }

@@ -188,7 +188,7 @@ pub fn run_traced(
 pub(crate) fn only_start(mut plan: Plan) -> Plan {
     plan.time_limit = Duration::ZERO;
     plan.recovery_time = Duration::ZERO;
-    plan.setting.asks = Asks::Nothing;
+    plan.asks = Asks::Nothing;
     plan.setting.requires_every_node = false;
     plan
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use glomer_engine::internal::drivers::run::{Run, Unsettled};
 use glomer_engine::internal::drivers::states::json_length;
 use glomer_engine::internal::engine::limits::memory_limit;
-use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::{Limit, ProblemKind};
 
 use super::state_checks::{StateChecker, start_of};
 
@@ -63,7 +63,7 @@ impl Eventually {
                 limit >> 20,
                 state.len()
             );
-            return Err(ProblemKind::past_limit("large-states", headline));
+            return Err(Limit::States.exceeded(headline));
         }
         *latest = state.to_owned();
         self.bytes = bytes;
@@ -91,12 +91,14 @@ impl Eventually {
         let wrong = self.checker.check_all(now, &self.states, interrupt)?;
         let shown = self.states.iter().filter(|(_, state)| !state.is_empty());
         let kept = shown.take(KEPT_STATES);
-        self.unsettled = wrong.map(|message| Unsettled {
-            message,
-            place: self.checker.program_name(),
-            states: kept
+        self.unsettled = wrong.map(|message| {
+            let mut unsettled = Unsettled::default();
+            unsettled.message = message;
+            unsettled.place = self.checker.program_name();
+            unsettled.states = kept
                 .map(|(node, state)| (node.clone(), start_of(state)))
-                .collect(),
+                .collect();
+            unsettled
         });
         Ok(())
     }

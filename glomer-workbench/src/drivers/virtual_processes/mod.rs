@@ -24,7 +24,7 @@ use std::{fmt, io};
 
 use glomer_engine::faults::Needs;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::drivers::run::{Incident, Run, Timing};
+use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{VirtualNodes, drive};
@@ -60,10 +60,6 @@ pub struct RunControl<'a> {
     /// Whether to print the standard error of nodes, too.
     pub log_stderr: bool,
 }
-
-/// Former name of [`RunControl`].
-#[deprecated(note = "renamed to `RunControl`")]
-pub type Watch<'a> = RunControl<'a>;
 
 impl fmt::Debug for RunControl<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -160,7 +156,7 @@ fn run_as(
         shown: None,
         stray: None,
         spool,
-        lines: (states.is_any() || plan.setting.experiment.follow.is_some())
+        lines: (states.is_any() || plan.experiment.follow.is_some())
             .then(|| StateLines::new(names.len(), states.are_checked())),
         checker: always.transpose()?,
         eventually: eventually.transpose()?,
@@ -233,9 +229,9 @@ fn run_as(
         let last = states.last(&run.stuck_nodes()).into_iter();
         run.last_states = last.map(|(node, state)| (node, start_of(&state))).collect();
     }
-    run.violation = nodes.violation.map(|(now, incident)| Incident {
-        time: now.as_nanos() as i64 - origin.as_nanos() as i64,
-        ..incident
+    run.violation = nodes.violation.map(|(now, mut incident)| {
+        incident.time = now.as_nanos() as i64 - origin.as_nanos() as i64;
+        incident
     });
     let closest = nodes.lines.as_ref().and_then(StateLines::closest);
     if let Some(checker) = &nodes.checker {

@@ -417,13 +417,8 @@ impl ProcessNodes<'_> {
             checker.check(now, name, &state, interrupt)
         });
         if matches!(checked, Ok(Some(_))) {
-            let incident = Incident {
-                time: 0,
-                node: name.clone(),
-                step: None,
-                states: vec![(name.clone(), start_of(&state))],
-                explains_itself: false,
-            };
+            let states = vec![(name.clone(), start_of(&state))];
+            let incident = Incident::new(0, name.clone(), None, states);
             self.violation.get_or_insert((now, incident));
         }
         let noted = self

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::engine::problem::ProblemKind;
+use glomer_engine::internal::engine::problem::{Limit, ProblemKind};
 use glomer_runtime::sim::{Chooser, Chosen};
 use serde::Deserialize;
 
@@ -19,7 +19,7 @@ pub(super) fn too_many_notes(node: &str) -> ProblemKind {
          short names that do not depend on data",
         NOTES_LIMIT >> 20
     );
-    ProblemKind::past_limit("large-notes", headline)
+    Limit::Notes.exceeded(headline)
 }
 
 /// The fields of `clock_ok` for a search: of one turn, or of all turns so far.

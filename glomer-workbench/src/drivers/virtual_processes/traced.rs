@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use glomer_clock::{Error, Program, Step, Turn};
 use glomer_engine::internal::drivers::virtual_time::Outlet;
-use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
+use glomer_engine::internal::engine::problem::{Limit, Problem, ProblemKind};
 use memchr::memrchr;
 
 use super::crashes::Crashes;
@@ -172,7 +172,7 @@ impl Traced {
                          pieces, each after the reply to the one before",
                         limit >> 20
                     );
-                    return failed(ProblemKind::past_limit("large-turn", headline));
+                    return failed(Limit::Turn.exceeded(headline));
                 }
                 Err(Error::Lost { error }) if open_files::are_exhausted(&error) => {
                     let advice = open_files::ADVICE;

@@ -58,9 +58,9 @@ fn describe(event: &NetEvent) -> String {
     let fate = match event.kind {
         EventKind::Send => "sent",
         EventKind::Recv => "received",
-        EventKind::Drop(Dropped::Loss) => "lost",
         EventKind::Drop(Dropped::Partition) => "dropped by a partition",
         EventKind::Drop(Dropped::Down) => "lost, since the receiver was down",
+        EventKind::Drop(_) => "lost",
     };
     format!(
         "{} from {src} to {dest} {fate}",

@@ -40,10 +40,6 @@ pub struct ComparedRun<'a> {
     pub address: &'a str,
 }
 
-/// Former name of [`ComparedRun`].
-#[deprecated(note = "renamed to `ComparedRun`")]
-pub type Side<'a> = ComparedRun<'a>;
-
 /// The data about a run on its page.
 #[derive(Deserialize)]
 struct About {

@@ -234,8 +234,8 @@ fn sent(
 fn fate(kind: EventKind) -> &'static str {
     match kind {
         EventKind::Send | EventKind::Recv => "received",
-        EventKind::Drop(Dropped::Loss) => "lost",
         EventKind::Drop(Dropped::Partition) => "partition",
         EventKind::Drop(Dropped::Down) => "down",
+        EventKind::Drop(_) => "lost",
     }
 }

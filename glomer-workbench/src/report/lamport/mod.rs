@@ -435,11 +435,6 @@ fn quoted(text: &str) -> String {
     quoted
 }
 
-/// Returns whether the journal has only the start of a body.
-fn is_truncated(body: &str) -> bool {
-    body.ends_with(" bytes)") && body.contains("… (")
-}
-
 /// A step of the diagram.
 enum Step<'a> {
     Network(Cow<'a, NetEvent>),

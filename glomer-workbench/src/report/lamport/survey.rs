@@ -9,7 +9,7 @@ use glomer_engine::internal::period::FaultPeriod;
 
 use super::bodies::Bodies;
 use super::node_events::NodeEvent;
-use super::{Kind, Step, is_truncated, steps};
+use super::{Kind, Step, steps};
 
 /// Maximum number of steps in a part, and size of its bodies after which a part ends.
 const MAX_STEPS: usize = 2_000;
@@ -128,7 +128,7 @@ impl<'a> Survey<'a> {
                 bodies.add(&event.src, &event.body);
                 part.bytes += ARROW_BYTES + bodies.bytes - before;
                 open.insert(event.id, number);
-                survey.cut += usize::from(is_truncated(&event.body));
+                survey.cut += usize::from(event.is_truncated);
                 if marked.contains(&event.id) {
                     survey.marked.insert(event.id, step);
                     survey.marks.push((step, event.time));

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use glomer_engine::internal::engine::journal::TimerEvent;
+use glomer_runtime::internal::FiredTimer;
 use glomer_workbench::internal::report::compare::{ComparedRun, page};
 use serde_json::json;
 use tempfile::TempDir;
@@ -36,11 +36,11 @@ fn comparison_with_timers(timers: &[i64]) -> Report {
             }
             if !is_lost {
                 for ms in timers {
-                    net.0.add_timer(TimerEvent {
-                        time: ms * 1_000_000,
-                        node: "n0".to_owned(),
-                        what: "the end of a sleep".to_owned(),
-                    });
+                    net.0.add_timer(
+                        ms * 1_000_000,
+                        "n0".to_owned(),
+                        &FiredTimer::Other("the end of a sleep".to_owned()),
+                    );
                 }
             }
             parts.journal = net.0;

@@ -3,7 +3,7 @@
 use std::panic::{UnwindSafe, catch_unwind};
 use std::{fs, thread};
 
-use glomer_engine::internal::engine::journal::TimerEvent;
+use glomer_runtime::internal::FiredTimer;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Cluster, Turn, ms, secs};
 use glomer_test::{Test, workloads};
@@ -204,11 +204,11 @@ fn a_periodic_function_has_a_row_if_it_sends_and_timers_can_be_hidden() {
             (2000, "n0", periodic),
             (2500, "n1", "the end of a sleep"),
         ] {
-            parts.journal.add_timer(TimerEvent {
-                time: ms * 1_000_000,
-                node: node.to_owned(),
-                what: what.to_owned(),
-            });
+            parts.journal.add_timer(
+                ms * 1_000_000,
+                node.to_owned(),
+                &FiredTimer::Other(what.to_owned()),
+            );
         }
     });
     let script = "await until(() => find('.lamport .timer'));

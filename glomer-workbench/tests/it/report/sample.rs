@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::node_errors::NodeErrors;
-use glomer_engine::internal::engine::journal::{EventKind, Journal};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_runtime::sim::Dropped;
 use glomer_test::Run;
 use glomer_test::checker::Validity;
@@ -54,7 +54,12 @@ pub(crate) struct Net(pub(crate) Journal);
 impl Net {
     fn record(&mut self, kind: EventKind, (ms, id): (i64, u64), way: (&str, &str), body: &str) {
         let [src, dest, body]: [Arc<str>; 3] = [way.0.into(), way.1.into(), body.into()];
-        self.0.record(ms * 1_000_000, kind, id, &src, &dest, &body);
+        self.0.record(NetEvent::new(
+            ms * 1_000_000,
+            kind,
+            id,
+            [&src, &dest, &body].map(Arc::clone),
+        ));
     }
 
     pub(crate) fn send(&mut self, at: (i64, u64), way: (&str, &str), body: &str) {
@@ -148,21 +153,12 @@ impl Report {
             fs::write(dir.path().join("node-logs/n0.states.js"), &parts.states).unwrap();
         }
         let map = Edn::parse(&parts.results).unwrap();
-        let results = Results {
-            asked_nothing: false,
-            checked: Verdicts {
-                exceptions: Verdict::new(true),
-                stats: Verdict::new(true),
-                availability: Verdict::new(true),
-                workload: parts.verdict,
-            },
-            validity: Validity::of(&map).unwrap(),
-            why: parts.why,
-            warnings: parts.warnings,
-            delivery: None,
-            messages_per_operation: parts.messages_per_operation,
-            map,
-        };
+        let checked = Verdicts::of_workload(parts.verdict);
+        let mut results =
+            Results::of_history(&History::default(), &checked, parts.why, parts.warnings);
+        results.validity = Validity::of(&map).unwrap();
+        results.messages_per_operation = parts.messages_per_operation;
+        results.map = map;
         fs::write(dir.path().join("results.edn"), &parts.results).unwrap();
         let recorded = recorded(&parts.history, parts.journal, &parts.nemesis);
         let run = ReportInput {

@@ -1,7 +1,7 @@
 //! Advice names only the options of the running command or `Test`, or else gives a whole command.
 
 use glomer_engine::internal::Workloads;
-use glomer_workbench::cli::grammar;
+use glomer_workbench::internal::command::cli::grammar;
 
 use super::Trial;
 use crate::GLOMER;

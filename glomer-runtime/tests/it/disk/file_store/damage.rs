@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
+use glomer_runtime::Rng;
+use glomer_runtime::driver::Contents;
 use glomer_runtime::sim::check;
 use glomer_runtime::store::{Folder, Store};
-use glomer_runtime::{Contents, Rng};
 
 use super::{Machine, SECTOR, Writer, open};
 

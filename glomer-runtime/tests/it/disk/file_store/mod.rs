@@ -6,8 +6,9 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
+use glomer_runtime::driver::{Contents, Output};
 use glomer_runtime::store::{Directory, Durability, Folder, Store};
-use glomer_runtime::{Contents, Node, Output, prelude::*};
+use glomer_runtime::{Node, prelude::*};
 
 mod damage;
 mod operator;

@@ -381,13 +381,13 @@ impl Messages<'_> {
                 .iter()
                 .position(|fault| fault.covers(time) && fault.cuts(&sent.src, node))
                 .map_or(Fate::Partitioned, Fate::Fault),
-            Dropped::Loss if self.journal.is_disconnected(sent.id) => Fate::Disconnected,
-            Dropped::Loss => self
+            Dropped::Connection => Fate::Disconnected,
+            Dropped::Down => Fate::Down,
+            _ => self
                 .faults
                 .iter()
                 .position(|fault| fault.covers(sent.time) && fault.changes.contains(&Change::Loss))
                 .map_or(Fate::Lost, Fate::Fault),
-            Dropped::Down => Fate::Down,
         }
     }
 

@@ -13,7 +13,12 @@ impl Net {
     fn event(&mut self, ms: i64, kind: EventKind, way: (&str, &str), body: &str) {
         let [src, dest, body]: [Arc<str>; 3] = [way.0.into(), way.1.into(), body.into()];
         let time = ms * 1_000_000;
-        self.0.record(time, kind, self.1, &src, &dest, &body);
+        self.0.record(NetEvent::new(
+            time,
+            kind,
+            self.1,
+            [&src, &dest, &body].map(Arc::clone),
+        ));
     }
 
     /// Adds a message, with the time and kind of its end if it has one.
@@ -71,8 +76,12 @@ const KILLED: &[&str] = &["n1"];
 fn a_loss_on_a_broken_connection_is_explained() {
     let mut net = Net::adding();
     let spread = r#"{"type":"spread","values":[7]}"#;
-    net.message(20, TO_N1, spread, (30, EventKind::Drop(Dropped::Loss)));
-    net.0.add_disconnected(net.1);
+    net.message(
+        20,
+        TO_N1,
+        spread,
+        (30, EventKind::Drop(Dropped::Connection)),
+    );
     let text = net.explained(&[]).unwrap();
     assert!(text.contains("a broken connection lost"), "{text}");
 }
@@ -301,7 +310,12 @@ fn the_end_of_the_journal_is_named_where_it_matters() {
         let [src, dest]: [Arc<str>; 2] = ["n2".into(), "n0".into()];
         while net.0.events().len() as u64 == net.0.total() {
             net.1 += 1;
-            (net.0).record(500_000_000, EventKind::Send, net.1, &src, &dest, &body);
+            (net.0).record(NetEvent::new(
+                500_000_000,
+                EventKind::Send,
+                net.1,
+                [&src, &dest, &body].map(Arc::clone),
+            ));
         }
     };
     let mut net = Net::adding();

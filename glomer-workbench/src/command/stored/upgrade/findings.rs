@@ -40,12 +40,19 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     if has_garbage && record.case.rules.is_lenient && remarks.verdict.is_none() {
         remarks.verdict = Some(results::verdict(&remarks.results, summary));
     }
+    // Before the shortcuts, a run recorded only its delayed loops.
+    let epilogue = &mut record.run.epilogue;
+    epilogue.shortcuts.delayed_loop |= epilogue.loops.iter().any(|found| found.is_delayed);
     if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
     }
     let mut caveats = results::warnings(&remarks.results);
     caveats.retain(|warning| FORMER_CAVEATS.iter().any(|part| warning.contains(part)));
-    record.run.epilogue.former_doubts = Some(caveats);
+    // Their remedies follow a semicolon, and remain in the stored warnings.
+    let headlines = caveats
+        .iter()
+        .filter_map(|caveat| caveat.split("; ").next());
+    record.run.doubts.extend(headlines.map(str::to_owned));
 
     let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
     let then = Validity::of(&remarks.results);

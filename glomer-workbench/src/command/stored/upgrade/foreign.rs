@@ -136,7 +136,7 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
             verdict = named;
         }
     }
-    run.journal.judge(verdict);
+    run.verdict = Some(verdict);
     let warnings = recording
         .warnings
         .iter()

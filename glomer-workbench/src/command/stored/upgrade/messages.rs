@@ -13,7 +13,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use glomer_checkers_core::input;
-use glomer_engine::internal::engine::journal::{EventKind, Journal};
+use glomer_engine::internal::engine::journal::{EventKind, Journal, NetEvent};
 use glomer_runtime::driver::{is_client, is_service};
 use glomer_runtime::sim::Dropped;
 use glomer_test::internal::stored::folder;
@@ -95,7 +95,12 @@ pub(super) fn read(dir: &Path) -> io::Result<RecordedMessages> {
             let why = format_args!("no earlier message has the id {id}");
             return Err(wrong(number, &why));
         };
-        journal.record(time, kind, id, src, dest, body);
+        journal.record(NetEvent::new(
+            time,
+            kind,
+            id,
+            [src, dest, body].map(Arc::clone),
+        ));
     }
     nodes.sort();
     Ok(RecordedMessages { journal, nodes })

@@ -18,6 +18,7 @@ use glomer_engine::faults::Faults;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_engine::workloads::Setting;
+use glomer_test::internal::checks::finding::Identity;
 use glomer_test::internal::stored::events::{self, Events};
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::summary::RunSummary;
@@ -39,6 +40,13 @@ pub(super) fn without_summary(folder: Folder<'_>, workload: Option<&str>) -> io:
     } else {
         foreign::record(folder, workload)
     }
+}
+
+/// Gives a failure that was stored only in words the identity of these words.
+pub(in crate::command) fn with_failure(mut summary: RunSummary) -> RunSummary {
+    let reason = summary.reason.as_deref();
+    summary.failure = summary.failure.or_else(|| reason.map(Identity::from_words));
+    summary
 }
 
 /// Returns whether a run must have a schedule. Before the file of events, each run had one, and no case.

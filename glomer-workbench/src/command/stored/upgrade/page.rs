@@ -24,14 +24,7 @@ pub(super) fn has_messages(dir: &Path) -> bool {
 pub fn journal(dir: &Path) -> io::Result<Journal> {
     let mut journal = Journal::default();
     for event in events(dir)?.events.into_values() {
-        journal.record(
-            event.time,
-            event.kind,
-            event.id,
-            &event.src,
-            &event.dest,
-            &event.body,
-        );
+        journal.record(event);
     }
     Ok(journal)
 }
