@@ -41,8 +41,8 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Error::Unsupported => f.write_str(
-                "virtual time for any program requires Linux on x86-64 or 64-bit Arm; use real time \
-                 (--clock real), or a Linux container",
+                "virtual time for any program requires Linux 5.6 or later on x86-64 or 64-bit Arm; use real time \
+                 (--clock real), or a container on such a system",
             ),
             Error::Forbidden { error } => write!(
                 f,

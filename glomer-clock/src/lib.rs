@@ -62,7 +62,7 @@
 //!
 //! # Requirements
 //!
-//! - Linux on x86-64 or 64-bit Arm, and permission to use `ptrace` and `pidfd_getfd`. On other
+//! - Linux 5.6 or later on x86-64 or 64-bit Arm, and permission to use `ptrace` and `pidfd_getfd`. On other
 //!   systems, the crate builds, and [`Program::spawn`] returns an error.
 //! - A real-time signal without a handler ends its process with the status of `SIGKILL`.
 

@@ -12,6 +12,7 @@ pub use crate::rng::RandomStream;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
 pub use crate::sim::check::chosen_seed;
 pub use crate::sim::check::state_budget;
+pub use crate::sim::disk::{DiskModel, DiskReport};
 pub use crate::sim::failure::{FailedCluster, FailureReport};
 pub use crate::sim::host::{HostExt, incarnation_at};
 pub use crate::sim::invariant::{HostInvariants, InvariantExt};

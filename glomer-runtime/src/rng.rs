@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::ops::Range;
 use std::time::Duration;
 
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// A seeded random number generator: xoshiro256++ (Blackman and Vigna,
 /// <https://prng.di.unimi.it/>). As its authors recommend, splitmix64 creates its state from the
@@ -160,13 +160,21 @@ impl Rng {
 ///
 /// A stream that [draws by time](RandomStream::keyed) starts again at each instant, with a seed that follows
 /// from that time. So a draw does not depend on those of earlier instants, and survives the removal of their cause.
-#[derive(Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RandomStream {
+    #[serde(with = "RngState")]
     rng: Rng,
     /// `None` while the stream is one sequence.
     key: Cell<Option<u64>>,
     /// The time of the last draw.
     instant: Cell<Option<Duration>>,
+}
+
+/// The whole state of a generator. Its own `Deserialize` reads a seed.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Rng")]
+struct RngState {
+    state: Cell<[u64; 4]>,
 }
 
 impl RandomStream {

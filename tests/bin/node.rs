@@ -39,6 +39,7 @@ fn main() -> ExitCode {
         "roles" => roles::main(),
         "scenario" => Stdio::new().run_with(move |_| scenarios::Scenario::new(&first)),
         "searched" => searched::main(),
+        "sleeper" => Stdio::new().run_with(move |_| sleeper::Sleeper::new(&first)),
         "solution" => solution::main(),
         "turns" => turns::main(),
         "unsteady" => unsteady::main(),

@@ -20,6 +20,7 @@ pub mod quiet;
 pub mod roles;
 pub mod scenarios;
 pub mod searched;
+pub mod sleeper;
 pub mod solution;
 pub mod spin_lock;
 pub mod turns;

@@ -116,7 +116,7 @@ impl Tracer {
         // process.
         self.tasks
             .retain(|task| task.process != pid || task.tid == pid);
-        let page = image::prepare(pid, &mut self.bytes, None)?;
+        let (page, _) = image::prepare(pid, &mut self.bytes, None)?;
         if let Some(process) = self.process(pid) {
             process.page = page;
             process.shown = None;

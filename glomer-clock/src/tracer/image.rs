@@ -20,10 +20,11 @@ const AT_SYSINFO_EHDR: u64 = 33;
 /// The maximum size of the pointers to arguments and environment variables on the stack, in bytes.
 const STACK_LIMIT: usize = 1 << 20;
 
-/// Prepares a process that has just started a program, and returns the address of its clock page.
+/// Prepares a process that has just started a program, and returns the address of its clock page, and
+/// whether its vDSO reads that page.
 /// Installs the system call filter in the first process, whose number the program sees as `number`.
 /// Later ones inherit the filter.
-pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Result<u64> {
+pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Result<(u64, bool)> {
     // Continue to the end of `execve`. From there on, the kernel keeps changes to registers.
     run_to_call(pid)?;
     let mut thread = Borrowed::new(pid)?;
@@ -45,6 +46,7 @@ pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Resul
         filter::install(&mut thread, number, page)?;
     }
     thread.restore()?;
+    let mut has_clock = true;
     for (kind, value, at) in auxiliary(pid, stack)? {
         match kind {
             AT_RANDOM => {
@@ -53,12 +55,13 @@ pub(super) fn prepare(pid: Pid, rng: &mut Rng, number: Option<u64>) -> io::Resul
                 memory::write(pid, value, &bytes)?;
             }
             AT_SYSINFO_EHDR if !vdso::replace(pid, value, page)? => {
+                has_clock = false;
                 memory::write(pid, at, &AT_IGNORE.to_ne_bytes())?;
             }
             _ => {}
         }
     }
-    Ok(page)
+    Ok((page, has_clock))
 }
 
 /// Returns the auxiliary vector, which follows arguments and environment on the stack. Each entry

@@ -28,3 +28,12 @@ impl Rng {
         }
     }
 }
+
+#[test]
+fn the_numbers_of_a_seed_stay() {
+    let mut rng = Rng::new(0);
+    assert_eq!(
+        [rng.next(), rng.next()],
+        [0xe220_a839_7b1d_cdaf, 0x6e78_9e6a_a1b9_65f4]
+    );
+}

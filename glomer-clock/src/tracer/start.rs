@@ -29,6 +29,8 @@ const SHELL: &str = r#"read -r _ && exec "$0" "$@""#;
 /// The same for a program without environment. Some shells add this variable.
 const EMPTY_SHELL: &str = r#"read -r _ && unset PWD && exec "$0" "$@""#;
 
+const REAL_CLOCK: &str = "Glomer cannot replace the clock functions of this kernel, so the program may read the real clock";
+
 const RANDOM_ADDRESSES: &str = "the system does not permit fixed addresses in memory, from which many \
     runtimes derive an order. Start the container with --security-opt seccomp=unconfined";
 
@@ -81,16 +83,16 @@ impl Tracer {
             .write_all(b"\n")
             .and_then(|()| begin(root, command))
             .and_then(|()| image::prepare(root, &mut bytes, Some(number)))
-            .and_then(|page| {
+            .and_then(|(page, has_clock)| {
                 let pid = rustix::process::Pid::from_raw(root.as_raw());
                 let pid = pid.ok_or(ErrorKind::NotFound)?;
                 let handle = pidfd_open(pid, PidfdFlags::empty())?;
                 // Some containers forbid this. Then the tracer could not see when input arrives.
                 pidfd_getfd(&handle, 0, PidfdGetfdFlags::empty())?;
                 let process = Process::new(root, handle, None, page);
-                Ok((process, Input::new(stdin)?, Output::new(stdout)?))
+                Ok((process, Input::new(stdin)?, Output::new(stdout)?, has_clock))
             });
-        let (process, input, output) = match begun {
+        let (process, input, output, has_clock) = match begun {
             Ok(begun) => begun,
             Err(error) => {
                 let _ = killpg(root, Signal::SIGKILL);
@@ -101,6 +103,7 @@ impl Tracer {
                     ErrorKind::PermissionDenied if error.raw_os_error().is_some() => {
                         Error::Forbidden { error }
                     }
+                    _ if error.raw_os_error() == Some(Errno::ENOSYS as i32) => Error::Unsupported,
                     _ => Error::NotStarted { error },
                 });
             }
@@ -137,7 +140,10 @@ impl Tracer {
             effort: None,
             new_ids: Vec::new(),
             exit: None,
-            unrepeatable: (!is_fixed).then(|| RANDOM_ADDRESSES.to_owned()),
+            unrepeatable: (!has_clock)
+                .then_some(REAL_CLOCK)
+                .or((!is_fixed).then_some(RANDOM_ADDRESSES))
+                .map(str::to_owned),
             out_of_files: None,
             thread: PhantomData,
         })

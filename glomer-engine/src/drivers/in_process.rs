@@ -77,6 +77,9 @@ pub fn run_observed(
     if plan.draws_by_time() {
         host.draw_by_time();
     }
+    if !plan.modes().wakes_first {
+        host.defer_ticks();
+    }
     host.set_known_seed(known);
     host.set_log_level(Level::Error);
     host.set_invariants(invariants);
@@ -347,7 +350,7 @@ impl InProcess<'_> {
     fn follow_markers(&mut self, now: Duration, mut lookout: Lookout<'_>) {
         let receivers = self.turns.iter().map(|(node, _)| *node);
         for node in BTreeSet::from_iter(receivers.chain(self.host.due(now))) {
-            // A node that a fault has resumed has taken its steps already.
+            // Under `Modes::wakes_first`, a node that a fault has resumed has taken its steps already.
             self.take_followed(node, &mut lookout);
             self.host.follow(node, lookout.begin_turn(node));
         }

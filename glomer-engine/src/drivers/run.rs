@@ -192,12 +192,12 @@ impl Run {
         let mut warnings = engine.warnings().to_vec();
         let caught = node_errors.caught_panics.iter();
         warnings.extend(caught.map(|(node, panic)| format!("{node} {panic}")));
-        let (mut script, load_entries) = engine.take_script();
+        let (mut schedule, load_entries) = engine.take_schedule();
         let lacks_final_phase = engine.lacks_final_phase();
         let epilogue = engine.take_epilogue();
         let run = engine.finish();
         // By now, the checker has released its copy of the operations.
-        script.add_invoked(&run.history.0[..load_entries]);
+        schedule.add_invoked(&run.history.0[..load_entries]);
         Run {
             epilogue,
             warnings,
@@ -207,7 +207,7 @@ impl Run {
             startup,
             hits,
             impact,
-            schedule: script.into(),
+            schedule,
             ..run
         }
     }
@@ -237,7 +237,10 @@ impl Run {
                 "`{name}` = {value} has no effect, because no node offered this value to `choose`"
             )
         }));
-        self.schedule.add_choices(&choices);
+        let others = choices.iter().filter(|(_, chosen)| !chosen.is_first);
+        self.schedule.choices = others
+            .map(|(name, chosen)| (name.clone(), chosen.value.clone()))
+            .collect();
         self.choices = choices;
     }
 

@@ -14,14 +14,13 @@ use super::{Engine, Hits, NodeState, Phase, Status, Warn, nanos, shorten};
 use crate::faults::MessageChange;
 use crate::faults::plan::Plan;
 use crate::faults::schedule::Schedule;
-use crate::faults::script::Script;
 
 /// Before the run.
 impl Engine {
     /// Changes the fate of single messages between nodes, before the run starts.
     pub(crate) fn change_messages(&mut self, changes: Vec<MessageChange>) {
         for change in changes {
-            self.script.message_changes.push(change.clone());
+            self.schedule.message_changes.push(change.clone());
             self.network.change(change);
         }
     }
@@ -203,9 +202,9 @@ impl Engine {
 
     /// Returns the operations and faults of the run so far.
     pub fn schedule(&self) -> Schedule {
-        let mut script = self.script.clone();
-        script.add_invoked(&self.history.0[..self.load.entries()]);
-        script.into()
+        let mut schedule = self.schedule.clone();
+        schedule.add_invoked(&self.history.0[..self.load.entries()]);
+        schedule
     }
 
     /// Returns the history so far.
@@ -272,10 +271,10 @@ impl Engine {
         self.lacks_final_phase
     }
 
-    /// Takes the script of a run that is over. It lacks its operations, which are among the first
+    /// Takes the schedule of a run that is over. It lacks its operations, which are among the first
     /// entries of the history. Also returns the number of these entries.
-    pub(crate) fn take_script(&mut self) -> (Script, usize) {
-        (std::mem::take(&mut self.script), self.load.entries())
+    pub(crate) fn take_schedule(&mut self) -> (Schedule, usize) {
+        (std::mem::take(&mut self.schedule), self.load.entries())
     }
 
     /// Takes the epilogue. Call this after the run.

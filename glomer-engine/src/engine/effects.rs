@@ -69,9 +69,9 @@ impl Engine {
             let name = operation.fault.name();
             let at = now.saturating_sub(self.origin.unwrap_or_default());
             if operation.begins {
-                self.script.begin_fault(name, at, &operation.strike);
+                self.schedule.begin_fault(name, at, &operation.strike);
             } else {
-                self.script.end_fault(name, at);
+                self.schedule.end_fault(name, at);
             }
         }
         if let Some(operation) = self.postpone(now, operation) {

@@ -11,7 +11,7 @@ use super::faults::crashes::{MAX_WAIT, kind_of};
 use super::{Engine, Phase};
 use crate::faults::NemesisOp;
 use crate::faults::rounds::INSTANT;
-use crate::faults::script::FinalCrash;
+use crate::faults::schedule::FinalCrash;
 
 impl Engine {
     /// Returns the node that must not continue its turn.
@@ -36,7 +36,7 @@ impl Engine {
     /// Performs the kill that waits, if one does. No later operation of the nemesis may overtake it.
     pub(super) fn land_waiting_kill(&mut self, now: Duration) {
         let awaited = &mut self.impact.awaited_steps;
-        if let Some(kill) = self.crashes.take_kill(&mut self.script, awaited) {
+        if let Some(kill) = self.crashes.take_kill(&mut self.schedule, awaited) {
             self.nemesis
                 .note_kill(now - self.origin.unwrap_or_default());
             self.apply_nemesis_op(now, kill);
@@ -75,7 +75,7 @@ impl Engine {
     /// Counts a step of a node, and halts the node if a kill has waited for that step.
     pub fn note_step(&mut self, now: Duration, node: usize, step: NodeStep) {
         if self.is_ready(node) {
-            self.crashes.note_step(now, node, step, &mut self.script);
+            self.crashes.note_step(now, node, step, &mut self.schedule);
         }
     }
 
@@ -87,7 +87,7 @@ impl Engine {
             && self.is_ready(node)
         {
             self.crashes
-                .note_received(now, node, &message.message, &mut self.script);
+                .note_received(now, node, &message.message, &mut self.schedule);
         }
     }
 

@@ -35,7 +35,7 @@ impl Engine {
         let Some(end) = self.load.end(passed) else {
             return Some(progressed);
         };
-        self.script.time_limit = end;
+        self.schedule.time_limit = end;
         self.land_waiting_kill(now);
         None
     }
@@ -97,7 +97,7 @@ impl Engine {
             is_acknowledged && self.nemesis.note_write(&times)
         };
         if is_trigger && self.load.end(passed).is_none() {
-            self.script.triggers.push(times);
+            self.schedule.triggers.push(times);
         }
         if is_acknowledged
             && !self.load.is_replay()

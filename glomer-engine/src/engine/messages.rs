@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_runtime::Rng;
-use glomer_runtime::sim::{Address, Dropped, Fate, Passage, Role};
+use glomer_runtime::sim::{Address, Delivery, Dropped, Fate, Passage, Role};
 
 use super::clients::{Clients, Expired, Owner};
 use super::journal::{EventKind, NetEvent};
@@ -224,13 +224,15 @@ impl Engine {
 
         // Without latency, no message waits behind another one. Senders then race for the node, as their
         // threads do under Maelstrom, and only that race shows a read from a copy that lags behind.
-        let keeps_order = self.script.keeps_order && has_latency;
+        let keeps_order = self.schedule.modes.keeps_order
+            && self.plan.delivery == Delivery::InTurn
+            && has_latency;
         self.inboxes.add(message, due, keeps_order);
     }
 
     /// Lets a node handle the messages that have waited for the end of its pause.
     pub(super) fn open_inbox(&mut self, node: usize) {
-        if self.script.shuffles_links_now() {
+        if self.schedule.shuffles_links_now() {
             self.inboxes.shuffle(node, |src| {
                 let sender = sender_of(src, &self.clients);
                 // Shrinking removes other messages and pauses, so only the two ends decide the order of a link.

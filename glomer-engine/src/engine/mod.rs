@@ -75,8 +75,7 @@ use self::watch::phase_length::PhaseLength;
 use self::watch::unread::UnreadNodes;
 use crate::drivers::run::Run;
 use crate::faults::plan::Plan;
-use crate::faults::replay::CHECKED;
-use crate::faults::script::{FinalCrash, Script};
+use crate::faults::schedule::{FinalCrash, Schedule};
 use crate::faults::{Duplicate, Fault, LinkKind, Loss, Nemesis};
 use crate::workloads::cast::SettingExt;
 use crate::workloads::run::WorkloadRun;
@@ -141,7 +140,7 @@ pub struct Engine {
     /// Approximate size of the history's values in bytes.
     history_bytes: usize,
     /// Faults of the run so far. Its operations are in the history.
-    script: Script,
+    schedule: Schedule,
     journal: Journal,
     epilogue: Epilogue,
     warnings: Warnings,
@@ -186,15 +185,16 @@ impl Engine {
             network.set_duplicate(plan.p_duplicate.unwrap_or(0.0));
         }
 
-        let followed = plan
-            .schedule
-            .as_deref()
-            .map(|schedule| Script::decode(schedule).expect(CHECKED));
-        let script = Script::start(&plan, followed.as_ref());
-        for change in script.message_changes.iter().chain(&plan.experiment.change) {
+        let followed = plan.schedule.as_deref();
+        let schedule = Schedule::start(&plan);
+        for change in schedule
+            .message_changes
+            .iter()
+            .chain(&plan.experiment.change)
+        {
             network.change(change.clone());
         }
-        let scheduled_crash = followed.as_ref().and_then(|script| script.final_crash);
+        let scheduled_crash = followed.and_then(|schedule| schedule.final_crash);
 
         let op_seeds = seeds.fork();
         let pace_rng = seeds.fork();
@@ -220,7 +220,7 @@ impl Engine {
             operations: Operations::new(concurrency),
             load: Load::new(&plan, followed, op_seeds, pace_rng),
             scheduled_crash,
-            script,
+            schedule,
             final_rng,
             waits_after_recovery: false,
             nemesis: Nemesis::new(&plan, nemesis_rng),
@@ -257,8 +257,8 @@ impl Engine {
             return self.stop(Problem::of_workload(error));
         }
         // In real time, the pipe of a paused process keeps the order of its messages.
-        self.script.shuffles_links &= self.is_virtual;
-        self.script.draws_by_count |= !self.is_virtual;
+        self.schedule.modes.shuffles_links &= self.is_virtual;
+        self.schedule.modes.draws_by_count |= !self.is_virtual;
         for node in 0..self.nodes.len() {
             self.start_node(now, node);
         }

@@ -169,7 +169,7 @@ impl Engine {
                 node: self.names[expired.node].to_string(),
                 kind: expired.request.clone(),
             };
-            let is_excused = !self.script.message_changes.is_empty()
+            let is_excused = !self.schedule.message_changes.is_empty()
                 || self.impact.faults.iter().any(|fault| fault.disturbs());
             self.replies.note_timeout(expired, request, is_excused);
         }

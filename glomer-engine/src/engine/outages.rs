@@ -12,7 +12,7 @@ use super::Engine;
 use super::clients::Owner;
 use super::epilogue::{Epilogue, Failover};
 use crate::faults::grudge::isolation;
-use crate::faults::script::FinalCrash;
+use crate::faults::schedule::FinalCrash;
 use crate::faults::{Effect, Fault, PowerLoss, Strike};
 
 const FAILOVER: &str = "failover";
@@ -103,11 +103,11 @@ impl Engine {
     /// counts, so that shrinking can remove the crash.
     pub(super) fn final_crash(&self) -> Option<FinalCrash> {
         if self.load.is_replay() {
-            let implied = self.script.kills_all().then_some(FinalCrash::AfterTurn);
+            let implied = self.schedule.kills_all().then_some(FinalCrash::AfterTurn);
             return self.scheduled_crash.or(implied);
         }
         let mut faults = self.plan.faults.iter();
-        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.script.kills_all() {
+        if !faults.any(|fault| fault.may_kill_all(&self.plan)) && !self.schedule.kills_all() {
             return None;
         }
         Some(if self.plan.drops_unsynced() {
@@ -120,7 +120,7 @@ impl Engine {
     }
 
     pub(super) fn kill_all(&mut self, now: Duration) {
-        let drops_unsynced = self.script.final_crash == Some(FinalCrash::PowerLoss);
+        let drops_unsynced = self.schedule.final_crash == Some(FinalCrash::PowerLoss);
         self.epilogue.power_loss = Some(self.history_time(now));
         self.epilogue.drops_unsynced = drops_unsynced;
         let strike = Strike::of_all_nodes(&self.plan, |node| Effect::crash(node, drops_unsynced));

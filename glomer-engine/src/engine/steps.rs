@@ -127,7 +127,7 @@ impl Engine {
                 self.stuck_in_failover = std::mem::take(&mut self.epilogue.stuck);
                 self.end_cut_off(now);
             }
-            Step::LastWrite { crash, .. } => self.script.final_crash = Some(crash),
+            Step::LastWrite { crash, .. } => self.schedule.final_crash = Some(crash),
             Step::PowerOff => self.kill_all(now),
             Step::PowerOn => self.restart_all(now),
             _ => {}

@@ -241,6 +241,15 @@ impl Effect {
         )
     }
 
+    /// Returns whether the effect is a crash point that only a program with files reaches.
+    #[doc(hidden)]
+    pub fn waits_for_files(&self) -> bool {
+        match self {
+            Effect::FromStep(kind) => kind.is_on_file(),
+            effect => matches!(effect, Effect::InRestart(_)),
+        }
+    }
+
     /// Returns the node that the effect kills, unless the node loses its whole disk.
     pub(crate) fn victim(&self) -> Option<usize> {
         match self {

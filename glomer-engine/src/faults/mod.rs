@@ -30,7 +30,6 @@ mod power_loss;
 pub(crate) mod replay;
 pub(crate) mod rounds;
 pub mod schedule;
-pub(crate) mod script;
 mod sets;
 mod skew;
 mod slow;

@@ -5,7 +5,6 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::Handling;
 
 use super::plan::Plan;
-use super::schedule::codec::one_message_value;
 use super::{Effect, Fault, Strike};
 
 /// Loses, delays or holds one message of a given type between two nodes. A held message arrives
@@ -121,4 +120,17 @@ impl Fault for OneMessage {
     fn end(&self, _: &Plan) -> Strike {
         Strike::network_healed([Effect::Release])
     }
+}
+
+/// Returns the value that describes an effect on the next message of a type, in the history.
+fn one_message_value(effect: &Effect, nodes: &[String]) -> Option<Edn> {
+    let (how, from, to, kind, by) = match effect {
+        Effect::DropNext(from, to, kind) => ("drop-next", from, to, kind, None),
+        Effect::DelayNext(from, to, kind, by) => ("delay-next", from, to, kind, Some(by)),
+        Effect::HoldNext(from, to, kind) => ("hold-next", from, to, kind, None),
+        _ => return None,
+    };
+    let link = [&nodes[*from], &nodes[*to], kind].map(|word| Edn::from(word.as_str()));
+    let by = by.map(|by| Edn::from(by.as_millis() as u64));
+    Some(Edn::map([(how, Edn::vector(link.into_iter().chain(by)))]))
 }

@@ -37,7 +37,7 @@ pub struct Plan {
     pub latency: Latency,
     /// How messages wait for their latency to pass.
     pub delivery: Delivery,
-    /// Latency of writes on the disks of nodes in this process.
+    /// Latency of syncs on the disks of Glomer nodes in virtual time.
     pub disk_latency: Latency,
     /// Faults to inject.
     pub faults: Faults,
@@ -133,7 +133,7 @@ impl Plan {
             time_limit: Duration::from_secs(60),
             latency: Latency::default(),
             delivery: Delivery::InTurn,
-            disk_latency: Latency::exponential(Duration::from_millis(1)),
+            disk_latency: Latency::default(),
             faults: Faults::none(),
             nemesis_interval: Duration::from_secs(10),
             keeps_majority: false,
@@ -154,8 +154,10 @@ impl Plan {
     /// Returns the source of the nodes' options. The values of the plan override those of its schedule.
     #[doc(hidden)]
     pub fn chooser(&self) -> Chooser {
-        let scheduled = self.schedule.iter().flat_map(|schedule| schedule.choices());
-        let scheduled = scheduled.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let scheduled = self
+            .schedule
+            .iter()
+            .flat_map(|schedule| schedule.choices.clone());
         Chooser {
             seed: (self.setting.draws_choices && self.schedule.is_none()).then_some(self.seed),
             values: scheduled.chain(self.setting.choices.clone()).collect(),
@@ -177,8 +179,23 @@ impl Plan {
     /// Returns the name of a fault that needs nodes under the tracer, if the plan has one.
     #[doc(hidden)]
     pub fn fault_for_tracer(&self) -> Option<&str> {
-        let fault = self.faults.iter().find(|fault| fault.needs_tracer())?;
+        let is_simulated =
+            |fault: &Arc<dyn Fault>| fault.drops_unsynced() && self.simulates_power_loss();
+        let fault = self
+            .faults
+            .iter()
+            .find(|fault| fault.needs_tracer() && !is_simulated(fault))?;
         Some(fault.name())
+    }
+
+    /// Returns whether the run replays one of a `Test`, in which only simulated disks lose writes at a power loss.
+    #[doc(hidden)]
+    pub fn simulates_power_loss(&self) -> bool {
+        let is_of_test = |schedule: &Schedule| {
+            schedule.modes.counts_file_calls != Some(true)
+                && !schedule.effects().any(Effect::waits_for_files)
+        };
+        !self.disk_latency.mean().is_zero() && self.schedule.as_deref().is_some_and(is_of_test)
     }
 
     /// Returns whether a fault drops the unsynced writes of the nodes that it kills.

@@ -5,35 +5,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::plan::{Fault, Plan, Strike};
-use super::schedule::Schedule;
 use super::schedule::check::ScheduleError;
-use super::schedule::codec::DRAWS_BY_COUNT;
-use super::script::Script;
+use super::schedule::{Modes, Schedule};
 use super::{Effect, FailingDisk, Faults, LyingDisk, NemesisOp, PowerLoss, SlowDisk};
 
-pub(crate) const CHECKED: &str = "the schedule made the plan";
-
-impl Script {
-    /// Returns the plan of a run that follows this script. Everything else comes from `plan`.
-    ///
-    /// # Errors
-    /// As [`Schedule::plan`].
-    pub fn plan(self, plan: &Plan) -> Result<Plan, String> {
-        let mut plan = plan.clone();
-        if let Some(names) = &mut plan.setting.named_client_nodes {
-            let nodes = self.cast.client_nodes().iter();
-            *names = nodes.map(|node| self.cast.nodes()[*node].clone()).collect();
-        }
-        Arc::new(Schedule::from(self)).plan(&plan)
-    }
-}
+const CHECKED: &str = "the schedule made the plan";
 
 impl Plan {
-    /// Returns whether the run keys its draws by time, if that is virtual. The replay of an old schedule does not.
+    /// Returns the rules of the engine for this run. A replay keeps those of its schedule.
+    #[doc(hidden)]
+    pub fn modes(&self) -> Modes {
+        self.schedule
+            .as_ref()
+            .map_or(Modes::default(), |schedule| schedule.modes)
+    }
+
+    /// Returns whether the run keys its draws by time, if that is virtual.
     #[doc(hidden)]
     pub fn draws_by_time(&self) -> bool {
-        let schedule = self.schedule.as_ref();
-        !schedule.is_some_and(|schedule| schedule.has_flag(DRAWS_BY_COUNT))
+        !self.modes().draws_by_count
     }
 }
 
@@ -56,7 +46,7 @@ impl Schedule {
             );
             return Err(ScheduleError::new("workload", problem));
         }
-        let script = self.check()?;
+        self.check()?;
         let mut plan = Plan {
             seed: self.seed,
             time_limit: self.time_limit,
@@ -75,12 +65,7 @@ impl Schedule {
         }
 
         let mut named = Vec::new();
-        for (index, entry) in self
-            .faults
-            .iter()
-            .enumerate()
-            .filter(|(_, entry)| entry.is_fault())
-        {
+        for (index, entry) in self.faults.iter().enumerate() {
             let fault = fault_in(&plan, &entry.fault);
             named.push((
                 entry.begin,
@@ -90,7 +75,7 @@ impl Schedule {
         named.sort_by_key(|(begin, _)| *begin);
         let named = named.into_iter().map(|(_, fault)| fault);
         // Only with this fault do drivers note what is durable.
-        let power_loss = script
+        let power_loss = self
             .drops_unsynced()
             .then(|| Arc::new(PowerLoss) as Arc<dyn Fault>);
         let faults = plan.faults.iter().cloned().chain(named).chain(power_loss);
@@ -146,13 +131,12 @@ pub(super) struct Replay {
 impl Replay {
     /// Returns `None` unless the plan has a schedule.
     pub(super) fn new(plan: &Plan) -> Option<Replay> {
-        let script = Script::decode_faults(plan.schedule.as_ref()?).expect(CHECKED);
         let mut strikes = Vec::new();
-        for episode in script.faults {
-            let fault = fault_in(plan, &episode.name).expect(CHECKED);
+        for planned in &plan.schedule.as_ref()?.faults {
+            let fault = fault_in(plan, &planned.fault).expect(CHECKED);
             let strike = Strike {
-                value: episode.target,
-                effects: episode.effects,
+                value: planned.value.clone(),
+                effects: planned.effects.clone(),
                 done: None,
             };
             let due = |at, strike| Due {
@@ -160,8 +144,8 @@ impl Replay {
                 fault: fault.clone(),
                 strike,
             };
-            strikes.push(due(episode.begin, Some(strike)));
-            strikes.extend(episode.end.map(|end| due(end, None)));
+            strikes.push(due(planned.begin, Some(strike)));
+            strikes.extend(planned.end.map(|end| due(end, None)));
         }
         strikes.sort_by_key(|due| due.at);
         Some(Replay {

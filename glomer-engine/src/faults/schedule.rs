@@ -1,61 +1,35 @@
-//! Schedules: the operations and faults of a run, in a file that can be replayed, edited and
-//! shrunk.
+//! Schedules: the settings, operations and faults of a run, which can be replayed, edited and shrunk.
 //!
-//! Each run has its schedule beside its results, as `schedule.json`:
+//! Each run has its schedule beside its results, as `schedule.json`. The manual's page "Formats of stored data"
+//! describes that file.
 //!
-//! ```json
-//! {
-//!   "version": 12,
-//!   "keeps-order": true,
-//!   "workload": "broadcast",
-//!   "seed": 7,
-//!   "nodes": ["n0", "n1", "n2"],
-//!   "concurrency": 3,
-//!   "time-limit": 20.0,
-//!   "arguments": ["test", "-w", "broadcast", "--bin", "node", "--node-count", "3"],
-//!   "operations": [
-//!     {"thread":0,"at":0.0,"f":"broadcast","value":"1"},
-//!     {"thread":1,"at":0.413,"f":"read","value":"nil"}
-//!   ],
-//!   "faults": [
-//!     {"fault":"partition","value":":one","begin":0.0,"end":4.409,"effects":[{"partition":{"n0":["n1","n2"],"n1":["n0"],"n2":["n0"]}}]}
-//!   ]
-//! }
-//! ```
-//!
-//! Times are in seconds since the first operation was due. An operation starts at its time, or when
-//! its thread has completed the one before it. Thread `t` belongs to node `t` modulo the number of
-//! nodes that serve clients. `f`, `value` and, for further keys, `extra` are those of `history.edn`, with values in
-//! EDN.
-//!
-//! The effects of a fault apply when it begins, and its end undoes them. A fault without an `end` lasts until the
-//! end of the run, which ends all faults. Everything else, such as latencies and the random numbers of nodes,
-//! follows from the seed. The schedule does not contain the final phase, which follows from the
-//! workload. The file of a smallest run also has `"shrunk": true`.
-//!
-//! For replicas, the operation `named-edit` has the edit as a JSON string, and `edit` has only a seed. A wrong value in
-//! `arguments` is an error.
-//!
-//! A fault named `trigger` marks an acknowledged write, from which all later times count. Shrinking removes a
-//! trigger together with its write. The manual's page "Formats of stored data" has the other entries and the versions.
+//! Times count from the moment at which the first operation was due. Latencies and the random numbers of nodes follow
+//! from the seed, and the final phase from the workload.
 
 pub(crate) mod check;
-pub(crate) mod codec;
-pub(crate) mod file;
+mod edits;
+mod effects;
+mod file;
+mod forms;
+pub(crate) mod migration;
+mod record;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::sim::{Health, Latency};
+use glomer_checkers_core::internal::{Cast, counted};
+use glomer_runtime::sim::MessageChange;
 use serde::{Deserialize, Serialize};
 
-use self::file::ScheduleFile;
+use self::forms::{edn, integer, named_edn, seconds};
+use super::Effect;
 use crate::workloads::Notation;
 
-/// The operations and faults of a run, with its seed. See the [module](self).
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(from = "ScheduleFile")]
+/// The settings, operations and faults of a run, with its seed. See the [module](self).
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct Schedule {
     /// Name of the workload.
     pub workload: String,
@@ -63,17 +37,64 @@ pub struct Schedule {
     pub seed: u64,
     /// Names of the nodes.
     pub nodes: Vec<String>,
-    /// Number of threads that perform operations.
+    /// Names of the nodes that serve clients; `None` for all nodes.
+    pub client_nodes: Option<Vec<String>>,
+    /// Number of threads that perform operations. Thread `t` belongs to client node `t` modulo their number.
     pub concurrency: usize,
     /// Duration of the load phase.
     pub time_limit: Duration,
-    /// Arguments of the command that created the schedule, if one did. Flags may follow that say how the schedule
-    /// replays: `--keeps-order`, `--shuffles-links` and `--draws-by-count`. Keep these if you replace the arguments.
-    pub arguments: Vec<String>,
+    /// The other settings, with the names and values of the options of `glomer test`: `"latency"` and `"10"`.
+    pub settings: BTreeMap<String, String>,
+    /// Whether shrinking found the schedule.
+    pub is_shrunk: bool,
+    /// The rules of the engine under which the run was recorded.
+    #[doc(hidden)]
+    pub modes: Modes,
     /// Operations, ordered by their times.
     pub operations: Vec<Planned>,
     /// Faults, ordered by the times at which they begin.
     pub faults: Vec<PlannedFault>,
+    /// The writes that faults follow, each from its invocation to its acknowledgement, in order.
+    pub triggers: Vec<Range<Duration>>,
+    /// The values of the nodes' options, unless these are their first ones.
+    pub choices: BTreeMap<String, String>,
+    /// Changes to the fate of single messages.
+    pub message_changes: Vec<MessageChange>,
+    /// The crash that follows the probes.
+    pub final_crash: Option<FinalCrash>,
+    /// The command line in a file before version 13. It may have a secret, so no new file gets it.
+    #[doc(hidden)]
+    pub typed_command: Vec<String>,
+}
+
+/// The rules that differ between runs, because a replay keeps those of its recording.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+pub struct Modes {
+    /// Whether the turn latency keeps the order of all messages to a node, under `--delivery in-turn`.
+    pub keeps_order: bool,
+    /// Whether a node reads its links in any order after a pause, and not in the order of arrival.
+    pub shuffles_links: bool,
+    /// Whether a random draw depends on the number of earlier draws instead of its time, as in real time.
+    pub draws_by_count: bool,
+    /// Whether a node runs all that is due before its messages, after a pause or a change of its clock.
+    pub wakes_first: bool,
+    /// Whether calls on files count as the steps for which kills wait. `None` counts those that the driver sees.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub counts_file_calls: Option<bool>,
+}
+
+impl Default for Modes {
+    fn default() -> Modes {
+        Modes {
+            keeps_order: true,
+            shuffles_links: true,
+            draws_by_count: false,
+            wakes_first: false,
+            counts_file_calls: None,
+        }
+    }
 }
 
 /// An operation of a [`Schedule`].
@@ -96,65 +117,6 @@ pub struct Planned {
     pub extra: Vec<(String, Edn)>,
 }
 
-/// A fault of a [`Schedule`].
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct PlannedFault {
-    /// Name of the fault, as `--nemesis` takes it.
-    pub fault: String,
-    /// Target of the fault, as in the history.
-    #[serde(with = "edn")]
-    pub value: Edn,
-    /// Time at which the fault begins.
-    #[serde(with = "seconds")]
-    pub begin: Duration,
-    /// Time at which the fault ends; `None` for the end of the run.
-    #[serde(
-        default,
-        with = "maybe_seconds",
-        skip_serializing_if = "Option::is_none"
-    )]
-    pub end: Option<Duration>,
-    /// Effects that apply when the fault begins.
-    pub effects: Vec<NamedEffect>,
-}
-
-/// An [`Effect`](super::Effect) with the names of nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum NamedEffect {
-    /// Each node drops the messages of the nodes listed for it.
-    Partition(BTreeMap<String, BTreeSet<String>>),
-    /// Ends the partition of this fault.
-    Heal,
-    /// Kills a node.
-    Kill(String),
-    /// Starts a node.
-    Start(String),
-    /// Kills a node and erases its disk.
-    Wipe(String),
-    /// Pauses a node.
-    Pause(String),
-    /// Resumes a node.
-    Resume(String),
-    /// Loses messages between nodes with this probability.
-    Loss(f64),
-    /// Delivers messages between nodes twice with this probability.
-    Duplicate(f64),
-    /// Sets the latency of messages between nodes.
-    Latency(Latency),
-    /// Multiplies the latency of messages between nodes.
-    Slow(f64),
-    /// Makes a node's clock run at this multiple of real speed.
-    Rate(String, f64),
-    /// Moves a node's clock ahead by this number of seconds.
-    Leap(String, f64),
-    /// Sets whether a node's disk works, fails or lies.
-    DiskHealth(String, Health),
-    /// Sets how long a node's disk takes to make writes durable.
-    DiskLatency(String, Latency),
-}
-
 impl Planned {
     /// Returns the operation as the history notes it.
     #[doc(hidden)]
@@ -167,122 +129,88 @@ impl Planned {
     }
 }
 
-fn time(seconds: f64) -> Result<Duration, String> {
-    Duration::try_from_secs_f64(seconds)
-        .map_err(|_| format!("{seconds:?} is not a time; use seconds from 0 upwards"))
+/// A fault of a [`Schedule`], from its beginning to its end.
+#[derive(Clone, Debug, PartialEq)]
+pub struct PlannedFault {
+    /// Name of the fault, as `--nemesis` takes it.
+    pub fault: String,
+    /// Target of the fault, as in the history.
+    pub value: Edn,
+    /// Time at which the fault begins.
+    pub begin: Duration,
+    /// Time at which the fault ends; `None` for the end of the run.
+    pub end: Option<Duration>,
+    /// Effects that apply when the fault begins. Its end undoes them.
+    pub effects: Vec<Effect>,
 }
 
-/// An integer that is not negative.
-mod integer {
-    use std::fmt;
+/// The crash of all nodes that ends a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FinalCrash {
+    /// A kill after the turn that acknowledged the last write.
+    AfterTurn,
+    /// A kill at the acknowledgement.
+    Kill,
+    /// A power loss at the acknowledgement.
+    PowerLoss,
+}
 
-    use serde::de::{Deserializer, Error, Visitor};
+impl Schedule {
+    /// Adds a change to the fate of one message.
+    #[must_use]
+    pub fn with_message(mut self, change: &MessageChange) -> Schedule {
+        self.message_changes.push(change.clone());
+        self
+    }
 
-    struct IntegerVisitor;
-
-    impl Visitor<'_> for IntegerVisitor {
-        type Value = u64;
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            write!(f, "an integer from 0 to {}", u64::MAX)
+    /// Describes the size: `412 operations, 14 faults`.
+    pub fn size(&self) -> String {
+        let operations = counted(self.operations.len(), "operation");
+        let mut size = format!("{operations}, {}", counted(self.faults.len(), "fault"));
+        if !self.message_changes.is_empty() {
+            size += &format!(
+                ", {}",
+                counted(self.message_changes.len(), "changed message")
+            );
         }
-
-        fn visit_u64<E: Error>(self, number: u64) -> Result<u64, E> {
-            Ok(number)
+        size += match self.final_crash {
+            Some(FinalCrash::PowerLoss) => ", a power loss of all nodes",
+            Some(_) => ", a kill of all nodes",
+            None => "",
+        };
+        for (name, value) in &self.choices {
+            size += &format!(", {name} = {value}");
         }
+        size
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>, T: TryFrom<u64>>(
-        input: D,
-    ) -> Result<T, D::Error> {
-        let number = input.deserialize_u64(IntegerVisitor)?;
-        T::try_from(number).map_err(|_| D::Error::custom(format!("{number} is too large")))
-    }
-}
-
-/// A duration as a number of seconds.
-mod seconds {
-    use std::time::Duration;
-
-    use serde::{Deserialize, Deserializer, Serializer, de};
-
-    pub(super) fn serialize<S: Serializer>(time: &Duration, output: S) -> Result<S::Ok, S::Error> {
-        output.serialize_f64(time.as_secs_f64())
+    /// Returns the nodes, and the threads that use them.
+    #[doc(hidden)]
+    pub fn cast(&self) -> Cast {
+        Cast::new(self.nodes.clone(), self.concurrency).serving(self.client_nodes.as_deref())
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<Duration, D::Error> {
-        super::time(f64::deserialize(input)?).map_err(de::Error::custom)
-    }
-}
-
-/// An optional duration as a number of seconds.
-mod maybe_seconds {
-    use std::time::Duration;
-
-    use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
-    pub(super) fn serialize<S: Serializer>(
-        time: &Option<Duration>,
-        output: S,
-    ) -> Result<S::Ok, S::Error> {
-        time.map(|time| time.as_secs_f64()).serialize(output)
+    /// Returns the effects of all faults.
+    #[doc(hidden)]
+    pub fn effects(&self) -> impl Iterator<Item = &Effect> {
+        self.faults.iter().flat_map(|fault| &fault.effects)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        input: D,
-    ) -> Result<Option<Duration>, D::Error> {
-        let seconds = Option::<f64>::deserialize(input)?;
-        seconds
-            .map(super::time)
-            .transpose()
-            .map_err(de::Error::custom)
-    }
-}
-
-/// A value as EDN text.
-mod edn {
-    use glomer_checkers_core::edn::Edn;
-    use serde::{Deserialize, Deserializer, Serializer, de};
-
-    use crate::workloads::text::excerpt;
-
-    pub(super) fn serialize<S: Serializer>(value: &Edn, output: S) -> Result<S::Ok, S::Error> {
-        output.collect_str(value)
+    /// Returns whether a node may end inside a turn, or lose power.
+    #[doc(hidden)]
+    pub fn has_crashes(&self) -> bool {
+        self.final_crash == Some(FinalCrash::Kill)
+            || self.drops_unsynced()
+            || self.effects().any(Effect::is_crash_point)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(input: D) -> Result<Edn, D::Error> {
-        parsed(&String::deserialize(input)?)
-    }
-
-    pub(super) fn parsed<E: de::Error>(text: &str) -> Result<Edn, E> {
-        Edn::parse(text).map_err(|error| {
-            let text = excerpt(text.as_bytes());
-            E::custom(format!("the value {text:?} is not EDN: {error}"))
-        })
-    }
-}
-
-/// Named values as EDN strings.
-mod named_edn {
-    use std::collections::BTreeMap;
-
-    use glomer_checkers_core::edn::Edn;
-    use serde::{Deserialize, Deserializer, Serializer};
-
-    pub(super) fn serialize<S: Serializer>(
-        values: &[(String, Edn)],
-        output: S,
-    ) -> Result<S::Ok, S::Error> {
-        output.collect_map(values.iter().map(|(name, value)| (name, value.to_string())))
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        input: D,
-    ) -> Result<Vec<(String, Edn)>, D::Error> {
-        let texts = BTreeMap::<String, String>::deserialize(input)?;
-        let texts = texts.into_iter();
-        texts
-            .map(|(name, text)| Ok((name, super::edn::parsed(&text)?)))
-            .collect()
+    /// Returns whether a node loses its unsynced writes.
+    pub(super) fn drops_unsynced(&self) -> bool {
+        self.final_crash == Some(FinalCrash::PowerLoss)
+            || self
+                .effects()
+                .any(|effect| matches!(effect, Effect::PowerLoss(_)))
     }
 }

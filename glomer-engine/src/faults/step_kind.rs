@@ -1,11 +1,13 @@
 //! The kinds of steps for which a kill can wait.
 
 use glomer_runtime::sim::NodeStep;
+use serde::{Deserialize, Serialize};
 
 use super::path_pattern;
 
 /// What a node does in a step.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) enum Verb {
     Send,
     Receive,
@@ -16,6 +18,7 @@ pub(crate) enum Verb {
     Remove,
     Sync,
     /// No step has this verb.
+    #[serde(skip)]
     Never,
 }
 
@@ -71,15 +74,15 @@ impl StepKind {
                 || self.is_on_file() && path_pattern::matches(&self.object, object))
     }
 
-    /// Returns the lowest version of the schedule that has this kind.
-    pub(crate) fn version(&self) -> u64 {
-        if self.is_on_file() && path_pattern::is_shape(&self.object) {
-            10
-        } else if self.verb == Verb::Never || self.is_on_file() && self.object.contains('?') {
-            9
-        } else {
-            8
+    /// Reads a kind from a schedule. Fails for a path that would match no step.
+    pub(crate) fn parse(verb: Verb, object: &str) -> Result<StepKind, String> {
+        let is_special = |name: &str| ["", ".", ".."].contains(&name);
+        if verb.is_on_file() && object != "." && object.split('/').any(is_special) {
+            return Err(format!(
+                "{object:?} would match no step; give the path within the disk folder, such as \"data/log\""
+            ));
         }
+        Ok(StepKind::new(verb, object))
     }
 
     pub(crate) fn is_on_file(&self) -> bool {

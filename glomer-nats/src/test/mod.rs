@@ -59,11 +59,11 @@ mod output;
 use std::process::ExitCode;
 
 use futures_util::future::join_all;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::{ClockKind, numbered_nodes, option};
 use glomer_test::internal::results::FAILURE;
-use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_workbench::internal::command::options::TestOptions;
 use glomer_workbench::internal::command::test::{fit, run_elsewhere};
 use glomer_workbench::internal::drivers::terminal::print_error;
@@ -174,7 +174,7 @@ async fn tested(args: Args, workloads: Workloads) -> Result<ExitCode> {
         .into());
     }
     if let Some(file) = &options.given.case.schedule {
-        let recorded: Vec<String> = StoredSchedule::open(file)?.schedule.nodes;
+        let recorded: Vec<String> = Schedule::open(file)?.nodes;
         if recorded.len() != nodes.len() || recorded.iter().any(|node| !nodes.contains(node)) {
             return Err(format!("{} has the nodes {}, but the cluster {} has {}: start a cluster with the nodes of the schedule", file.display(), recorded.join(","), cluster.name(), nodes.join(",")).into());
         }

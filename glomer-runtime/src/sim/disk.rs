@@ -25,7 +25,7 @@ pub enum Health {
 }
 
 /// The writes that a simulated disk has met. They show whether a fault of the disk had an effect.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DiskUse {
     /// Number of syncs that began.
@@ -38,9 +38,42 @@ pub struct DiskUse {
     pub crashes_after_lies: u64,
 }
 
+/// What a simulated disk keeps through a crash, apart from its data. The workbench passes it from one process of a node
+/// to the next.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct DiskModel {
+    pub(super) latency: Latency,
+    pub(super) random: RandomStream,
+    /// The writes so far.
+    pub used: DiskUse,
+}
+
+impl DiskModel {
+    /// Creates the model of a node's disk, whose random numbers follow from the seed of the host and from its name.
+    pub fn new(seed: u64, node: &str, latency: Latency, draws_by_time: bool) -> DiskModel {
+        let rng = Rng::seeded(Rng::named(!seed, &[node]).next_u64());
+        DiskModel {
+            latency,
+            random: RandomStream::keyed(rng, draws_by_time),
+            used: DiskUse::default(),
+        }
+    }
+}
+
+/// What a process says about its simulated disk at the end of a turn.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct DiskReport {
+    /// The time of the run at which the current sync ends.
+    pub next: Option<Duration>,
+    /// The model after the turn.
+    pub model: DiskModel,
+    /// What the node lost, if the turn was its crash.
+    pub crash: Option<Crash>,
+}
+
 /// A simulated disk. Each sync takes time, and makes the writes durable that came before it began.
 /// One sync runs at a time.
-pub(super) struct SimulatedDisk {
+pub(crate) struct SimulatedDisk {
     durable: Contents,
     /// The writes that a lying disk has reported as durable, in order.
     cached: VecDeque<Output>,
@@ -52,10 +85,10 @@ pub(super) struct SimulatedDisk {
     /// The number of held steps that invariants have seen.
     seen: usize,
     sync: Option<PendingSync>,
-    pub(super) latency: Latency,
     pub(super) health: Health,
-    pub(super) used: DiskUse,
-    pub(super) random: RandomStream,
+    pub(super) model: DiskModel,
+    /// The writes that became durable, for a driver that copies them to a real disk.
+    pub(crate) landed: Option<Output>,
 }
 
 /// A sync in progress.
@@ -69,31 +102,30 @@ struct PendingSync {
 
 /// A write did not become durable. The node must end and never retry, because the contents of the
 /// disk are unknown.
-pub(super) struct Failed;
+pub(crate) struct Failed;
 
 impl SimulatedDisk {
-    pub(super) fn new(latency: Latency, seed: u64) -> SimulatedDisk {
+    pub(crate) fn new(model: DiskModel, durable: Contents) -> SimulatedDisk {
         SimulatedDisk {
-            durable: Contents::default(),
+            durable,
             cached: VecDeque::new(),
             held: VecDeque::new(),
             refused: Output::default(),
             seen: 0,
             sync: None,
-            latency,
             health: Health::default(),
-            used: DiskUse::default(),
-            random: RandomStream::new(Rng::seeded(seed)),
+            model,
+            landed: None,
         }
     }
 
     /// Returns the durable contents, with which a node starts.
-    pub(super) fn contents(&self) -> &Contents {
+    pub(crate) fn contents(&self) -> &Contents {
         &self.durable
     }
 
     /// Takes the output of a node, and replaces it with the output that the driver may process now.
-    pub(super) fn pass(&mut self, now: Duration, output: &mut Output) -> Result<(), Failed> {
+    pub(crate) fn pass(&mut self, now: Duration, output: &mut Output) -> Result<(), Failed> {
         if self.held.is_empty() && !output.has_writes() {
             return Ok(());
         }
@@ -119,13 +151,17 @@ impl SimulatedDisk {
 
         // One sync covers all waiting writes.
         while self.sync.is_none() && !self.held.is_empty() {
-            self.used.syncs += 1;
-            self.used.highest_latency = self.used.highest_latency.max(self.latency.mean());
+            self.model.used.syncs += 1;
+            self.model.used.highest_latency = self
+                .model
+                .used
+                .highest_latency
+                .max(self.model.latency.mean());
             // A crash draws what it keeps from the same instant.
-            let rng = self.random.at_mut(now);
+            let rng = self.model.random.at_mut(now);
             let lasts = match self.health {
                 Health::Lying => Duration::ZERO,
-                Health::Well | Health::Failing => self.latency.sample(rng),
+                Health::Well | Health::Failing => self.model.latency.sample(rng),
             };
             self.sync = Some(PendingSync {
                 due: now.saturating_add(lasts),
@@ -144,7 +180,7 @@ impl SimulatedDisk {
             return Ok(());
         };
         if self.health == Health::Failing {
-            self.used.failures += 1;
+            self.model.used.failures += 1;
             return Err(Failed);
         }
         self.seen = self.seen.saturating_sub(sync.steps);
@@ -157,8 +193,8 @@ impl SimulatedDisk {
             self.cached.push_back(step);
         }
         if self.health == Health::Well {
-            for step in self.cached.drain(..) {
-                keep(&mut self.durable, &step);
+            while let Some(step) = self.cached.pop_front() {
+                self.keep(&step);
             }
         }
         Ok(())
@@ -189,7 +225,7 @@ impl SimulatedDisk {
 
     /// Crashes the node. Of the writes that are not durable, a random number survives, always the
     /// first ones.
-    pub(super) fn crash(&mut self, cause: CrashCause) -> Crash {
+    pub(crate) fn crash(&mut self, cause: CrashCause) -> Crash {
         let mut crash = Crash::new(cause);
         let refused = std::mem::take(&mut self.refused);
         for step in self.held.iter().chain([&refused]) {
@@ -197,15 +233,15 @@ impl SimulatedDisk {
         }
         let reported = self.cached.len();
         self.sync = None;
-        self.used.crashes_after_lies += u64::from(!self.cached.is_empty());
+        self.model.used.crashes_after_lies += u64::from(!self.cached.is_empty());
         let mut written = std::mem::take(&mut self.cached);
         written.append(&mut self.held);
         let kept = match written.len() {
             0 => 0,
-            steps => self.random.current().below(steps as u64 + 1) as usize,
+            steps => self.model.random.current().below(steps as u64 + 1) as usize,
         };
         for step in written.drain(..kept) {
-            keep(&mut self.durable, &step);
+            self.keep(&step);
         }
         for step in written.iter().chain([&refused]) {
             crash.lose_writes(step);
@@ -219,13 +255,24 @@ impl SimulatedDisk {
     pub(super) fn wipe(&mut self) -> Contents {
         std::mem::take(&mut self.durable)
     }
-}
 
-fn keep(durable: &mut Contents, step: &Output) {
-    for action in step.actions() {
-        if let Action::Write(writes) = action {
-            for write in writes.iter() {
-                durable.apply(&write);
+    pub(crate) fn report(&self, crash: Option<Crash>) -> DiskReport {
+        DiskReport {
+            next: self.due(),
+            model: self.model.clone(),
+            crash,
+        }
+    }
+
+    fn keep(&mut self, step: &Output) {
+        for action in step.actions() {
+            if let Action::Write(writes) = action {
+                for write in writes.iter() {
+                    self.durable.apply(&write);
+                }
+                if let Some(landed) = &mut self.landed {
+                    landed.push_writes(writes);
+                }
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::clock::Clock;
 use super::crash::{Crash, CrashCause};
-use super::disk::{DiskUse, Failed, Health, SimulatedDisk};
+use super::disk::{DiskModel, DiskUse, Failed, Health, SimulatedDisk};
 use super::latency::{Latency, nanos};
 use super::program::Program;
 use crate::core::{Contents, Output};
@@ -35,11 +35,6 @@ pub fn node_seed(seed: u64, node: &str, incarnation: u64) -> u64 {
 /// `next` unused number. So the removal of an earlier restart leaves its [seed](node_seed) unchanged.
 pub fn incarnation_at(now: Duration, next: u64) -> u64 {
     nanos(now).max(next)
-}
-
-/// Returns the seed of a node's disk, which has its own random numbers.
-fn disk_seed(seed: u64, node: &str) -> u64 {
-    Rng::named(!seed, &[node]).next_u64()
 }
 
 /// Nodes that run in one thread in virtual time, without a network or clients.
@@ -86,6 +81,8 @@ fn disk_seed(seed: u64, node: &str) -> u64 {
 pub struct Host {
     seed: u64,
     draws_by_time: bool,
+    /// Whether the driver ticks a node after its pause or a change of its clock, once it has delivered its lines.
+    defers_ticks: bool,
     /// Reports handlers that take real time.
     watch: Watch,
     names: Rc<[String]>,
@@ -183,7 +180,10 @@ impl Host {
                     ended_after_panic: false,
                     alarm: None,
                     waiting: false,
-                    disk: SimulatedDisk::new(Latency::default(), disk_seed(seed, &name)),
+                    disk: SimulatedDisk::new(
+                        DiskModel::new(seed, &name, Latency::default(), false),
+                        Contents::default(),
+                    ),
                     final_log: Vec::new(),
                     crash: None,
                     states: None,
@@ -195,6 +195,7 @@ impl Host {
         Host {
             seed,
             draws_by_time: false,
+            defers_ticks: false,
             watch: Watch {
                 prefix: "\nglomer warning: ",
                 limit: HANDLER_TIMEOUT,
@@ -325,7 +326,16 @@ impl Host {
         for line in std::mem::take(&mut member.inbox) {
             self.receive(now, node, &line);
         }
-        self.tick(now, node);
+        self.catch_up(now, node);
+    }
+
+    fn catch_up(&mut self, now: Duration, node: usize) {
+        if self.defers_ticks {
+            self.clear_alarm(node);
+            self.update_alarm(now, node);
+        } else {
+            self.tick(now, node);
+        }
     }
 
     // Turns.
@@ -478,7 +488,7 @@ impl Host {
 
     /// Sets how long a sync of a node's disk takes, from the next sync on. Default: no time.
     pub fn set_disk_latency(&mut self, node: usize, latency: Latency) {
-        self.members[node].disk.latency = latency;
+        self.members[node].disk.model.latency = latency;
     }
 
     /// Breaks or repairs a node's disk, from now on.
@@ -505,7 +515,7 @@ impl Host {
 
     /// Returns the writes that a node's disk has met.
     pub fn disk_use(&self, node: usize) -> DiskUse {
-        self.members[node].disk.used
+        self.members[node].disk.model.used
     }
 
     // Clocks.
@@ -518,13 +528,13 @@ impl Host {
     #[track_caller]
     pub fn skew(&mut self, now: Duration, node: usize, rate: f64) {
         self.members[node].clock.set_rate(now, rate);
-        self.tick(now, node);
+        self.catch_up(now, node);
     }
 
     /// Makes a node's clock jump forward. The node does what is due by the new time.
     pub fn leap(&mut self, now: Duration, node: usize, ahead: Duration) {
         self.members[node].clock.leap(now, ahead);
-        self.tick(now, node);
+        self.catch_up(now, node);
     }
 
     // Observation.
@@ -703,6 +713,10 @@ pub trait HostExt {
     /// Keys the random numbers of nodes and their disks by time. Call this before the first start.
     fn draw_by_time(&mut self);
 
+    /// Lets [`resume`](Host::resume), [`skew`](Host::skew) and [`leap`](Host::leap) only make a tick due, so that the
+    /// lines of that instant come first.
+    fn defer_ticks(&mut self);
+
     /// Like [`start`](Host::start). If the host draws by time, the node's seed follows from `now`.
     ///
     /// # Errors
@@ -745,8 +759,12 @@ impl HostExt for Host {
     fn draw_by_time(&mut self) {
         self.draws_by_time = true;
         for member in &self.members {
-            member.disk.random.draw_by_time();
+            member.disk.model.random.draw_by_time();
         }
+    }
+
+    fn defer_ticks(&mut self) {
+        self.defers_ticks = true;
     }
 
     fn start_at(&mut self, now: Duration, node: usize) -> Result<(), StartError> {

@@ -263,7 +263,7 @@ mod cluster;
 mod connections;
 mod crash;
 mod diagram;
-mod disk;
+pub(crate) mod disk;
 pub(crate) mod failure;
 mod faults;
 mod history;

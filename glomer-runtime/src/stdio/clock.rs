@@ -14,6 +14,7 @@ use super::stdout::{BoxError, OUTPUT_BATCH, Stdout, ends};
 use crate::hooks::{Chooser, TurnReport, TurnReporter};
 use crate::log::excerpt;
 use crate::node::AnyNode;
+use crate::sim::disk::{DiskModel, DiskReport};
 
 /// The sender of turns.
 const CLOCK: &str = "clock";
@@ -46,6 +47,16 @@ struct TurnBody {
     draws_by_time: bool,
     #[serde(default)]
     follow: Vec<u64>,
+    disk: Option<DiskModel>,
+    /// The time of the run, which a skewed clock does not show.
+    #[serde(default)]
+    disk_now: u64,
+    /// Whether the node gets killed after this turn, in which it runs nothing.
+    #[serde(default)]
+    crash: bool,
+    /// Whether all that is due runs before the messages, as an older schedule needs.
+    #[serde(default)]
+    wakes_first: bool,
 }
 
 impl<'a> Turn<'a> {
@@ -68,6 +79,7 @@ pub(super) struct Greeting {
     chooser: Chooser,
     /// Whether the machine may lose power, so that the node must sync its disk.
     syncs: bool,
+    disk: Option<DiskModel>,
 }
 
 impl Greeting {
@@ -82,6 +94,7 @@ impl Greeting {
             state: turn.body.state,
             chooser: turn.body.choose,
             syncs: turn.body.sync,
+            disk: turn.body.disk,
         })
     }
 }
@@ -100,6 +113,8 @@ struct DoneBody<'a> {
     kind: &'static str,
     in_reply_to: u64,
     next: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    disk: Option<DiskReport>,
     #[serde(flatten)]
     report: TurnReport<'a>,
 }
@@ -120,6 +135,9 @@ pub(super) fn serve(
     input.watch(&greeting.name);
     // All nodes have started before the first turn.
     node.release();
+    if let Some(model) = &greeting.disk {
+        stdout.simulate_disk(node, model.clone());
+    }
 
     let mut now = Duration::ZERO;
     let mut lines = Vec::new();
@@ -127,27 +145,34 @@ pub(super) fn serve(
         node.follow(&turn.follow);
         now = now.max(Duration::from_nanos(turn.now).saturating_sub(greeting.origin));
 
-        let mut handled = 0;
-        node.begin(now);
-        while handled < turn.messages {
-            if input.hand_over(node) {
-                handled += 1;
-            } else if !input.read_or_wait()? {
+        if !turn.crash {
+            stdout.set_disk_time(Duration::from_nanos(turn.disk_now));
+            if turn.wakes_first {
+                node.tick(now);
+            }
+            let mut handled = 0;
+            node.begin(now);
+            while handled < turn.messages {
+                if input.hand_over(node) {
+                    handled += 1;
+                } else if !input.read_or_wait()? {
+                    break;
+                }
+                // A simulated disk gets a turn's writes together, since one sync covers them.
+                if node.output_len() >= OUTPUT_BATCH && greeting.disk.is_none() {
+                    stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
+                    stdout.write_gathered(&mut lines)?;
+                }
+            }
+            node.end();
+
+            // The input has ended within the turn.
+            if handled < turn.messages {
                 break;
             }
-            if node.output_len() >= OUTPUT_BATCH {
-                stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
-                stdout.write_gathered(&mut lines)?;
-            }
-        }
-        node.end();
-
-        // The input has ended within the turn.
-        if handled < turn.messages {
-            break;
+            stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
         }
 
-        stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
         let done = Done {
             src: &greeting.name,
             dest: CLOCK,
@@ -159,6 +184,7 @@ pub(super) fn serve(
                     .deadline()
                     .map(|due| due.saturating_add(greeting.origin))
                     .and_then(|due| due.as_nanos().try_into().ok()),
+                disk: stdout.disk_report(turn.crash)?,
                 report: reporter.report(node),
             },
         };
@@ -169,6 +195,7 @@ pub(super) fn serve(
     }
 
     node.finish(now);
+    stdout.set_disk_time(Duration::MAX);
     stdout.gather(node, stderr, greeting.syncs, &mut lines)?;
     Ok(stdout.write_gathered(&mut lines)?)
 }

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::io;
 
-use crate::core::Output;
+use crate::core::{Contents, Output};
 #[cfg(feature = "disk")]
 use crate::disk::store::{Directory, Durability, Store};
 use crate::node::AnyNode;
@@ -46,10 +46,16 @@ impl NodeDisk {
         Ok(NodeDisk::default())
     }
 
-    /// Writes the data of an output to the disk. With `syncs`, it survives a crash of the machine;
+    /// Writes the data of an output to the disk, which then has these `contents`.
+    /// With `syncs`, it survives a crash of the machine;
     /// otherwise only the end of the process.
     #[cfg(feature = "disk")]
-    pub(super) fn keep(&mut self, node: &AnyNode, output: &Output, syncs: bool) -> io::Result<()> {
+    pub(super) fn keep(
+        &mut self,
+        contents: &Contents,
+        output: &Output,
+        syncs: bool,
+    ) -> io::Result<()> {
         if !output.has_writes() {
             return Ok(());
         }
@@ -61,8 +67,7 @@ impl NodeDisk {
         } else {
             Durability::Process
         };
-        let kept = node.disk(|contents| store.keep(output, contents, durability));
-        kept.unwrap_or(Ok(())).map_err(|error| {
+        store.keep(output, contents, durability).map_err(|error| {
             io::Error::new(
                 error.kind(),
                 format!("{error}; the node stops and does not send the messages that depend on it"),
@@ -73,7 +78,7 @@ impl NodeDisk {
     /// Without the feature `disk`, a node has no writes.
     #[cfg(not(feature = "disk"))]
     #[expect(clippy::unused_self, reason = "as with the feature")]
-    pub(super) fn keep(&mut self, _: &AnyNode, _: &Output, _: bool) -> io::Result<()> {
+    pub(super) fn keep(&mut self, _: &Contents, _: &Output, _: bool) -> io::Result<()> {
         Ok(())
     }
 }

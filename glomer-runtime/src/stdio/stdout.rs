@@ -9,8 +9,10 @@ use rustix::event::{PollFd, PollFlags};
 use super::disk::{self, NodeDisk};
 use super::poll::wait;
 use super::stderr::Stderr;
-use crate::core::Output;
+use crate::core::{Contents, Output};
 use crate::node::{AnyNode, OVER};
+use crate::sim::CrashCause;
+use crate::sim::disk::{DiskModel, DiskReport, SimulatedDisk};
 
 /// The amount of output to collect before a write, in bytes. Together with the line that exceeds
 /// it, this usually fits an empty pipe on Linux (64 KiB). So the node continues while its reader
@@ -35,6 +37,8 @@ pub(super) struct Stdout {
     /// In virtual time, the clock's greeting decides instead.
     syncs_in_real_time: bool,
     output: Output,
+    /// The disk that decides when writes reach the real one, with the time of the run.
+    simulated: Option<(SimulatedDisk, Duration)>,
 }
 
 impl Stdout {
@@ -52,6 +56,7 @@ impl Stdout {
             disk,
             syncs_in_real_time,
             output: Output::default(),
+            simulated: None,
         })
     }
 
@@ -59,8 +64,7 @@ impl Stdout {
     pub(super) fn write(&mut self, node: &mut AnyNode, stderr: &mut Stderr) -> io::Result<()> {
         self.take_output(node, stderr)?;
         write_all(&self.file, self.output.before_writes().lines())?;
-        self.disk
-            .keep(node, &self.output, self.syncs_in_real_time)?;
+        self.keep(node, self.syncs_in_real_time)?;
         write_all(&self.file, self.output.after_writes().lines())?;
         self.output.clear();
         Ok(())
@@ -76,11 +80,55 @@ impl Stdout {
         lines: &mut Vec<u8>,
     ) -> io::Result<()> {
         self.take_output(node, stderr)?;
-        self.disk.keep(node, &self.output, syncs)?;
+        match &mut self.simulated {
+            Some((disk, now)) => {
+                let passed = disk.pass(*now, &mut self.output);
+                passed.unwrap_or_else(|_| unreachable!("only a `Host` lets a disk fail"));
+                self.keep_landed(syncs)?;
+            }
+            None => self.keep(node, syncs)?,
+        }
         lines.extend_from_slice(self.output.before_writes().lines());
         lines.extend_from_slice(self.output.after_writes().lines());
         self.output.clear();
         Ok(())
+    }
+
+    /// Lets syncs take virtual time, as in a `Host`.
+    pub(super) fn simulate_disk(&mut self, node: &AnyNode, model: DiskModel) {
+        let mut disk = SimulatedDisk::new(model, node.disk(Contents::clone).unwrap_or_default());
+        disk.landed = Some(Output::default());
+        self.simulated = Some((disk, Duration::ZERO));
+    }
+
+    pub(super) fn set_disk_time(&mut self, now: Duration) {
+        if let Some((_, time)) = &mut self.simulated {
+            *time = now;
+        }
+    }
+
+    /// Describes the simulated disk, if there is one. With `crashes`, first stores the writes that survive a kill.
+    pub(super) fn disk_report(&mut self, crashes: bool) -> io::Result<Option<DiskReport>> {
+        let Some((disk, _)) = &mut self.simulated else {
+            return Ok(None);
+        };
+        let crash = crashes.then(|| disk.crash(CrashCause::Kill));
+        let report = disk.report(crash);
+        self.keep_landed(false)?;
+        Ok(Some(report))
+    }
+
+    fn keep(&mut self, node: &AnyNode, syncs: bool) -> io::Result<()> {
+        let kept = node.disk(|contents| self.disk.keep(contents, &self.output, syncs));
+        kept.unwrap_or(Ok(()))
+    }
+
+    fn keep_landed(&mut self, syncs: bool) -> io::Result<()> {
+        let Some((disk, _)) = &mut self.simulated else {
+            return Ok(());
+        };
+        let landed = disk.landed.replace(Output::default()).unwrap_or_default();
+        self.disk.keep(disk.contents(), &landed, syncs)
     }
 
     pub(super) fn write_gathered(&mut self, lines: &mut Vec<u8>) -> io::Result<()> {

@@ -56,9 +56,9 @@ pub const LATENCY: Form<Duration> = Form {
     ..MILLIS
 };
 
-pub(super) const SHAPED_LATENCY: Form<Latency> = Form {
+pub const SHAPED_LATENCY: Form<Latency> = Form {
     read: |text| {
-        let (dist, mean) = text.split_once(':').ok_or("must be like uniform:5")?;
+        let (dist, mean) = text.split_once(':').unwrap_or(("constant", text));
         Ok((listed::<LatencyDist>().read)(dist)?.around((MILLIS.read)(mean)?))
     },
     text: |latency| format!("{}:{}", latency.shape(), millis(latency.mean())),

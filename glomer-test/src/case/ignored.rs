@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use glomer_checkers_core::internal::counted;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::faults::schedule::{PlannedFault, Schedule};
 use glomer_engine::faults::{
-    Duplicate, Effect, Fault, LinkKind, Loss, OneWayPartition, Partition, named,
+    Duplicate, Effect, Fault, LinkKind, Loss, OneWayPartition, Partition, PowerLoss, named,
 };
-use glomer_engine::internal::Script;
 use glomer_engine::workloads::{Broadcast, Kafka, LinKv, TxnListAppend, TxnRwRegister, Workload};
 
 use super::rules::Role;
@@ -293,7 +292,7 @@ impl Case {
         {
             all.extend(not_slowed(schedule, latency));
         }
-        if self.probes == Some(false) && schedule.has_power_loss() {
+        if self.probes == Some(false) && schedule.final_crash.is_some() {
             all.push("the final crash of the schedule has no effect without the probes, so the replay may pass although \
                  its failure is not fixed".to_owned());
         }
@@ -301,10 +300,17 @@ impl Case {
             all.push("no kill lands inside a turn in real time, so the replay may pass although its failure is not fixed; \
                  use --clock virtual".to_owned());
         }
-        if let Some(index) = schedule.power_loss_that_keeps_writes() {
+        let only_kills = |fault: &PlannedFault| {
+            fault.fault == PowerLoss.name()
+                && fault
+                    .effects
+                    .iter()
+                    .any(|effect| matches!(effect, Effect::Kill(_)))
+        };
+        if let Some(index) = schedule.faults.iter().position(only_kills) {
             all.push(format!(
-                "faults[{index}] of the schedule keeps unsynced writes, like a kill; to drop them, give it the value \
-                 #glomer/crash {{:drops-unsynced? true}}"
+                "faults[{index}] of the schedule keeps unsynced writes, like a kill; to drop them, replace its effect \
+                 \"kill\" by \"power-loss\""
             ));
         }
         let reversed = schedule
@@ -385,8 +391,10 @@ fn not_slowed(schedule: &Schedule, latency: Duration) -> Option<String> {
         Effect::Slow(_) => latency.is_zero(),
         _ => false,
     };
-    let mut faults = Script::decode_faults(schedule).ok()?.faults.into_iter();
-    let name = faults.find(|fault| fault.effects.iter().any(is_idle))?.name;
+    let mut faults = schedule.faults.iter();
+    let name = &faults
+        .find(|fault| fault.effects.iter().any(is_idle))?
+        .fault;
     Some(format!(
         "the fault `{name}` keeps its recorded effect, which slows no message at this latency; edit its \"effects\" in the schedule"
     ))
@@ -396,11 +404,15 @@ fn not_slowed(schedule: &Schedule, latency: Duration) -> Option<String> {
 fn past_the_time_limit(schedule: &Schedule) -> impl Iterator<Item = String> {
     let limit = schedule.time_limit;
     let operation = schedule.operations.iter().position(|op| op.at >= limit);
-    let fault = schedule.faults.iter().position(|fault| {
-        fault.is_fault() && fault.begin >= limit
-            || fault.trigger().is_some_and(|write| write.end >= limit)
-    });
-    [("operations", operation), ("faults", fault)].into_iter().filter_map(move |(list, index)| {
+    let fault = schedule
+        .faults
+        .iter()
+        .position(|fault| fault.begin >= limit);
+    let trigger = schedule
+        .triggers
+        .iter()
+        .position(|write| write.end >= limit);
+    [("operations", operation), ("faults", fault), ("triggers", trigger)].into_iter().filter_map(move |(list, index)| {
         Some(format!(
             "{list}[{}] of the schedule has no effect, because the run ends at {} s; raise \"time-limit\" in the file",
             index?, seconds(limit)

@@ -32,7 +32,6 @@ use self::table::{Entry, InReplay, table};
 pub use self::forms::{duration, millis, seconds};
 pub use self::neighbours::NEIGHBOURS;
 pub use self::print::{Style, option};
-pub use self::stored::options_in;
 pub use self::values::*;
 
 table! {

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::{ScheduleExt, Script};
 use glomer_runtime::Rng;
 
 use super::{Case, duration};
@@ -29,32 +28,30 @@ const MAX_MOVE: u64 = 4;
 impl Case {
     /// Returns the replay of a seed. If the case tries neighbours, each seed but the recorded one draws a factor
     /// for all times, and may move a crash.
-    pub(super) fn neighbour(&self, seed: u64) -> Result<Case, String> {
+    pub(super) fn neighbour(&self, seed: u64) -> Case {
         let mut case = self.clone();
         let Some(schedule) = &self.schedule else {
-            return Ok(case);
+            return case;
         };
         if !self.rules.tries_neighbours || seed == schedule.seed {
-            return Ok(case);
+            return case;
         }
 
-        let mut script = Script::decode(schedule).map_err(|error| error.to_string())?;
+        let mut variant = Schedule::clone(schedule);
         let mut drawn = Vec::new();
         let factor = draw_factor(seed);
         if factor != 1.0 {
-            stretch(&mut script, factor);
+            stretch(&mut variant, factor);
             drawn.push(format!("times stretched by {factor}"));
         }
-        if let Some((from, to)) = move_crash(&mut script, seed) {
+        if let Some((from, to)) = move_crash(&mut variant, seed) {
             drawn.push(format!("a crash moved from step {from} to {to}"));
         }
         if !drawn.is_empty() {
-            let mut neighbour = Schedule::from(script);
-            neighbour.set_command(schedule.command());
-            case.schedule = Some(Arc::new(neighbour));
+            case.schedule = Some(Arc::new(variant));
             case.drawn = drawn;
         }
-        Ok(case)
+        case
     }
 }
 
@@ -67,24 +64,24 @@ fn draw_factor(seed: u64) -> f64 {
     (MAX_FACTOR.powf(rng.unit()) * 10.0).round() / 10.0
 }
 
-fn stretch(script: &mut Script, factor: f64) {
+fn stretch(schedule: &mut Schedule, factor: f64) {
     let later = |time: Duration| duration(time.as_secs_f64() * factor);
-    for op in &mut script.operations {
+    for op in &mut schedule.operations {
         op.at = later(op.at);
     }
-    for fault in &mut script.faults {
+    for fault in &mut schedule.faults {
         fault.begin = later(fault.begin);
         fault.end = fault.end.map(later);
     }
-    for write in &mut script.triggers {
+    for write in &mut schedule.triggers {
         *write = later(write.start)..later(write.end);
     }
-    script.time_limit = later(script.time_limit);
+    schedule.time_limit = later(schedule.time_limit);
 }
 
 /// May change one count of steps, and then returns its old and new value. The others stay, as the bug may need them.
-fn move_crash(script: &mut Script, seed: u64) -> Option<(u64, u64)> {
-    let effects = script
+fn move_crash(schedule: &mut Schedule, seed: u64) -> Option<(u64, u64)> {
+    let effects = schedule
         .faults
         .iter_mut()
         .flat_map(|fault| &mut fault.effects);

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Fault, Faults, Loss, Needs};
 use glomer_engine::internal::{AnyWorkload, drivers};
 
@@ -24,7 +23,7 @@ impl Case {
         let case = if draws {
             self.draw(workload, seed)
         } else {
-            self.neighbour(seed)?
+            self.neighbour(seed)
         };
         let plan = case.plan(workload, seed)?;
         Ok((case, plan))
@@ -38,11 +37,7 @@ impl Case {
         let plan = self.unchecked_plan(workload, seed);
         match &self.schedule {
             Some(schedule) if schedule.seed == seed => schedule.plan(&plan),
-            Some(schedule) => Arc::new(Schedule {
-                seed,
-                ..Schedule::clone(schedule)
-            })
-            .plan(&plan),
+            Some(schedule) => Arc::new(schedule.with_seed(seed)).plan(&plan),
             None => workload.can_run(&plan.setting).map(|()| plan),
         }
     }

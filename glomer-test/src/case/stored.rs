@@ -1,23 +1,19 @@
-//! The stored forms of a case. `run.json` has its settings by the names of their options. A [`Schedule`] has them
-//! in its `arguments`, because programs may name all of its fields, so it cannot get another one.
+//! The stored forms of a case. `run.json` and a [`Schedule`] have its settings by the names of their options.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Duplicate, Fault, Loss, Needs};
-use glomer_engine::internal::ScheduleExt;
+use glomer_engine::internal::options_in;
 use serde::{Deserialize, Serialize};
 
+use super::forms::BOOL;
 use super::{Case, DeliveryOrder, NodeProgram};
 
-/// The turn latency of a stored command that names none: the default of the versions that left it out.
-const FORMER_TURN_LATENCY: Duration = Duration::from_millis(2);
-
 impl Case {
-    /// Returns the settings that the schedule of this run stores beside its own fields. They name the turn
+    /// Returns the settings that a run stores beside the fields of its schedule. They name the turn
     /// latency, so that another default in a later version does not change the run.
     #[must_use]
     pub fn to_record(&self, plan: &Plan) -> Case {
@@ -27,6 +23,35 @@ impl Case {
             choices: BTreeMap::new(),
             ..self.clone().without_size()
         }
+    }
+
+    /// Returns the settings for the schedule of this run. They lack the arguments of the nodes, which may have a secret.
+    pub fn schedule_settings(&self, plan: &Plan) -> BTreeMap<String, String> {
+        let mut case = self.to_record(plan);
+        case.client_nodes = None;
+        case.delivery.get_or_insert(DeliveryOrder::InTurn);
+        let mut settings = case.settings();
+        // A test may have only faults that the command lacks.
+        settings.retain(|_, text| !text.is_empty());
+
+        for (name, program) in self.program.options().chain(self.state_checks()) {
+            settings.insert(name.to_owned(), program.clone());
+        }
+        for (name, is_set) in [
+            ("has-arguments", !self.args.is_empty()),
+            ("calms-down", self.calms_down),
+            ("requires-replies", self.rules.requires_replies),
+        ] {
+            settings.extend(is_set.then(|| (name.to_owned(), true.to_string())));
+        }
+        settings
+    }
+
+    fn settings(&self) -> BTreeMap<String, String> {
+        let entries = self.entries().into_iter();
+        entries
+            .map(|entry| (entry.name.replace('_', "-"), entry.text))
+            .collect()
     }
 
     fn without_size(self) -> Case {
@@ -39,40 +64,56 @@ impl Case {
         }
     }
 
-    /// Reads the case of a schedule of any version.
+    /// Reads the case of a schedule.
     ///
     /// # Errors
-    /// If a value is wrong.
+    /// If a setting is unknown, or its value is wrong.
     pub fn recorded_in(schedule: &Schedule) -> Result<Case, String> {
-        let words = schedule.command();
         let mut case = Case {
-            args: words
-                .iter()
-                .skip_while(|word| *word != "--")
-                .skip(1)
-                .cloned()
-                .collect(),
+            client_nodes: schedule.client_nodes.clone(),
             ..Case::default()
         };
-        for (name, text) in options_in(&words) {
-            let wrong = |error: String| format!("arguments: {name:?}: {text:?}: {error}");
-            match name {
-                "bin" => case.program.bin = Some(text),
-                "package" => case.program.package = Some(text),
-                "example" => case.program.example = Some(text),
-                "always" => case.always = Some(text),
-                "eventually" => case.eventually = Some(text),
-                "what-if" => case.what_if.push(text.parse().map_err(wrong)?),
-                // Other options, such as `--store`, do not change a run.
-                _ => case.set(name, &text).unwrap_or(Ok(())).map_err(wrong)?,
+        for (name, text) in &schedule.settings {
+            let read = case.read_setting(name, text);
+            read.map_err(|error| format!("the setting {name:?}: {text:?}: {error}"))?;
+        }
+        if schedule.has_common_defaults() {
+            case.delivery.get_or_insert(DeliveryOrder::OnTime);
+        }
+
+        for (name, text) in options_in(&schedule.typed_command) {
+            if name == "what-if" {
+                case.what_if.push(text.parse()?);
             }
         }
-        // Only a whole command implies the defaults of the command. The schedule of a test may have options alone.
-        if words.first().is_some_and(|word| !word.starts_with('-')) {
-            case.turn_latency.get_or_insert(FORMER_TURN_LATENCY);
-            case.delivery.get_or_insert(DeliveryOrder::InTurn);
+        if let Some(start) = schedule.typed_command.iter().position(|word| word == "--") {
+            case.args = schedule.typed_command[start + 1..].to_vec();
         }
-        Ok(case.without_size())
+        Ok(case)
+    }
+
+    fn read_setting(&mut self, name: &str, text: &str) -> Result<(), String> {
+        let program = Some(text.to_owned());
+        match name {
+            "bin" => self.program.bin = program,
+            "package" => self.program.package = program,
+            "example" => self.program.example = program,
+            "always" => self.always = program,
+            "eventually" => self.eventually = program,
+            "what-if" => return Err("use the key \"message-changes\" instead".to_owned()),
+            "has-arguments" => self
+                .args
+                .extend((BOOL.read)(text)?.then(|| Case::OMITTED_ARGUMENTS.to_owned())),
+            "calms-down" => self.calms_down = (BOOL.read)(text)?,
+            "requires-replies" => self.rules.requires_replies = (BOOL.read)(text)?,
+            "nodes" | "node-count" | "client-nodes" | "concurrency" | "time-limit" => {
+                return Err("the schedule has a key of its own for this; edit that key".to_owned());
+            }
+            _ => self
+                .set(name, text)
+                .ok_or("unknown setting; use the name of an option that describes a run")??,
+        }
+        Ok(())
     }
 
     /// Returns whether the given client nodes belong to another cluster than that of a schedule with its own.
@@ -91,7 +132,7 @@ impl Case {
     #[must_use]
     pub fn replaying(mut self, schedule: Arc<Schedule>, mut recorded: Case) -> Case {
         // The latency of a swarm is only the limit of what the recorded seed drew.
-        if self.swarm && !schedule.command().is_empty() {
+        if self.swarm && !schedule.settings.is_empty() {
             self.latency = None;
             self.latency_dist = None;
         }
@@ -102,6 +143,7 @@ impl Case {
         self.clock = self.clock.or(recorded.clock);
         if !self.is_virtual() {
             recorded.turn_latency = None;
+            recorded.disk_latency = None;
             recorded.traced = None;
             recorded.links = None;
             recorded.partition_services = None;
@@ -132,32 +174,11 @@ impl Case {
             .filter(|fault| self.is_virtual() || fault.needs() == Needs::Nothing);
         let further = possible.filter(|fault| !self.has_fault(fault.name()));
         self.nemesis = Some(self.faults().chain(further).cloned().collect());
+        self.calms_down |= recorded.calms_down;
+        self.rules.requires_replies |= recorded.rules.requires_replies;
         self.schedule = Some(schedule);
         self.or(recorded).without_size()
     }
-}
-
-/// Returns the options of a stored command line by their names without dashes, in their order. Earlier versions and
-/// Maelstrom stored the line as the user typed it.
-pub fn options_in(words: &[String]) -> Vec<(&str, String)> {
-    let mut words = words.iter().take_while(|word| *word != "--").peekable();
-    let is_value = |word: &&String| !word.starts_with('-') || word.parse::<f64>().is_ok();
-    let mut options: Vec<(&str, String)> = Vec::new();
-    while let Some(word) = words.find(|word| !is_value(word)) {
-        let word = word.trim_start_matches('-');
-        let (name, value) = word
-            .split_once('=')
-            .unwrap_or_else(|| (word, words.next_if(is_value).map_or("true", |value| value)));
-        let adds_up = matches!(name, "nemesis" | "consistency-models");
-        match adds_up
-            .then(|| options.iter_mut().find(|option| option.0 == name))
-            .flatten()
-        {
-            Some((_, earlier)) => earlier.extend([",", value]),
-            None => options.push((name, value.to_owned())),
-        }
-    }
-    options
 }
 
 /// A case in `run.json`.
@@ -174,11 +195,8 @@ pub(super) struct CaseFile {
 
 impl From<Case> for CaseFile {
     fn from(case: Case) -> CaseFile {
-        let settings = case.entries().into_iter();
         CaseFile {
-            settings: settings
-                .map(|entry| (entry.name.replace('_', "-"), entry.text))
-                .collect(),
+            settings: case.settings(),
             program: case.program,
             args: case.args,
             always: case.always,
@@ -215,6 +233,8 @@ impl TryFrom<CaseFile> for Case {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use serde_json::{Value, from_value, json, to_value};
 
     use super::*;
@@ -228,12 +248,12 @@ mod tests {
     fn the_words_of_an_earlier_version_are_read_as_the_user_typed_them() {
         let typed = "test -qw echo --rate=5 -nn1 -n n2 --test-count 3 --traced --nemesis kill --rate 6 --bin=-b \
         --nemesis=network --require-progress -- --rate 7 --";
-        let arguments: Vec<String> = typed.split(' ').map(str::to_owned).collect();
-        let case = Case::recorded_in(&Schedule {
-            arguments,
-            ..Schedule::default()
-        })
-        .unwrap();
+        let arguments: Vec<&str> = typed.split(' ').collect();
+        let file = json!({
+            "workload": "echo", "seed": 0, "nodes": ["n0"], "concurrency": 1, "time-limit": 1,
+            "arguments": arguments, "operations": [], "faults": [],
+        });
+        let case = Case::recorded_in(&from_value(file).unwrap()).unwrap();
         let expected = "--bin=-b --delivery in-turn --traced true --turn-latency 2 --nemesis kill,network --rate 6 \
         --require-progress true";
         assert_eq!(case.options().join(" "), expected);

@@ -6,8 +6,8 @@ use glomer_checkers_core::history::{Op, OpType};
 use glomer_checkers_core::internal::VerdictExt;
 use glomer_checkers_core::verdict::Verdict;
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::Answer;
 use glomer_engine::internal::drivers::run::Run;
-use glomer_engine::internal::{Answer, ScheduleExt};
 
 /// What clients got during the main phase.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -97,7 +97,7 @@ impl Answers {
             .collect();
         let mut answers = Answers {
             lack: Lack::new(verdict),
-            has_faults: run.schedule.changes_messages()
+            has_faults: !run.schedule.message_changes.is_empty()
                 || run.impact.faults.iter().any(|fault| fault.disturbs()),
             is_refuted_by_probes: run.epilogue.refuted.is_some()
                 && !succeeded_in_epilogue.is_empty(),

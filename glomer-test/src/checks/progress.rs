@@ -1,7 +1,7 @@
 //! Liveness checks: finds nodes that are late or stuck after the faults have ended.
 
+use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::faults::schedule::NamedEffect;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::sim::Health;
 
@@ -51,11 +51,10 @@ fn stuck_nodes(run: &Run, plan: &Plan) -> Option<Finding> {
 fn has_excuse(symptoms: &[Symptom], run: &Run, plan: &Plan) -> bool {
     let may_be_followers = run.epilogue.stuck.len() < plan.setting.client_nodes().len()
         && symptoms.iter().all(|symptom| symptom.is_refused);
-    let mut effects = run.schedule.faults.iter().flat_map(|fault| &fault.effects);
-    let may_lack_data = effects.any(|effect| {
+    let may_lack_data = run.schedule.effects().any(|effect| {
         matches!(
             effect,
-            NamedEffect::Wipe(_) | NamedEffect::DiskHealth(_, Health::Lying)
+            Effect::Wipe(_) | Effect::DiskHealth(_, Health::Lying)
         )
     });
     !plan.setting.requires_every_node

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::epilogue::SentRequest;
-use glomer_engine::internal::{Answer, ScheduleExt, SettingExt};
+use glomer_engine::internal::{Answer, SettingExt};
 use glomer_engine::workloads::{Echo, Workload};
 
 use super::answers::Answers;
@@ -170,7 +170,10 @@ fn first_fault(run: &Run) -> i64 {
     let has_permanent_fault = faults
         .iter()
         .any(|fault| fault.began.is_none() && fault.disturbs());
-    if has_permanent_fault || run.epilogue.has_outside_loss || run.schedule.changes_messages() {
+    if has_permanent_fault
+        || run.epilogue.has_outside_loss
+        || !run.schedule.message_changes.is_empty()
+    {
         return i64::MIN;
     }
     let is_harmless = |name: &str| {

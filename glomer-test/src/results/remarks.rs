@@ -96,8 +96,7 @@ impl Remarks {
                 "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
             ));
         }
-        // Warnings are matched by their headlines, so rewording one shows it twice for an older run. The details behind
-        // a headline depend on whether the messages were read.
+        // Equal headlines are one warning. The details behind them depend on whether the messages were read.
         new.retain(|warning| {
             self.warnings
                 .iter()

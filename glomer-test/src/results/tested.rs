@@ -8,10 +8,10 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::{counted, listed, shortened};
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::problem::{Problem, ProblemKind};
-use glomer_engine::internal::{Script, SettingExt};
 
 use super::judged::Judged;
 use super::remarks::Remarks;
@@ -195,11 +195,10 @@ impl Tested {
             .unwrap_or(0)
     }
 
-    /// Returns the script that replays the run, or `None` if the effect of a custom fault exceeds the limits of one.
-    pub(crate) fn script(&self) -> Option<Script> {
-        let script = Script::decode(&self.run.schedule).ok()?;
-        let cast = self.plan.setting.cast();
-        Some(Script { cast, ..script })
+    /// Returns the schedule that replays the run, or `None` if the effect of a custom fault exceeds the limits of one.
+    pub(crate) fn schedule(&self) -> Option<Schedule> {
+        self.run.schedule.check().ok()?;
+        Some(self.run.schedule.clone())
     }
 
     /// Returns the rules by which the run was judged.

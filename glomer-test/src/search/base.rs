@@ -1,13 +1,15 @@
-//! Turns a changed script into the input of a run.
+//! Turns a changed schedule into the input of a run.
+
+use std::sync::Arc;
 
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::Script;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::workloads::Asks;
 
 use crate::case::Case;
 use crate::results::tested::Tested;
 
-/// The settings with which scripts run: those of the run that they come from.
+/// The settings with which schedules run: those of the run that they come from.
 #[derive(Clone, Debug)]
 pub(super) struct Base {
     case: Case,
@@ -27,9 +29,13 @@ impl Base {
         self
     }
 
-    /// Returns `None` if the script has too few nodes or clients for the workload.
-    pub(super) fn input(&self, script: Script) -> Option<(Case, Plan)> {
-        let plan = script.plan(&self.plan).ok()?;
+    /// Returns `None` if the schedule has too few nodes or clients for the workload.
+    pub(super) fn input(&self, schedule: Schedule) -> Option<(Case, Plan)> {
+        let mut plan = self.plan.clone();
+        plan.setting
+            .named_client_nodes
+            .clone_from(&schedule.client_nodes);
+        let plan = Arc::new(schedule).plan(&plan).ok()?;
         let case = Case {
             schedule: plan.schedule.clone(),
             client_nodes: plan.setting.named_client_nodes.clone(),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use std::{fmt, io};
 
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::Script;
+use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::internal::find_first_on;
 use serde::{Deserialize, Serialize};
 
@@ -74,7 +74,7 @@ pub(super) struct Budget<'a> {
     allowed: u64,
     /// The spent work at which shrinking ends, unless it makes progress.
     end: u64,
-    /// The size of the smallest script at the last progress, which is the removal of a fifth of its operations, faults
+    /// The size of the smallest schedule at the last progress, which is the removal of a fifth of its operations, faults
     /// and nodes.
     milestone: usize,
     end_in_real_time: Duration,
@@ -118,15 +118,15 @@ impl<'a> Budget<'a> {
         self.headway.runs
     }
 
-    /// Notes a failing script and the cost of its run. Shrinking begins with the first one.
-    pub(super) fn note(&mut self, script: &Script, work: u64) {
+    /// Notes a failing schedule and the cost of its run. Shrinking begins with the first one.
+    pub(super) fn note(&mut self, schedule: &Schedule, work: u64) {
         let headway = &mut self.headway;
-        if script.operations.len() + script.faults.len() < headway.operations + headway.faults {
-            headway.operations = script.operations.len();
-            headway.faults = script.faults.len();
+        if schedule.operations.len() + schedule.faults.len() < headway.operations + headway.faults {
+            headway.operations = schedule.operations.len();
+            headway.faults = schedule.faults.len();
         }
 
-        let size = script.operations.len() + script.removable_faults() + script.cast.nodes().len();
+        let size = schedule.operations.len() + schedule.removable_faults() + schedule.nodes.len();
         if size <= self.milestone - self.milestone.div_ceil(5) {
             self.milestone = size;
             let patience = self.limits.patience.max(PATIENT_RUNS * work);

@@ -312,7 +312,10 @@ impl Reader<'_> {
             let in_line =
                 |error: io::Error| io::Error::new(error.kind(), format!("line {number}: {error}"));
             match (number, read.map_err(damaged)?) {
-                (1, _) => has_causes = version_in(&text).map_err(in_line)? > 1,
+                (1, _) => {
+                    has_causes =
+                        version::check(&text, VERSION).map_err(|error| in_line(error.into()))? > 1
+                }
                 (_, 0) => break,
                 _ => {
                     let line: Line<'_> =
@@ -455,13 +458,6 @@ impl Reader<'_> {
         self.held -= texts.map(|text| 64 + text.len()).sum::<usize>();
         output.write(logs, &node)
     }
-}
-
-/// Reads the first line.
-fn version_in(text: &str) -> io::Result<u64> {
-    version::check(text, VERSION)?;
-    let head: serde_json::Value = serde_json::from_str(text)?;
-    Ok(head["version"].as_u64().unwrap_or(1))
 }
 
 fn needed<T>(field: Option<T>, name: &str) -> io::Result<T> {

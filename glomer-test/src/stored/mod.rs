@@ -9,6 +9,5 @@ pub mod node_output;
 pub mod observations;
 pub mod page_input;
 pub mod save;
-pub mod schedule;
 pub mod stand_in;
 pub mod summary;

@@ -7,7 +7,6 @@ use std::path::Path;
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::ScheduleExt;
 
 use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
@@ -77,20 +76,14 @@ pub fn data(
     folder::mark_finished(dir)
 }
 
-/// Stores the schedule of a run, before the [`run`] itself. The schedule gets the `arguments` of the command
-/// that replays it, and says whether it is that of a smallest run.
+/// Stores the schedule of a run, before the [`run`] itself. The schedule says whether it is that of a smallest run.
 ///
 /// # Errors
 /// If a file cannot be written.
-pub fn schedule(
-    dir: &Path,
-    schedule: &Schedule,
-    arguments: &[String],
-    is_shrunk: bool,
-) -> io::Result<()> {
+pub fn schedule(dir: &Path, schedule: &Schedule, is_shrunk: bool) -> io::Result<()> {
     folder::mark_unfinished(dir)?;
     folder::write_with(&dir.join(SCHEDULE), |file| {
-        schedule.write_json(arguments, is_shrunk, file)
+        schedule.write_json(is_shrunk, file)
     })
 }
 

@@ -17,7 +17,7 @@
 //! | `findings` | The fields of [`Observations`]. `unhandled` has the errors that no client saw. `stderr` has the uncaught `panics` in the logs, and the `stray_lines` of standard output. |
 //! | `findings.epilogue` | The fields of the engine's `Epilogue`, and `entries`: the length of `probes.edn`. |
 //!
-//! Printed commands come from `case`. For a run without that key, they come from `arguments` in `schedule.json`. The
+//! Printed commands come from `case`. For a run without that key, they come from the settings in `schedule.json`. The
 //! run of a `Cluster` has `"case": null` and no schedule, and keeps its stored verdict. A command that lacks a run's
 //! custom workload shows the stored results, even if it has a workload of the same name.
 

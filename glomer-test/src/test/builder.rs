@@ -19,7 +19,6 @@ use crate::case::{
 };
 use crate::results::tested::Tested;
 use crate::search::limits::USUAL_LIMIT;
-use crate::stored::schedule::StoredSchedule;
 
 /// # The cluster
 impl Test {
@@ -196,7 +195,7 @@ impl Test {
     }
 
     /// Sets how long the disks of nodes take to make writes durable. Default: 1 ms on average,
-    /// exponentially distributed.
+    /// exponentially distributed, or the latency with which a schedule was recorded.
     pub fn disk_latency(mut self, latency: Latency) -> Test {
         self.case.disk_latency = Some(latency);
         self
@@ -418,16 +417,13 @@ impl Test {
     /// # Panics
     /// If the file cannot be read or is not a schedule.
     #[track_caller]
-    pub fn schedule_file(mut self, file: impl AsRef<Path>) -> Test {
+    pub fn schedule_file(self, file: impl AsRef<Path>) -> Test {
         let file = file.as_ref();
-        match StoredSchedule::open(file) {
-            Ok(stored) => {
-                self.case.rules.is_shrunk = stored.is_shrunk;
-                Test {
-                    schedule_file: Some(file.to_owned()),
-                    ..self.schedule(stored.schedule)
-                }
-            }
+        match Schedule::open(file) {
+            Ok(schedule) => Test {
+                schedule_file: Some(file.to_owned()),
+                ..self.schedule(schedule)
+            },
             Err(error) => panic!("{error}"),
         }
     }
@@ -439,6 +435,7 @@ impl Test {
     /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
     /// It fails if a function works neither in the run nor in its probes.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
+        self.case.rules.is_shrunk = schedule.is_shrunk;
         if self.case.schedule.replace(Arc::new(schedule)).is_some() {
             let warning = "a later schedule replaced an earlier one; write one test for each";
             self.replaced.push(warning.to_owned());

@@ -16,15 +16,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::sync::Arc;
 use std::sync::Mutex;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::counted;
+use glomer_engine::faults::schedule::PlannedFault;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{ChangedFate, Effect, Fault, Kill, MessageChange};
 use glomer_engine::internal::engine::journal::EventKind;
-use glomer_engine::internal::{Episode, Script};
 use glomer_runtime::sim::Latency;
 
 use super::nodes::{InProcess, cores};
@@ -175,7 +176,7 @@ impl Test {
                 chosen.value
             )
         }));
-        let requests = first.script().expect("the first run has no faults");
+        let requests = first.schedule().expect("the first run has no faults");
         let search = Search {
             nodes,
             threads: Threads::New(cores()),
@@ -187,11 +188,11 @@ impl Test {
         let mut last = None;
         for left in (0..=deviations).rev() {
             let inputs = |index: u64| {
-                let mut script = requests.clone();
+                let mut schedule = requests.clone();
                 for deviation in &level[index as usize] {
-                    deviation.add_to(&mut script);
+                    deviation.add_to(&mut schedule);
                 }
-                Ok((case.clone(), script.plan(&plan)?))
+                Ok((case.clone(), Arc::new(schedule).plan(&plan)?))
             };
             let mut next = NextLevel {
                 level: &level,
@@ -328,20 +329,20 @@ impl Deviation {
         }
     }
 
-    fn add_to(&self, script: &mut Script) {
+    fn add_to(&self, schedule: &mut Schedule) {
         match &self.kind {
             DeviationKind::Message((src, dest, number), delay) => {
                 let fate = delay.map_or(ChangedFate::Drop, ChangedFate::Delay);
-                script
+                schedule
                     .message_changes
                     .push(MessageChange::new(src, dest, *number, fate));
             }
-            DeviationKind::Crash(node) => script.faults.push(Episode {
-                name: Kill.name().to_owned(),
-                target: Edn::kw("one"),
+            DeviationKind::Crash(node) => schedule.faults.push(PlannedFault {
+                fault: Kill.name().to_owned(),
+                value: Edn::kw("one"),
                 begin: self.time,
                 end: Some(self.time + DOWN),
-                effects: Vec::from_iter(script.cast.index(node).map(Effect::Kill)),
+                effects: Vec::from_iter(schedule.cast().index(node).map(Effect::Kill)),
             }),
         }
     }

@@ -7,7 +7,6 @@ use std::{env, io, thread};
 
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::node_records::NodeRecords;
 use glomer_engine::internal::drivers::{Run, in_process};
 use glomer_runtime::internal::{StateBudget, state_budget};
@@ -154,7 +153,7 @@ impl InProcess<'_> {
             );
             run
         });
-        run.schedule.set_command(case.to_record(plan).options());
+        run.schedule.settings = case.schedule_settings(plan);
         if self
             .test
             .case

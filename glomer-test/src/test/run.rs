@@ -1,7 +1,9 @@
 //! Runs a test once for each seed.
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use glomer_engine::faults::Effect;
 use glomer_engine::faults::MessageChange;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
@@ -140,10 +142,11 @@ impl Test {
             let plan = case.unchecked_plan(&self.workload, 0);
             case = case.replaying(Arc::clone(schedule), recorded.clone());
             case.rules.role = Role::Replay;
-            // The disks of processes take no virtual time.
-            if case.rules.tries_neighbours && !recorded.program.is_empty() {
+            // The command records no disk latency if its disks took no time.
+            if schedule.has_common_defaults() || !recorded.program.is_empty() {
                 case.disk_latency.get_or_insert(Latency::default());
             }
+            check_schedule(schedule)?;
             warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
             warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls)?);
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
@@ -163,6 +166,8 @@ impl Test {
         }
         case.nodes.get_or_insert_with(|| numbered_nodes(0..5));
         case.delivery.get_or_insert(DeliveryOrder::OnTime);
+        case.disk_latency
+            .get_or_insert(Latency::exponential(Duration::from_millis(1)));
         Ok((case, warnings))
     }
 
@@ -264,4 +269,23 @@ impl Test {
             is_read: false.into(),
         })
     }
+}
+
+/// Refuses a schedule whose faults only processes can have.
+fn check_schedule(schedule: &Schedule) -> Result<(), String> {
+    let lacking = if schedule.modes.counts_file_calls == Some(true)
+        || schedule.effects().any(Effect::waits_for_files)
+    {
+        "a kill of the schedule waits for calls on files"
+    } else if schedule
+        .effects()
+        .any(|effect| matches!(effect, Effect::WallClock { .. }))
+    {
+        "a fault of the schedule sets wall clocks"
+    } else {
+        return Ok(());
+    };
+    Err(format!(
+        "{lacking}, and nodes in a `Test` have none; replay it with `glomer test --schedule FILE`"
+    ))
 }

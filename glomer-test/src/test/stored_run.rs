@@ -92,12 +92,7 @@ fn write_run(
     let case = tested.case.to_record(&tested.plan);
     let plan = &tested.plan;
     let options = case.described(plan);
-    save::schedule(
-        dir,
-        &tested.run.schedule,
-        &case.arguments(&plan.workload, &[]),
-        is_shrunk,
-    )?;
+    save::schedule(dir, &tested.run.schedule, is_shrunk)?;
     let summary = RunSummary {
         test_command: replay.clone(),
         ..RunSummary::from_run(tested, options.clone())

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::Script;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::rules::Role;
@@ -76,7 +75,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    let schedule = Arc::new(settings::schedule(dir)?.schedule);
+    let schedule = Arc::new(settings::schedule(dir)?);
     if summary.verdict.as_deref() == Some(&Validity::True.to_string()) {
         return Err(io::Error::other(format!(
             "{}: this run was valid, so there is nothing to shrink. If a node refuses requests, repeat the run \
@@ -260,9 +259,7 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
     }
     // A damaged smallest run is not worth keeping.
     let earlier = match settings::schedule(&small) {
-        Ok(stored) if replays.fails(&stored.schedule)? || job.is_interrupted() => {
-            Some(stored.schedule)
-        }
+        Ok(stored) if replays.fails(&stored)? || job.is_interrupted() => Some(stored),
         _ => None,
     };
     let mut found = replays.to_the_end().smallest()?;
@@ -271,7 +268,6 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);
     // Of two equal runs, the new one has the better page, unless its search was interrupted.
     let wins_tie = is_nested || job.is_interrupted();
-    let parts = |schedule| Script::decode(schedule).map_or(usize::MAX, |script| parts(&script));
     match earlier.as_ref().filter(|earlier| {
         parts(earlier) < parts(reached) || parts(earlier) == parts(reached) && wins_tie
     }) {
@@ -312,7 +308,7 @@ fn set_aside(dir: &Path) -> io::Result<PathBuf> {
 
 /// Checks that the command has all faults of a schedule.
 fn check_faults(dir: &Path, schedule: &Schedule) -> io::Result<()> {
-    let faults = schedule.faults.iter().filter(|entry| entry.is_fault());
+    let faults = schedule.faults.iter();
     match faults
         .map(|entry| &entry.fault)
         .find(|name| glomer_engine::internal::replayed(name).is_err())

@@ -5,7 +5,6 @@ use std::{fmt, io};
 
 use glomer_engine::faults::Needs;
 use glomer_engine::faults::plan::Plan;
-use glomer_engine::internal::Script;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::Case;
@@ -64,21 +63,19 @@ pub fn fits(plan: &Plan, provided: Needs) -> io::Result<()> {
         let text = format!("--nemesis {}: {}", fault.name(), fault.about());
         (fault.needs(), text)
     });
-    let script = plan
+    let scheduled = plan
         .schedule
-        .as_deref()
-        .map(Script::decode_faults)
-        .transpose();
-    let script = script.map_err(io::Error::other)?.unwrap_or_default();
-    let scheduled = script.faults.iter().flat_map(|fault| {
-        fault.effects.iter().map(|effect| {
-            let text = format!(
-                "fault {} of the schedule has the effect {effect:?}",
-                fault.name
-            );
-            (effect.needs(), text)
-        })
-    });
+        .iter()
+        .flat_map(|schedule| &schedule.faults)
+        .flat_map(|fault| {
+            fault.effects.iter().map(|effect| {
+                let text = format!(
+                    "fault {} of the schedule has the effect {effect:?}",
+                    fault.fault
+                );
+                (effect.needs(), text)
+            })
+        });
     let unfit = faults.chain(scheduled).find(|(needs, _)| *needs > provided);
     unfit.map_or(Ok(()), |(needs, fault)| {
         let why = match needs {

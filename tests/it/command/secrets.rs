@@ -34,7 +34,7 @@ fn no_file_has_the_password_of_jepsen() {
     let sandbox = Sandbox::new(GLOMER).with_new_user();
     let options = format!("--time-limit 1 --username root --password {SECRET}");
     let output = sandbox.test(&sandbox.node(&[]), &options);
-    assert!(sandbox.kept("schedule.json").contains("--username"));
+    assert!(output.status.success(), "{}", printed(&output));
     assert!(!printed(&output).contains(SECRET));
     assert_eq!(files_with_secret(sandbox.dir()), []);
 }

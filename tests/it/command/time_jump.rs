@@ -52,7 +52,8 @@ fn ids_from_the_wall_clock_repeat_and_those_from_the_monotonic_clock_do_not() {
     assert!(schedule["version"].as_u64() >= Some(6));
     let millis = |seconds: f64| (seconds * 1e3).round() as i64;
     let faults = schedule["faults"].as_array().unwrap().iter();
-    let planned = faults.map(|fault| millis(fault["effects"][0]["leap"][1].as_f64().unwrap()));
+    let planned =
+        faults.map(|fault| millis(fault["effects"][0]["wall-clock"][1].as_f64().unwrap()));
     let planned: BTreeSet<i64> = planned.chain([0]).collect();
     let log = sandbox.kept("node-logs/n0.log");
     let seen: BTreeSet<i64> = log

@@ -261,8 +261,11 @@ fn a_schedule_keeps_the_delay_of_nodes_with_which_it_was_recorded() {
     });
     let drawn = drawn.unwrap();
     let schedule = sandbox.kept("schedule.json");
-    let older = schedule.replace(&format!(",\"--turn-latency\",\"{drawn}\""), "");
-    assert_ne!(older, schedule);
+    let mut older: serde_json::Value = serde_json::from_str(&schedule).unwrap();
+    older.as_object_mut().unwrap().remove("settings");
+    older["version"] = 12.into();
+    older["arguments"] = ["test", "--clock", "virtual", "--bin", "node"].into();
+    let older = older.to_string();
     for (text, expected) in [(schedule, drawn), (older, 2.0)] {
         sandbox.write("replayed.json", text);
         sandbox.test(&node, "--schedule replayed.json");

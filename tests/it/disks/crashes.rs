@@ -490,7 +490,7 @@ fn a_replay_does_not_ignore_the_details_of_a_crash_in_silence() {
         "appends",
     );
     assert!(
-        code == Some(255) && text.contains("use #glomer/crash"),
+        code == Some(255) && text.contains("#glomer/crsh {:after-steps 1} is not valid"),
         "{text}"
     );
 

@@ -40,9 +40,9 @@ fn a_kill_at_a_random_name_stays_a_failure_after_an_edit() {
     let schedule = schedules
         .find(|schedule| {
             assert!(!schedule.contains("tmp"), "{schedule}");
-            [":create", ":write", ":sync"]
+            ["create", "write", "sync"]
                 .iter()
-                .any(|kind| schedule.contains(&format!(r#"{kind} \"?{{9}}\""#)))
+                .any(|kind| schedule.contains(&format!(r#""{kind}","?{{9}}""#)))
         })
         .unwrap();
     assert!(serde_json::from_str::<Value>(&schedule).unwrap()["version"].as_u64() >= Some(10));
@@ -92,7 +92,7 @@ fn a_crash_that_no_run_meets_is_a_caveat() {
     let sandbox = removes_first(RANDOM_LETTERS, 1);
     let fault = crash("kill", r#"#glomer/crash {:from-step [:write "tmpqrtyzx"]}"#);
     let caveat =
-        r#"Valid, but a crash of the schedule never reached its crash point [:write "tmpqrtyzx"]"#;
+        r#"Valid, but a crash of the schedule never reached its crash point ["write","tmpqrtyzx"]"#;
     let (code, text) = replay(&sandbox, 0, fault, "renames");
     assert!(code == Some(0) && text.contains(caveat), "{text}");
     let (_, text) = sandbox.glomer(&["explain", "store/latest"]);

@@ -63,7 +63,7 @@ fn a_kill_counts_from_the_kind_of_step_that_its_schedule_names() {
 fn a_crash_that_cannot_do_what_it_says_is_refused_or_warned_of() {
     let sandbox = sandbox(STORES);
     for (step, advice) in [
-        (r#"[:fsync "set"]"#, ":sync"),
+        (r#"[:fsync "set"]"#, "is not valid"),
         (r#"[:write "./set"]"#, "within the disk folder"),
     ] {
         let fault = crash("kill", &format!("#glomer/crash {{:from-step {step}}}"));
@@ -256,7 +256,7 @@ mod slow {
             "{text}"
         );
         let smallest = sandbox.kept("smallest/schedule.json");
-        assert!(!smallest.contains(":in-restart"), "{smallest}");
+        assert!(!smallest.contains("in-restart"), "{smallest}");
     }
 
     #[test]

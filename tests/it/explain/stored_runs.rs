@@ -159,7 +159,7 @@ fn the_command_shrinks_a_test_with_its_faults_and_exact_settings() {
         Sandbox::new(GLOMER).glomer(&["shrink", folder.to_str().unwrap(), "--bin", bin("flood")]);
     assert_eq!(code, Some(1), "{text}");
     assert!(text.contains("→ 1 operation, 1 fault"), "{text}");
-    assert!(read(&folder, "smallest/schedule.json").contains(r#""--latency","0.3""#));
+    assert!(read(&folder, "smallest/schedule.json").contains(r#""latency":"0.3""#));
     for folder in [folder.join("smallest"), folder] {
         assert_eq!(
             json(&folder, "run.json")["case"]["settings"]["latency"],
@@ -330,7 +330,7 @@ fn wrong_replies_stay_the_first_reason() {
 }
 
 #[test]
-fn the_stored_arguments_replay_a_test_with_processes() {
+fn the_stored_settings_replay_a_test_with_processes() {
     let test = flooding()
         .nemesis(Partition)
         .latency(Latency::uniform(ms(30)))
@@ -339,17 +339,15 @@ fn the_stored_arguments_replay_a_test_with_processes() {
         .recovery_time(ms(1_140))
         .topology(Topology::Tree3);
     let folder = stored(test.shrink(secs(0)).run::<Flood>());
-    let schedule = json(&folder, "schedule.json");
     let file = folder.join("schedule.json");
-    let words = schedule["arguments"].as_array().unwrap().iter();
-    let mut words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
-    words.extend([
+    let words = [
+        "test",
         "--no-shrink",
         "--bin",
         bin("flood"),
         "--schedule",
         file.to_str().unwrap(),
-    ]);
+    ];
     let sandbox = Sandbox::new(GLOMER);
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
@@ -371,11 +369,7 @@ fn a_schedule_from_the_code_of_a_test_keeps_its_delays() {
     let sandbox = Sandbox::new(GLOMER);
     let schedule = tested.run.schedule.to_json().unwrap();
     sandbox.write("schedule.json", schedule);
-    let words = tested.run.schedule.arguments.join(" ");
-    sandbox.test(
-        Path::new(bin("flood")),
-        &format!("{words} --schedule schedule.json"),
-    );
+    sandbox.test(Path::new(bin("flood")), "--schedule schedule.json");
 
     assert!(sandbox.kept("results.edn").contains(delay));
 }

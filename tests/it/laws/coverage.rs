@@ -16,6 +16,10 @@ const NOT_DRAWN: &[(&str, &str)] = &[
     ("--package", "starts Cargo, and then acts as --bin"),
     ("--example", "starts Cargo, and then acts as --bin"),
     ("--schedule", "the law of agreement replays stored runs"),
+    (
+        "--disk-latency",
+        "only Glomer nodes take it, and law 20 draws it",
+    ),
     ("fault member", "stands for a fault of a set"),
     ("--clock real", "the law of the clocks sets it"),
 ];

@@ -7,6 +7,7 @@ mod coverage;
 mod folder;
 mod law;
 mod nats;
+mod one_run;
 mod page;
 mod phrases;
 mod replicas;

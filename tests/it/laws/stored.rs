@@ -87,14 +87,8 @@ impl Stored {
         let history = json_lines(&read(folder, "history.jsonl"));
         let probes =
             json_lines(&fs::read_to_string(folder.join("probes.jsonl")).unwrap_or_default());
-        let arguments = schedule["arguments"].as_array().into_iter().flatten();
-        let named = arguments
-            .skip_while(|word| *word != "--client-nodes")
-            .nth(1);
-        let client_nodes: Vec<String> = match named {
-            Some(names) => text(names).split(',').map(str::to_owned).collect(),
-            None => nodes.clone(),
-        };
+        let named = schedule.get("client-nodes").unwrap_or(&schedule["nodes"]);
+        let client_nodes: Vec<String> = list(named).iter().map(text).collect();
         let smallest = folder.join("smallest");
         let has_smallest = smallest.join("run.json").exists();
         Stored {

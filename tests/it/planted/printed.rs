@@ -56,7 +56,7 @@ pub(crate) fn assert_replays_of_command_pass(
     let mut command = Command::new(GLOMER);
     command
         .args(["test", "-w", &schedule.workload, "--clock", "virtual"])
-        .args(options.split(' '))
+        .args(options.split_whitespace())
         .args(["--schedule", "run.json", "--bin"])
         .args([bin("planted"), "--", name]);
     let (code, text) = run(command.current_dir(dir.path()));

@@ -95,8 +95,7 @@ fn replays_of_command_pass(planted: &Planted, seeds: u64) -> bool {
         0 => &tests.refused().unwrap().run.schedule,
         _ => &longer,
     };
-    let options = schedule.arguments.join(" ");
-    printed::assert_replays_of_command_pass(planted.name, &test, schedule, &options);
+    printed::assert_replays_of_command_pass(planted.name, &test, schedule, "");
     true
 }
 

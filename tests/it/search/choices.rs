@@ -62,7 +62,7 @@ fn only_a_search_draws_options_and_its_commands_repeat_them() {
     assert!(
         sandbox
             .kept("schedule.json")
-            .contains(r#""--choose","lies=true""#)
+            .contains(r#""choices": {"lies":"true"}"#)
     );
 
     for (options, expected) in [
@@ -210,10 +210,10 @@ fn a_seed_that_leaves_out_a_fault_leaves_out_its_probability() {
         for run in std::fs::read_dir(sandbox.path("store/broadcast")).unwrap() {
             let schedule = Schedule::open(run.unwrap().path().join("schedule.json")).unwrap();
             for fault in ["loss", "duplicate"] {
-                let mut words = schedule.arguments.iter().flat_map(|arg| arg.split(','));
+                let mut words = schedule.settings["nemesis"].split(',');
                 let has_fault = words.any(|word| word == fault);
                 assert_eq!(
-                    schedule.arguments.contains(&format!("--p-{fault}")),
+                    schedule.settings.contains_key(&format!("p-{fault}")),
                     has_fault
                 );
                 left_out += usize::from(!has_fault);

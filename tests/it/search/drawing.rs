@@ -1,7 +1,6 @@
 //! Sets of faults, and what the seeds of a search draw, in a `Test` and in the command.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -190,7 +189,7 @@ fn in_real_time_a_set_lacks_the_faults_of_virtual_time_and_says_so() {
     assert!(text.contains("or a set: network, all"), "{text}");
 }
 
-/// Checks that seeds have the same run in a test, in the command, and in the command that it prints.
+/// Checks that seeds have the same run in a test, in the command, and in its replay.
 fn assert_same_runs(test: Test, options: &str) {
     let test = test.disk_latency(Latency::constant(ms(0)));
     let sandbox = Sandbox::new(GLOMER);
@@ -216,10 +215,9 @@ fn assert_same_runs(test: Test, options: &str) {
         sizes.insert(stored.nodes.len());
 
         let history = sandbox.kept("history.edn");
-        fs::remove_dir_all(sandbox.path("store")).unwrap();
-        let words: Vec<&str> = stored.arguments.iter().map(String::as_str).collect();
-        let (_, text) = sandbox.glomer(&words);
-        assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
+        sandbox.write("kept.json", stored.to_json().unwrap());
+        let (_, text) = flood(&sandbox, "--schedule kept.json");
+        assert_eq!(sandbox.kept("history.edn"), history, "{text}");
     }
     assert_eq!(sizes.len() > 1, options.contains("--swarm"));
 }
@@ -237,20 +235,19 @@ fn a_test_draws_the_same_runs_as_a_search() {
 #[test]
 fn the_replay_of_a_swarm_has_the_latency_of_its_run_and_not_the_limit() {
     let test = without_values().swarm().latency(Latency::constant(ms(50)));
-    for (options, mean) in [("--latency 7 --latency-dist uniform", 7), ("--rate 5", 0)] {
+    for (options, mean) in [(("latency", "7"), 7), (("rate", "5"), 0)] {
         let (mut schedules, _) = per_seed(test.clone().seeds([1]), |tested| {
             tested.run.schedule.clone()
         });
         let mut schedule: Schedule = schedules.remove(&1).unwrap();
-        let words = format!("test --workload broadcast {options}");
-        schedule.arguments = words.split(' ').map(str::to_owned).collect();
+        schedule.settings = [(options.0.to_owned(), options.1.to_owned())].into();
         let (latencies, _) = per_seed(test.clone().schedule(schedule), |tested| {
             tested.plan.latency.mean()
         });
         assert_eq!(
             Vec::from_iter(latencies.into_values()),
             [ms(mean)],
-            "{options}"
+            "{options:?}"
         );
     }
 }

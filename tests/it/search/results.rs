@@ -161,10 +161,27 @@ fn a_replay_names_each_input_that_it_ignores() {
     let mut schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
     schedule["faults"] = json!([{"fault": "pause", "value": "nil", "begin": 9, "end": 1, "effects": [{"pause": "n0"}]}]);
     schedule["operations"][1]["at"] = json!(9);
-    schedule["arguments"]
-        .as_array_mut()
-        .unwrap()
-        .insert(1, json!("--latncy=5"));
+    schedule["settings"]["latncy"] = json!("5");
+    sandbox.write("edited.json", schedule.to_string());
+    let (code, text) = sandbox.glomer("test --bin node.py --schedule edited.json");
+    assert!(
+        code == Some(255) && text.contains(r#""latncy": "5": unknown setting"#),
+        "{text}"
+    );
+
+    // An older file has a command line.
+    schedule.as_object_mut().unwrap().remove("settings");
+    schedule["version"] = json!(12);
+    schedule["arguments"] = json!([
+        "test",
+        "--latncy=5",
+        "--clock",
+        "virtual",
+        "--bin",
+        "node.py",
+        "--",
+        "<arguments>"
+    ]);
     sandbox.write("edited.json", schedule.to_string());
     let (_, text) = sandbox.glomer("test --bin node.py --schedule edited.json --what-if deliver:n0:n1:1 --what-if drop:n0:n1:1",
     );

@@ -102,8 +102,7 @@ fn the_command_of_a_swarm_run_repeats_it() {
         sandbox.test(&node, &options);
         let history = sandbox.kept("history.edn");
         let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
-        let words = schedule["arguments"].as_array().unwrap().iter();
-        let words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
+        let words = command_of(&schedule);
         let (_, text) = sandbox.glomer(&words);
         assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
     }
@@ -138,14 +137,14 @@ fn a_search_draws_what_the_options_do_not_set() {
         (code, history.clone())
     );
 
-    // The stored command repeats the run without the search.
+    // The stored settings repeat the run without the search.
     let schedule: Value = serde_json::from_str(&sandbox.kept("schedule.json")).unwrap();
-    let words = schedule["arguments"].as_array().unwrap().iter();
-    let mut words: Vec<&str> = words.map(|word| word.as_str().unwrap()).collect();
     let summary: Value = serde_json::from_str(&sandbox.kept("run.json")).unwrap();
-    assert_eq!(words.pop(), Some("<arguments>"));
-    words.push(summary["case"]["args"][0].as_str().unwrap());
-    assert!(!words.contains(&"--until-failure"), "{words:?}");
+    let words = format!(
+        "{} -- {}",
+        command_of(&schedule),
+        summary["case"]["args"][0].as_str().unwrap()
+    );
     let (code, text) = sandbox.glomer(&words);
     assert_eq!(code, Some(1), "{text}");
     assert_eq!(sandbox.kept("history.edn"), history, "{words:?}\n{text}");
@@ -376,4 +375,22 @@ fn a_smallest_run_with_fewer_nodes_is_repeated_and_explained() {
             .unwrap();
         assert_eq!(repeated.status.code(), Some(1), "{repeated:?}");
     }
+}
+
+/// Returns the command that has the settings and the seed of a schedule.
+fn command_of(schedule: &Value) -> String {
+    let mut command = format!(
+        "test -w {} --seed {} --node-count {} --concurrency {} --time-limit {}",
+        schedule["workload"].as_str().unwrap(),
+        schedule["seed"],
+        schedule["nodes"].as_array().unwrap().len(),
+        schedule["concurrency"],
+        schedule["time-limit"].as_f64().unwrap(),
+    );
+    for (name, value) in schedule["settings"].as_object().unwrap() {
+        if name != "has-arguments" {
+            command += &format!(" --{name}={}", value.as_str().unwrap());
+        }
+    }
+    command
 }

@@ -1,9 +1,8 @@
-//! Each stored schedule becomes the engine's script and a schedule again, without a change.
+//! Each stored schedule is written in the newest version and read again, without a change.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use glomer_engine::internal::{ScheduleExt, Script};
 use glomer_test::faults::schedule::Schedule;
 
 /// Collects the files with schedules below a folder, including those in archives.
@@ -39,23 +38,18 @@ fn each_stored_schedule_survives_the_round_trip() {
     collect(&stored, unpacked.path(), &mut files);
     assert!(files.len() > 30, "{files:?}");
     for file in files {
-        let schedule = Schedule::open(&file).unwrap();
-        let script = Script::decode(&schedule).unwrap();
-        let mut again = Schedule::from(script.clone());
-        again.set_command(schedule.command());
-        let json = again.to_json().unwrap();
-        assert_eq!(Schedule::from_json(&json).unwrap(), again, "{json}");
-        let serialized = serde_json::to_value(&again).unwrap();
+        let mut schedule = Schedule::open(&file).unwrap();
+        let json = schedule.to_json().unwrap();
+        assert!(json.starts_with("{\n  \"version\": 13,"), "{json}");
+        assert!(!json.contains("#glomer/"), "{json}");
+
+        // The arguments of the nodes may have a secret.
+        schedule.typed_command.clear();
+        assert_eq!(Schedule::from_json(&json).unwrap(), schedule, "{json}");
+        let serialized = serde_json::to_value(&schedule).unwrap();
         assert_eq!(
             serde_json::from_value::<Schedule>(serialized).unwrap(),
-            again
+            schedule
         );
-
-        // The order of links moves from the tag of version 11 to a key.
-        if schedule.to_json().unwrap().contains(":any-order? true") {
-            assert_eq!(Script::decode(&again).unwrap(), script);
-        } else {
-            assert_eq!(again, schedule, "{}", file.display());
-        }
     }
 }

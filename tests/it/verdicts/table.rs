@@ -403,11 +403,10 @@ fn a_seed_draws_the_same_run_in_a_test_and_in_a_search() {
             expected.seed
         );
         glomer(&sandbox, &options, "is correct");
-        let found = Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
-        assert_eq!(latency_of(&found), latency_of(expected));
-        let arguments = expected.arguments.clone();
-        let json = |schedule: &Schedule| schedule.to_json().unwrap();
-        assert_eq!(json(&Schedule { arguments, ..found }), json(expected));
+        let mut found = Schedule::from_json(&sandbox.kept("schedule.json")).unwrap();
+        assert_eq!(found.settings["latency"], expected.settings["latency"]);
+        found.settings.clone_from(&expected.settings);
+        assert_eq!(&found, expected);
     }
 }
 

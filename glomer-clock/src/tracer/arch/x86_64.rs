@@ -268,6 +268,12 @@ pub(in crate::tracer) const FUNCTIONS: &[(&[u8], &[u8])] = &[
     (b"__vdso_getcpu", GETCPU),
 ];
 
+/// Returns code of at most `room` bytes that jumps `distance` bytes past its start.
+pub(in crate::tracer) fn jump(distance: u64, room: u64) -> Option<Vec<u8>> {
+    let offset = u32::try_from(distance.checked_sub(5)?).ok()?;
+    (room >= 5).then(|| [&[0xe9], &offset.to_le_bytes()[..]].concat())
+}
+
 /// A function that runtimes look up, and can do without.
 pub(in crate::tracer) const GETRANDOM: &[u8] = b"__vdso_getrandom";
 

@@ -16,7 +16,7 @@ use super::replay_clock::ReplayClock;
 use crate::faults::pace::Pace;
 use crate::faults::plan::Plan;
 use crate::faults::rounds::INSTANT;
-use crate::faults::script::Script;
+use crate::faults::schedule::Schedule;
 use crate::workloads::Notation;
 use crate::workloads::threads::Threads;
 
@@ -46,12 +46,7 @@ struct ReadAfterWrite {
 }
 
 impl Load {
-    pub(crate) fn new(
-        plan: &Plan,
-        mut replayed: Option<Script>,
-        seeds: Rng,
-        pace_rng: Rng,
-    ) -> Load {
+    pub(crate) fn new(plan: &Plan, replayed: Option<&Schedule>, seeds: Rng, pace_rng: Rng) -> Load {
         let pace = match (plan.interval, &replayed) {
             (Some(interval), None) => Some(Pace::new(interval, Duration::ZERO, pace_rng)),
             _ => None,
@@ -63,8 +58,8 @@ impl Load {
             seed: None,
             is_blocked: false,
             reads: VecDeque::new(),
-            scheduled: replayed.as_mut().map(Script::take_queues),
-            clock: replayed.as_ref().map(ReplayClock::new).unwrap_or_default(),
+            scheduled: replayed.map(Schedule::queues),
+            clock: replayed.map(ReplayClock::new).unwrap_or_default(),
             entries: 0,
         }
     }

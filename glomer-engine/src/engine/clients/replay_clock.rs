@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-use crate::faults::script::Script;
+use crate::faults::schedule::Schedule;
 
 /// All times are measured from the start of the load phase.
 #[derive(Debug, Default)]
@@ -23,11 +23,11 @@ pub(super) struct ReplayClock {
 }
 
 impl ReplayClock {
-    pub(super) fn new(script: &Script) -> ReplayClock {
-        let triggers = script
+    pub(super) fn new(schedule: &Schedule) -> ReplayClock {
+        let triggers = schedule
             .triggers
             .iter()
-            .filter(|write| write.end < script.time_limit);
+            .filter(|write| write.end < schedule.time_limit);
         ReplayClock {
             triggers: triggers.cloned().collect(),
             ..ReplayClock::default()

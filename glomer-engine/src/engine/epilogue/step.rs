@@ -1,6 +1,6 @@
 //! The steps of the epilogue.
 
-use crate::faults::script::FinalCrash;
+use crate::faults::schedule::FinalCrash;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {

@@ -11,7 +11,7 @@
 //! - The node has replied to a client during the last write of the run. Only the client knows whether that reply
 //!   is the acknowledgement, so the node stays halted until the client has reacted.
 //!
-//! Invariant: at most one kill waits, and at most one node is halted. The script gets each choice of a drawn kill, so
+//! Invariant: at most one kill waits, and at most one node is halted. The schedule gets each choice of a drawn kill, so
 //! that a replay draws nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,8 +25,7 @@ use crate::engine::net::wire;
 use crate::engine::record::impact::AwaitedStep;
 use crate::faults::plan::Plan;
 use crate::faults::rounds::{CutKind, INSTANT};
-use crate::faults::schedule::codec::step_value;
-use crate::faults::script::Script;
+use crate::faults::schedule::Schedule;
 use crate::faults::step_kind::{StepKind, Verb};
 use crate::faults::{Effect, NemesisOp};
 
@@ -57,6 +56,8 @@ pub(crate) struct Crashes {
     points: Option<CrashPoints>,
     /// Whether a drawn kill may move to another victim.
     may_move: bool,
+    /// Whether the run replays kills whose recording saw no calls on files.
+    skips_files: bool,
     waiting: Option<WaitingKill>,
     restarts: BTreeMap<usize, RestartCrash>,
     halt: Option<Halt>,
@@ -164,6 +165,7 @@ enum HaltEnd {
 impl Crashes {
     pub(crate) fn use_virtual_time(&mut self, plan: &Plan) {
         self.may_move = plan.setting.faults_in_rounds;
+        self.skips_files = plan.modes().counts_file_calls == Some(false);
         let draws = plan.schedule.is_none() && plan.has_crashes();
         self.points = draws.then(|| CrashPoints::new(plan.seed, plan.setting.nodes.len()));
     }
@@ -312,17 +314,18 @@ impl Crashes {
     /// Takes the kill that waits. A replay adds to `awaited` whether its step came.
     pub(crate) fn take_kill(
         &mut self,
-        script: &mut Script,
+        schedule: &mut Schedule,
         awaited: &mut Vec<AwaitedStep>,
     ) -> Option<NemesisOp> {
         let mut waiting = self.waiting.take()?;
+        schedule.modes.counts_file_calls.get_or_insert(false);
         if let Some(kind) = waiting.from.filter(|kind| *kind != StepKind::NEVER) {
             let came = waiting.due.is_some();
             match &mut self.points {
                 Some(points) if !came => points.forget(&kind),
                 Some(_) => {}
                 None => awaited.push(AwaitedStep {
-                    kind: step_value(&kind).to_string(),
+                    kind: serde_json::json!([kind.verb, kind.object]).to_string(),
                     came,
                 }),
             }
@@ -332,7 +335,7 @@ impl Crashes {
                     !matches!(effect, Effect::FromStep(_) | Effect::AfterSteps(_))
                 });
                 effects.push(Effect::FromStep(StepKind::NEVER));
-                script.replace_last_effects(effects);
+                schedule.replace_last_effects(effects);
             }
         }
         Some(waiting.operation)
@@ -391,10 +394,10 @@ impl Crashes {
         now: Duration,
         node: usize,
         step: NodeStep,
-        script: &mut Script,
+        schedule: &mut Schedule,
     ) {
         if let Some((verb, object)) = Verb::from_step(&step)
-            && let Some(end) = self.count_step(now, node, verb, object, script)
+            && let Some(end) = self.count_step(now, node, verb, object, schedule)
         {
             self.halt(node, step, end);
         }
@@ -406,9 +409,9 @@ impl Crashes {
         now: Duration,
         node: usize,
         body: &str,
-        script: &mut Script,
+        schedule: &mut Schedule,
     ) {
-        self.count_step(now, node, Verb::Receive, &kind_of(body), script);
+        self.count_step(now, node, Verb::Receive, &kind_of(body), schedule);
     }
 
     /// Halts a node until a client has reacted to the reply with this number.
@@ -423,7 +426,7 @@ impl Crashes {
         node: usize,
         verb: Verb,
         object: &str,
-        script: &mut Script,
+        schedule: &mut Schedule,
     ) -> Option<HaltEnd> {
         let Crashes {
             points, waiting, ..
@@ -442,13 +445,25 @@ impl Crashes {
             let preferred = preferred.filter(|kind| !waiting.has_passed(kind));
             if let Some(kind) = awaited.cloned().or(preferred) {
                 waiting.aim(node, &kind, self.may_move);
-                script.replace_last_effects(&waiting.operation.strike.effects);
+                schedule.replace_last_effects(&waiting.operation.strike.effects);
             }
             if verb.is_on_file() {
                 waiting.passed.insert((verb, object.to_owned()));
             }
         }
-        waiting.count(now, node, verb, object)
+
+        if self.skips_files
+            && verb.is_on_file()
+            && !waiting.from.as_ref().is_some_and(StepKind::is_on_file)
+        {
+            return None;
+        }
+        let before = waiting.steps;
+        let end = waiting.count(now, node, verb, object);
+        if verb.is_on_file() && waiting.steps < before {
+            schedule.modes.counts_file_calls = Some(true);
+        }
+        end
     }
 
     fn halt(&mut self, node: usize, after: NodeStep, end: HaltEnd) {

@@ -290,7 +290,7 @@ impl Impact {
     }
 
     /// Credits the faults of disks, after the run. `usual` is the mean latency of a disk without a fault.
-    pub(crate) fn count_disks(&mut self, disks: &[DiskUse], usual: Duration) {
+    pub fn count_disks(&mut self, disks: &[DiskUse], usual: Duration) {
         self.syncs = disks.iter().map(|disk| disk.syncs).sum();
         self.credit_later(|trap| match trap.kind {
             TrapKind::Disk(node, Health::Lying) => disks[node].crashes_after_lies > 0,

@@ -1,29 +1,29 @@
-//! Reads and checks schedules, which may come from other people, before anything uses them.
+//! Checks schedules, which may come from other people, before anything uses them.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::fmt::{self, Display};
-use std::io;
-use std::path::Path;
+use std::fmt;
+use std::time::Duration;
 
-use glomer_checkers_core::input::read_within;
+use glomer_checkers_core::edn::Edn;
 use glomer_runtime::driver::NodeName;
 use serde::de::Error as _;
 use serde_json::value::RawValue;
 
 use super::Schedule;
-use super::codec::VERSION;
-use super::file::ScheduleFile;
-use crate::faults::limits::{self, MAX_CLIENTS, MAX_FILE_BYTES, MAX_NODES};
-use crate::faults::script::Script;
-use crate::version;
+use crate::faults::Effect;
+use crate::faults::limits::{self, MAX_CLIENTS, MAX_NODES, MAX_SLOW};
+
+/// Maximum number of nodes that an error lists.
+const MAX_LISTED: usize = 20;
 
 /// What is wrong with a schedule, and in which part of it.
 #[derive(Debug)]
 pub struct ScheduleError {
-    key: &'static str,
+    pub(super) key: &'static str,
     /// Index in the array under the key.
-    index: Option<usize>,
-    problem: String,
+    pub(super) index: Option<usize>,
+    pub(super) problem: String,
 }
 
 impl ScheduleError {
@@ -47,7 +47,7 @@ impl ScheduleError {
     }
 
     /// Returns the error of a reader, with the line in the text of the schedule.
-    fn in_text(&self, text: &str) -> serde_json::Error {
+    pub(super) fn in_text(&self, text: &str) -> serde_json::Error {
         let Some(part) = self.part(text) else {
             return serde_json::Error::custom(self);
         };
@@ -85,49 +85,13 @@ impl fmt::Display for ScheduleError {
 
 impl std::error::Error for ScheduleError {}
 
-/// Reads a schedule from a file, and its key `shrunk`.
-///
-/// # Errors
-/// As [`Schedule::open`].
-pub fn open_schedule(file: &Path) -> io::Result<(Schedule, Option<bool>)> {
-    let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
-    let text = read_within(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
-    read(&text).map_err(|error| named(&error))
-}
-
-fn read(text: &str) -> serde_json::Result<(Schedule, Option<bool>)> {
-    // Check the version first, since a newer format may have unknown fields.
-    version::check(text, VERSION)?;
-    let file: ScheduleFile = serde_json::from_str(text)?;
-    let is_shrunk = file.shrunk;
-    let schedule = Schedule::from(file);
-    schedule.check().map_err(|error| error.in_text(text))?;
-    Ok((schedule, is_shrunk))
-}
-
 impl Schedule {
-    /// Reads a schedule from a file.
-    ///
-    /// # Errors
-    /// If the file cannot be read or is not a schedule. The error names the file.
-    pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
-        open_schedule(file.as_ref()).map(|(schedule, _)| schedule)
-    }
-
-    /// Reads a schedule from the JSON of a file.
-    ///
-    /// # Errors
-    /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
-    /// name or a number is invalid. The error names the line.
-    pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
-        read(text).map(|(schedule, _)| schedule)
-    }
-
-    /// Checks everything that does not depend on the workload. Returns the script, without its operations.
+    /// Checks everything that does not depend on the workload.
     ///
     /// # Errors
     /// If a name is invalid, a number exceeds its limits, or a part refers to a missing one.
-    pub(in crate::faults) fn check(&self) -> Result<Script, ScheduleError> {
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), ScheduleError> {
         self.check_sizes()?;
         NodeName::of_test(&self.nodes)
             .map_err(|(index, error)| ScheduleError::at("nodes", index, error.to_string()))?;
@@ -143,7 +107,75 @@ impl Schedule {
                 )));
             }
         }
-        Script::decode_faults(self)
+        self.check_faults()?;
+        self.check_triggers()?;
+        self.check_message_changes()
+            .map_err(|(index, problem)| ScheduleError::at("message-changes", index, problem))
+    }
+
+    fn check_faults(&self) -> Result<(), ScheduleError> {
+        let mut leaps = Duration::ZERO;
+        for (index, fault) in self.faults.iter().enumerate() {
+            let invalid = |problem| ScheduleError::at("faults", index, problem);
+            limits::time(fault.begin.max(fault.end.unwrap_or_default())).map_err(invalid)?;
+            if matches!(&fault.value, Edn::Tagged(tag, _) if tag.starts_with("glomer/")) {
+                let problem =
+                    "a tag in the value has no effect; use the effects that docs/formats.md lists";
+                return Err(invalid(problem.to_owned()));
+            }
+            for effect in &fault.effects {
+                check_effect(effect, self.nodes.len()).map_err(invalid)?;
+                if let Effect::Leap(_, ahead) = effect {
+                    leaps = limits::time(leaps + *ahead).map_err(invalid)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn check_triggers(&self) -> Result<(), ScheduleError> {
+        for (index, write) in self.triggers.iter().enumerate() {
+            let invalid = |problem: &str| ScheduleError::at("triggers", index, problem);
+            limits::time(write.end).map_err(|problem| invalid(&problem))?;
+            if write.end < write.start {
+                return Err(invalid(
+                    "a trigger needs an \"end\" that is not before its \"begin\"",
+                ));
+            }
+            if self
+                .triggers
+                .get(index + 1)
+                .is_some_and(|next| next.start < write.end)
+            {
+                return Err(invalid(
+                    "the trigger ends after the next one has begun; lower its \"end\"",
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails with the index of the first change that names an unknown node.
+    #[doc(hidden)]
+    pub fn check_message_changes(&self) -> Result<(), (usize, String)> {
+        for (index, change) in self.message_changes.iter().enumerate() {
+            if let Some(unknown) = [&change.from, &change.to]
+                .into_iter()
+                .find(|name| !self.nodes.contains(name))
+            {
+                let known = self.nodes[..self.nodes.len().min(MAX_LISTED)].join(", ");
+                let more = if self.nodes.len() > MAX_LISTED {
+                    ", …"
+                } else {
+                    ""
+                };
+                return Err((
+                    index,
+                    format!("{change}: unknown node {unknown}. The nodes are {known}{more}"),
+                ));
+            }
+        }
+        Ok(())
     }
 
     fn check_sizes(&self) -> Result<(), ScheduleError> {
@@ -170,5 +202,39 @@ impl Schedule {
         let time_limit = limits::time(self.time_limit);
         time_limit.map_err(|problem| ScheduleError::new("time-limit", problem))?;
         Ok(())
+    }
+}
+
+fn check_effect(effect: &Effect, nodes: usize) -> Result<(), String> {
+    let is_missing = Cell::new(false);
+    effect.renumber(|node| {
+        is_missing.set(is_missing.get() || node >= nodes);
+        Some(node)
+    });
+    if is_missing.get() {
+        return Err(format!("{effect:?} names a node that the schedule lacks"));
+    }
+    let within = |number: f64, what: &str, min: f64, max: f64| {
+        let error = || format!("{number:?} is not {what}; use a number from {min} to {max}");
+        (min..=max)
+            .contains(&number)
+            .then_some(())
+            .ok_or_else(error)
+    };
+    let time = |time: Duration| limits::time(time).map(drop);
+    match *effect {
+        Effect::Loss(p) | Effect::Duplicate(p) | Effect::LateCopy(p) => {
+            within(p, "a probability", 0.0, 1.0)
+        }
+        Effect::TailLatency(p, max) => within(p, "a probability", 0.0, 1.0).and(time(max)),
+        Effect::Slow(factor) => within(factor, "a factor for latencies", 0.0, MAX_SLOW),
+        Effect::Rate(_, rate) => within(rate, "a speed for clocks", 0.001, 1_000.0),
+        Effect::Latency(latency) | Effect::DiskLatency(_, latency) => time(latency.mean()),
+        Effect::Leap(_, by) | Effect::DelayNext(.., by) => time(by),
+        Effect::WallClock(_, ms) => time(Duration::from_millis(ms.unsigned_abs())),
+        Effect::AfterSteps(0) | Effect::InRestart(0) => {
+            Err("0 is not a number of steps; use a number from 1 upwards".to_owned())
+        }
+        _ => Ok(()),
     }
 }

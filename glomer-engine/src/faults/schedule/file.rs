@@ -1,212 +1,286 @@
-//! The JSON of a schedule, with the version of its format.
+//! `schedule.json` in the newest version of its format.
 
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::io::{self, Write};
+use std::path::Path;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize, Serializer};
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::input::read_within;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::ser::Formatter;
 
-use super::codec::{DRAWS_BY_COUNT, FLAGS, KEEPS_ORDER, SHUFFLES_LINKS, VERSION, flags};
-use super::{Planned, PlannedFault, Schedule, integer, seconds};
+use super::check::ScheduleError;
+use super::effects::{NamedEffect, NodeIndices};
+use super::forms::{edn, integer, maybe_seconds, seconds};
+use super::{FinalCrash, Modes, Planned, PlannedFault, Schedule, migration};
+use crate::faults::limits::MAX_FILE_BYTES;
 use crate::version;
 
-/// The content of a file: a schedule and the version of its format.
-#[derive(Deserialize)]
+const VERSION: u64 = 13;
+
+#[derive(Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(super) struct ScheduleFile {
-    #[serde(default, deserialize_with = "version::known::<_, VERSION>")]
-    version: u64,
-    workload: String,
+pub(super) struct ScheduleFile<'a> {
+    pub(super) version: u64,
+    pub(super) workload: String,
     #[serde(deserialize_with = "integer::deserialize")]
-    seed: u64,
-    nodes: Vec<String>,
-    #[serde(deserialize_with = "integer::deserialize")]
-    concurrency: usize,
-    #[serde(with = "seconds")]
-    time_limit: Duration,
-    #[serde(default)]
-    arguments: Vec<String>,
-    pub(super) shrunk: Option<bool>,
-    keeps_order: Option<bool>,
-    #[serde(default)]
-    shuffles_links: bool,
-    draws_by_count: Option<bool>,
-    operations: Vec<Planned>,
-    faults: Vec<PlannedFault>,
-}
-
-impl From<ScheduleFile> for Schedule {
-    fn from(file: ScheduleFile) -> Schedule {
-        let mut schedule = Schedule {
-            workload: file.workload,
-            seed: file.seed,
-            nodes: file.nodes,
-            concurrency: file.concurrency,
-            time_limit: file.time_limit,
-            arguments: file.arguments,
-            operations: file.operations,
-            faults: file.faults,
-        };
-        for flag in flags([
-            file.keeps_order.unwrap_or(file.version >= 4),
-            file.shuffles_links,
-            file.draws_by_count.unwrap_or(file.version < 12),
-        ]) {
-            if !schedule.has_flag(&flag) {
-                schedule.arguments.push(flag);
-            }
-        }
-        schedule
-    }
-}
-
-/// A schedule as serde writes it. It has no version, so it must say that it draws by time.
-#[derive(Serialize)]
-#[serde(rename_all = "kebab-case")]
-struct SerializedSchedule<'a> {
-    workload: &'a str,
-    seed: u64,
-    nodes: &'a [String],
-    concurrency: usize,
-    #[serde(with = "seconds")]
-    time_limit: Duration,
-    #[serde(skip_serializing_if = "<[String]>::is_empty")]
-    arguments: &'a [String],
+    pub(super) seed: u64,
+    pub(super) nodes: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    draws_by_count: Option<bool>,
-    operations: &'a [Planned],
-    faults: &'a [PlannedFault],
+    pub(super) client_nodes: Option<Vec<String>>,
+    #[serde(deserialize_with = "integer::deserialize")]
+    pub(super) concurrency: usize,
+    #[serde(with = "seconds")]
+    pub(super) time_limit: Duration,
+    #[serde(default)]
+    pub(super) settings: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(super) shrunk: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(super) modes: Modes,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(super) choices: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(super) message_changes: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) final_crash: Option<FinalCrash>,
+    pub(super) operations: Cow<'a, [Planned]>,
+    pub(super) faults: Vec<FaultEntry>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) triggers: Vec<TriggerEntry>,
 }
 
-impl Serialize for Schedule {
-    fn serialize<S: Serializer>(&self, output: S) -> Result<S::Ok, S::Error> {
-        let mut arguments = self.arguments.clone();
-        arguments.retain(|word| word != DRAWS_BY_COUNT);
-        let schedule = SerializedSchedule {
-            workload: &self.workload,
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FaultEntry {
+    pub(super) fault: String,
+    #[serde(with = "edn")]
+    pub(super) value: Edn,
+    #[serde(with = "seconds")]
+    pub(super) begin: Duration,
+    #[serde(default, with = "maybe_seconds")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) end: Option<Duration>,
+    pub(super) effects: Vec<NamedEffect>,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TriggerEntry {
+    #[serde(with = "seconds")]
+    pub(super) begin: Duration,
+    #[serde(with = "seconds")]
+    pub(super) end: Duration,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+impl ScheduleFile<'_> {
+    fn new(schedule: &Schedule) -> ScheduleFile<'_> {
+        let named = |effect| NamedEffect::new(effect, &schedule.nodes);
+        let faults = schedule.faults.iter().map(|fault| FaultEntry {
+            fault: fault.fault.clone(),
+            value: fault.value.clone(),
+            begin: fault.begin,
+            end: fault.end,
+            effects: fault.effects.iter().map(named).collect(),
+        });
+        let triggers = schedule.triggers.iter().map(|write| TriggerEntry {
+            begin: write.start,
+            end: write.end,
+        });
+        ScheduleFile {
+            version: VERSION,
+            workload: schedule.workload.clone(),
+            seed: schedule.seed,
+            nodes: schedule.nodes.clone(),
+            client_nodes: schedule.client_nodes.clone(),
+            concurrency: schedule.concurrency,
+            time_limit: schedule.time_limit,
+            settings: schedule.settings.clone(),
+            shrunk: schedule.is_shrunk,
+            modes: schedule.modes,
+            choices: schedule.choices.clone(),
+            message_changes: schedule
+                .message_changes
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+            final_crash: schedule.final_crash,
+            operations: Cow::Borrowed(&schedule.operations),
+            faults: faults.collect(),
+            triggers: triggers.collect(),
+        }
+    }
+
+    pub(super) fn into_schedule(self) -> Result<Schedule, ScheduleError> {
+        let nodes: NodeIndices<'_> = self.nodes.iter().map(String::as_str).zip(0..).collect();
+        let mut faults = Vec::new();
+        for (index, entry) in self.faults.into_iter().enumerate() {
+            let effects = entry
+                .effects
+                .into_iter()
+                .map(|effect| effect.into_effect(&nodes));
+            let effects: Result<_, String> = effects.collect();
+            faults.push(PlannedFault {
+                fault: entry.fault,
+                value: entry.value,
+                begin: entry.begin,
+                end: entry.end,
+                effects: effects.map_err(|problem| ScheduleError::at("faults", index, problem))?,
+            });
+        }
+        let mut message_changes = Vec::new();
+        for (index, text) in self.message_changes.iter().enumerate() {
+            let invalid = |problem: String| ScheduleError::at("message-changes", index, problem);
+            message_changes.push(text.parse().map_err(invalid)?);
+        }
+
+        let schedule = Schedule {
+            workload: self.workload,
             seed: self.seed,
-            nodes: &self.nodes,
+            nodes: self.nodes,
+            client_nodes: self.client_nodes,
             concurrency: self.concurrency,
             time_limit: self.time_limit,
-            arguments: &arguments,
-            draws_by_count: (!self.has_flag(DRAWS_BY_COUNT)).then_some(false),
-            operations: &self.operations,
-            faults: &self.faults,
+            settings: self.settings,
+            is_shrunk: self.shrunk,
+            modes: self.modes,
+            operations: self.operations.into_owned(),
+            faults,
+            triggers: self
+                .triggers
+                .iter()
+                .map(|write| write.begin..write.end)
+                .collect(),
+            choices: self.choices,
+            message_changes,
+            final_crash: self.final_crash,
+            typed_command: Vec::new(),
         };
-        schedule.serialize(output)
+        schedule.check()?;
+        Ok(schedule)
     }
 }
 
 impl Schedule {
+    /// Reads a schedule from a file.
+    ///
+    /// # Errors
+    /// If the file cannot be read or is not a schedule. The error names the file.
+    pub fn open(file: impl AsRef<Path>) -> io::Result<Schedule> {
+        let file = file.as_ref();
+        let named = |error: &dyn Display| io::Error::other(format!("{}: {error}", file.display()));
+        let text = read_within(MAX_FILE_BYTES, file).map_err(|error| named(&error))?;
+        read(&text, file).map_err(|error| named(&error))
+    }
+
+    /// Reads a schedule from the JSON of a file.
+    ///
+    /// # Errors
+    /// If the JSON is not a schedule, a newer version of Glomer wrote it in a newer format, or a
+    /// name or a number is invalid. The error names the line.
+    pub fn from_json(text: &str) -> serde_json::Result<Schedule> {
+        read(text, Path::new(""))
+    }
+
     /// Returns the JSON of the schedule, with a line for each operation and each fault.
     ///
     /// # Errors
-    /// If a number is not finite.
+    /// If a value cannot be written.
     pub fn to_json(&self) -> serde_json::Result<String> {
         let mut text = Vec::new();
-        self.write_json(&self.command(), false, &mut text)
+        self.write_json(self.is_shrunk, &mut text)
             .map_err(serde_json::Error::io)?;
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
+
+    /// Writes that JSON a line at a time. `shrunk` marks it as that of a smallest run.
+    #[doc(hidden)]
+    pub fn write_json(&self, shrunk: bool, output: &mut impl Write) -> io::Result<()> {
+        let file = ScheduleFile {
+            shrunk,
+            ..ScheduleFile::new(self)
+        };
+        file.serialize(&mut serde_json::Serializer::with_formatter(
+            output,
+            EntryLines::default(),
+        ))?;
+        Ok(())
+    }
 }
 
-/// Writes a JSON array with a line for each item.
-fn write_lines(items: &[impl Serialize], output: &mut impl Write) -> io::Result<()> {
-    for (number, item) in items.iter().enumerate() {
-        write!(output, "{}\n    ", if number == 0 { "[" } else { "," })?;
-        serde_json::to_writer(&mut *output, item)?;
+fn read(text: &str, file: &Path) -> serde_json::Result<Schedule> {
+    if version::check(text, VERSION)? < VERSION {
+        return migration::read(text, file);
     }
-    write!(output, "{}", if items.is_empty() { "[]" } else { "\n  ]" })
+    let file: ScheduleFile<'_> = serde_json::from_str(text)?;
+    file.into_schedule().map_err(|error| error.in_text(text))
 }
 
-/// The methods of [`Schedule`] that are not part of the API.
-pub trait ScheduleExt {
-    /// Returns the arguments of the command that created the schedule, as its file has them.
-    fn command(&self) -> Vec<String>;
-
-    /// Sets the arguments that [`command`](ScheduleExt::command) returns.
-    fn set_command(&mut self, words: Vec<String>);
-
-    /// Returns whether the schedule changes the fate of a single message.
-    fn changes_messages(&self) -> bool;
-
-    /// Writes the JSON of the schedule with these arguments, a line at a time. `is_shrunk` marks it as
-    /// that of a smallest run.
-    ///
-    /// # Errors
-    /// As [`to_json`](Schedule::to_json), and if `output` returns an error.
-    fn write_json(
-        &self,
-        arguments: &[String],
-        is_shrunk: bool,
-        output: &mut impl Write,
-    ) -> io::Result<()>;
+impl Serialize for Schedule {
+    fn serialize<S: Serializer>(&self, output: S) -> Result<S::Ok, S::Error> {
+        ScheduleFile::new(self).serialize(output)
+    }
 }
 
-impl ScheduleExt for Schedule {
-    fn command(&self) -> Vec<String> {
-        let words = self.arguments.iter();
-        words
-            .filter(|word| !FLAGS.contains(&word.as_str()))
-            .cloned()
-            .collect()
+impl<'de> Deserialize<'de> for Schedule {
+    fn deserialize<D: Deserializer<'de>>(input: D) -> Result<Schedule, D::Error> {
+        let json = serde_json::Value::deserialize(input)?;
+        Schedule::from_json(&json.to_string()).map_err(D::Error::custom)
+    }
+}
+
+/// Starts a line for each key of the file, and for each object in its lists.
+#[derive(Default)]
+struct EntryLines {
+    /// The number of open objects.
+    depth: usize,
+    /// Whether the value of the current key of the file is a list, and whether that has an object.
+    is_in_list: bool,
+    has_entry: bool,
+}
+
+impl Formatter for EntryLines {
+    fn begin_object<W: ?Sized + Write>(&mut self, output: &mut W) -> io::Result<()> {
+        let is_entry = self.depth == 1 && self.is_in_list;
+        self.has_entry |= is_entry;
+        self.depth += 1;
+        output.write_all(if is_entry { b"\n    {" } else { b"{" })
     }
 
-    fn set_command(&mut self, words: Vec<String>) {
-        self.arguments.retain(|word| FLAGS.contains(&word.as_str()));
-        self.arguments.splice(..0, words);
+    fn end_object<W: ?Sized + Write>(&mut self, output: &mut W) -> io::Result<()> {
+        self.depth -= 1;
+        output.write_all(if self.depth == 0 { b"\n}\n" } else { b"}" })
     }
 
-    fn changes_messages(&self) -> bool {
-        self.message_entries().next().is_some()
-    }
-
-    fn write_json(
-        &self,
-        arguments: &[String],
-        is_shrunk: bool,
-        output: &mut impl Write,
+    fn begin_object_key<W: ?Sized + Write>(
+        &mut self,
+        output: &mut W,
+        first: bool,
     ) -> io::Result<()> {
-        let head = serde_json::to_value(Schedule {
-            workload: self.workload.clone(),
-            seed: self.seed,
-            nodes: self.nodes.clone(),
-            concurrency: self.concurrency,
-            time_limit: self.time_limit,
-            arguments: arguments.to_vec(),
-            operations: Vec::new(),
-            faults: Vec::new(),
-        })?;
-        let version = self.version();
-        writeln!(output, "{{\n  \"version\": {version},")?;
-        if version >= 5 {
-            writeln!(output, "  \"keeps-order\": {},", self.has_flag(KEEPS_ORDER))?;
-        }
-        if self.has_flag(SHUFFLES_LINKS) {
-            writeln!(output, "  \"shuffles-links\": true,")?;
-        }
-        if version >= 12 && self.has_flag(DRAWS_BY_COUNT) {
-            writeln!(output, "  \"draws-by-count\": true,")?;
-        }
-        if is_shrunk {
-            writeln!(output, "  \"shrunk\": true,")?;
-        }
-        let names = [
-            "workload",
-            "seed",
-            "nodes",
-            "concurrency",
-            "time-limit",
-            "arguments",
-        ];
-        for name in names {
-            if let Some(value) = head.get(name) {
-                writeln!(output, "  \"{name}\": {value},")?;
-            }
-        }
-        write!(output, "  \"operations\": ")?;
-        write_lines(&self.operations, output)?;
-        write!(output, ",\n  \"faults\": ")?;
-        write_lines(&self.faults, output)?;
-        writeln!(output, "\n}}")
+        output.write_all(if first { b"" } else { b"," })?;
+        output.write_all(if self.depth == 1 { b"\n  " } else { b"" })
+    }
+
+    fn begin_object_value<W: ?Sized + Write>(&mut self, output: &mut W) -> io::Result<()> {
+        output.write_all(if self.depth == 1 { b": " } else { b":" })
+    }
+
+    fn begin_array<W: ?Sized + Write>(&mut self, output: &mut W) -> io::Result<()> {
+        self.is_in_list |= self.depth == 1;
+        output.write_all(b"[")
+    }
+
+    fn end_array<W: ?Sized + Write>(&mut self, output: &mut W) -> io::Result<()> {
+        self.is_in_list &= self.depth > 1;
+        let has_lines = self.depth == 1 && std::mem::take(&mut self.has_entry);
+        output.write_all(if has_lines { b"\n  ]" } else { b"]" })
     }
 }

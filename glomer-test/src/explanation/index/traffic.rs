@@ -348,7 +348,7 @@ impl<'a> Traffic<'a> {
     /// Returns the messages whose fate the schedule changes: the change as text, the fate, and the
     /// index.
     pub(crate) fn changed(&self, run: &Run) -> Vec<(String, ChangedFate, usize)> {
-        let changes = run.schedule.messages().unwrap_or_default().into_iter();
+        let changes = run.schedule.message_changes.iter().cloned();
         let found = changes.filter_map(|change| {
             let mut on_link = run.journal.all().filter(|event| {
                 event.kind == EventKind::Send

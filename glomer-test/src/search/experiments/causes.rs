@@ -67,18 +67,18 @@ pub(super) fn causes(
 
 /// Returns whether the removal of any single fault ends the failure, as in the replay of a smallest run.
 fn needs_each_fault(tested: &Tested, budget: &mut Budget<'_>) -> io::Result<bool> {
-    let Some(script) = tested.script() else {
+    let Some(schedule) = tested.schedule() else {
         return Ok(false);
     };
-    if script.removable_faults() > MAX_FAULTS {
+    if schedule.removable_faults() > MAX_FAULTS {
         return Ok(false);
     }
 
     let base = Base::new(tested);
     // The first indices are the nodes' options and the final crash, which only follows the faults.
-    let first = script.choices.len() + usize::from(script.final_crash.is_some());
-    for index in first..script.removable_faults() {
-        let Some((case, plan)) = base.input(script.without_faults(index..index + 1)) else {
+    let first = schedule.choices.len() + usize::from(schedule.final_crash.is_some());
+    for index in first..schedule.removable_faults() {
+        let Some((case, plan)) = base.input(schedule.without_faults(index..index + 1)) else {
             return Ok(false);
         };
         let tried = budget.experiment(case, plan)?;
@@ -96,7 +96,7 @@ fn without(causes: &[Cause], run: &Run) -> Experiment {
             Cause::Message(id) => experiment.prompt.extend(on_link(run, *id)),
             Cause::LostMemory => experiment.keeps_memory = true,
             Cause::StaleReads => experiment.has_fresh_reads = true,
-            Cause::EachFault => unreachable!("faults are removed from the script"),
+            Cause::EachFault => unreachable!("faults are removed from the schedule"),
         }
     }
     experiment

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use glomer_engine::internal::Script;
+use glomer_engine::faults::schedule::Schedule;
 
 use crate::explanation::experiments::ErrorKind;
 use crate::results::Ending;
@@ -23,11 +23,11 @@ pub(super) fn routine_errors(
     if suspects.is_empty() {
         return Ok(routine);
     }
-    for script in similar_scripts(tested) {
+    for schedule in similar_schedules(tested) {
         if suspects.is_empty() {
             break;
         }
-        let Some((case, plan)) = Base::new(tested).input(script) else {
+        let Some((case, plan)) = Base::new(tested).input(schedule) else {
             continue;
         };
         if let Some(similar) = budget.experiment(case, plan)?
@@ -40,23 +40,20 @@ pub(super) fn routine_errors(
     Ok(routine)
 }
 
-/// Returns the script without its faults, without the cited operations, halved, and with another seed.
-fn similar_scripts(tested: &Tested) -> Vec<Script> {
-    let Some(script) = tested.script() else {
+/// Returns the schedule without its faults, without the cited operations, halved, and with another seed.
+fn similar_schedules(tested: &Tested) -> Vec<Schedule> {
+    let Some(schedule) = tested.schedule() else {
         return Vec::new();
     };
     let cited = cited_operations(tested);
     let operations = tested.run.history.pairs().into_iter().enumerate();
     let others = operations.filter(|(_, (begun, _))| !cited.contains(&begun.index));
     let mut similar = vec![
-        script.without_faults(0..script.removable_faults()),
-        script.with_operations(&others.map(|(index, _)| index).collect()),
-        script.until(script.time_limit / 2),
-        Script {
-            seed: script.seed.wrapping_add(1),
-            ..script.clone()
-        },
+        schedule.without_faults(0..schedule.removable_faults()),
+        schedule.with_operations(&others.map(|(index, _)| index).collect()),
+        schedule.until(schedule.time_limit / 2),
+        schedule.with_seed(schedule.seed.wrapping_add(1)),
     ];
-    similar.retain(|other| *other != script);
+    similar.retain(|other| *other != schedule);
     similar
 }

@@ -31,7 +31,7 @@ pub(in crate::search) fn saving_change(
         return Ok(None);
     }
     // The user replays the recorded schedule. It has the times at which operations really began.
-    let Some(recorded) = smallest.script() else {
+    let Some(recorded) = smallest.schedule() else {
         return Ok(None);
     };
 

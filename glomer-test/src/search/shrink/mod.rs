@@ -11,13 +11,13 @@
 //!    change all later elections, and each candidate of a long run is slow.
 //!
 //! Either run could use up any budget, so the original and the short runs take turns, with slices that double. No
-//! script runs twice, so each turn continues where the last one stopped.
+//! schedule runs twice, so each turn continues where the last one stopped.
 //!
 //! The end of faults, the recovery time and the final phase stay, since correct nodes fail without them. The
 //! smaller runs have probes only if the failure needs them, or if the probes alone show it and the cited
 //! operations alone do not.
 //!
-//! Invariant: a candidate replaces the best script only after it has run and shown the
+//! Invariant: a candidate replaces the best schedule only after it has run and shown the
 //! same bug, as `sameness.rs` defines it. So shrinking can stop at any time and still return a counterexample to
 //! the same check. The result is at best a local minimum: no single removal failed with the seeds that were tried.
 //!
@@ -36,7 +36,7 @@ mod suspects;
 
 use std::time::Duration;
 
-use glomer_engine::internal::Script;
+use glomer_engine::faults::schedule::Schedule;
 
 use self::passes::Shrinker;
 pub use self::result::{NotShrunk, Shrunk, Smallest, is_complete};
@@ -61,7 +61,7 @@ fn shrink<'a, T: Send>(
     let mut best = original;
     let mut slice = FIRST_SLICE * budget.limits().unit;
     let mut short_runs = 0;
-    budget.note(best.script(), best.smallest.work);
+    budget.note(best.schedule(), best.smallest.work);
 
     loop {
         let runs_before = budget.runs();
@@ -106,9 +106,9 @@ fn worthwhile_work<T: Send>(best: &Shrinker<'_, T>, budget: &Budget<'_>) -> u64 
     ((1 + 2 * excess) * limits.unit).saturating_sub(budget.spent())
 }
 
-/// Returns the size of a script: the number of its operations and faults.
-pub fn parts(script: &Script) -> usize {
-    script.operations.len() + script.removable_faults()
+/// Returns the size of a schedule: the number of its operations and faults.
+pub fn parts(schedule: &Schedule) -> usize {
+    schedule.operations.len() + schedule.removable_faults()
 }
 
 #[cfg(test)]

@@ -1,11 +1,12 @@
-//! The passes that shrink one failing script.
+//! The passes that shrink one failing schedule.
 
 use std::collections::HashSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::Range;
 use std::{io, iter};
 
-use glomer_engine::internal::{AnyWorkload, Script};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::AnyWorkload;
 
 use super::short_runs::Origin;
 use super::suspects::{Reduction, Suspects};
@@ -25,7 +26,7 @@ const HALVINGS: u32 = 6;
 /// A run that fails in the same way.
 #[derive(Debug)]
 pub(super) struct Failing<T> {
-    pub(super) script: Script,
+    pub(super) schedule: Schedule,
     pub(super) suspects: Suspects,
     pub(super) work: u64,
     /// The result of the run; `None` for the original one.
@@ -35,14 +36,14 @@ pub(super) struct Failing<T> {
 /// A run to try.
 #[derive(Debug)]
 pub(super) struct Candidate {
-    pub(super) script: Script,
+    pub(super) schedule: Schedule,
     pub(super) has_probes: bool,
 }
 
 impl Candidate {
-    fn fingerprint(script: &Script, has_probes: bool) -> u64 {
+    fn fingerprint(schedule: &Schedule, has_probes: bool) -> u64 {
         let mut hasher = DefaultHasher::new();
-        (format!("{script:?}"), has_probes).hash(&mut hasher);
+        (format!("{schedule:?}"), has_probes).hash(&mut hasher);
         hasher.finish()
     }
 }
@@ -56,13 +57,13 @@ pub(super) struct Shrinker<'a, T> {
     pub(super) smallest: Failing<T>,
     /// The short run with which it began, if any.
     pub(super) origin: Option<Origin>,
-    /// Whether each single removal from the smallest script has passed.
+    /// Whether each single removal from the smallest schedule has passed.
     pub(super) is_minimal: bool,
     workload: &'a AnyWorkload,
     attempt: Attempt<'a, T>,
     /// The fingerprints of all candidates that have run.
     tried: HashSet<u64>,
-    /// The number of seeds that the current pass tries for each script.
+    /// The number of seeds that the current pass tries for each schedule.
     seeds: u64,
     /// Whether [`cut`](Shrinker::cut) has had the budget to finish.
     is_cut: bool,
@@ -74,7 +75,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
         workload: &'a AnyWorkload,
         attempt: Attempt<'a, T>,
     ) -> Shrinker<'a, T> {
-        let fingerprint = Candidate::fingerprint(&first.script, first.suspects.has_probes);
+        let fingerprint = Candidate::fingerprint(&first.schedule, first.suspects.has_probes);
         Shrinker {
             smallest: first,
             origin: None,
@@ -87,12 +88,12 @@ impl<'a, T: Send> Shrinker<'a, T> {
         }
     }
 
-    pub(super) fn script(&self) -> &Script {
-        &self.smallest.script
+    pub(super) fn schedule(&self) -> &Schedule {
+        &self.smallest.schedule
     }
 
     pub(super) fn size(&self) -> usize {
-        parts(self.script())
+        parts(self.schedule())
     }
 
     /// Removes all that the failure does not need, within this much work.
@@ -106,28 +107,28 @@ impl<'a, T: Send> Shrinker<'a, T> {
         self.leave_out_all(budget);
     }
 
-    /// Tries each removal from a small script with other seeds. The failure may need a part only because that decides
-    /// a latency. Returns whether the script has changed.
+    /// Tries each removal from a small schedule with other seeds. The failure may need a part only because that decides
+    /// a latency. Returns whether the schedule has changed.
     pub(super) fn redraw(&mut self, budget: &mut Budget<'_>, work: u64) -> bool {
         if !self.is_minimal || self.size() > SMALL_SIZE {
             return false;
         }
-        let before = self.script().clone();
+        let before = self.schedule().clone();
         budget.allow(work);
         self.seeds = REDRAWS;
         self.leave_out_all(budget);
         self.seeds = 1;
-        *self.script() != before
+        *self.schedule() != before
     }
 
     /// Removes what the reason does not point to, and the end of the run. Each step takes a few runs at most, and those
     /// with the smallest runs come first.
     fn cut(&mut self, budget: &mut Budget<'_>) {
-        let nodes = self.script().cast.nodes().len();
-        let clusters: Vec<Script> = FEW_NODES
+        let nodes = self.schedule().nodes.len();
+        let clusters: Vec<Schedule> = FEW_NODES
             .into_iter()
             .filter(|count| 2 * count <= nodes)
-            .map(|count| self.smallest.suspects.with_nodes(count, self.script()))
+            .map(|count| self.smallest.suspects.with_nodes(count, self.schedule()))
             .collect();
         self.adopt_first(budget, clusters.into_iter());
 
@@ -141,15 +142,15 @@ impl<'a, T: Send> Shrinker<'a, T> {
 
         // A prefix may cite other operations, and need no probes.
         self.find_prefix(budget);
-        self.adopt(budget, iter::once((0, self.script().clone())), false);
+        self.adopt(budget, iter::once((0, self.schedule().clone())), false);
         self.apply(budget, Reduction::OtherOperations);
         self.apply(budget, Reduction::OtherKeys);
         self.apply(budget, Reduction::FailedOperations);
     }
 
-    fn reduced(&self, reduction: Reduction) -> Option<Script> {
+    fn reduced(&self, reduction: Reduction) -> Option<Schedule> {
         let suspects = &self.smallest.suspects;
-        suspects.reduce(reduction, self.script(), self.workload)
+        suspects.reduce(reduction, self.schedule(), self.workload)
     }
 
     fn apply(&mut self, budget: &mut Budget<'_>, reduction: Reduction) {
@@ -162,7 +163,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
         if self.size() <= READABLE_SIZE {
             return;
         }
-        let whole = self.script().clone();
+        let whole = self.schedule().clone();
         let max = HALVINGS.max((self.size() / READABLE_SIZE).ilog2());
         let prefixes = (1..=max)
             .rev()
@@ -175,44 +176,46 @@ impl<'a, T: Send> Shrinker<'a, T> {
     fn leave_out_uncited(&mut self, budget: &mut Budget<'_>) {
         let workload = self.workload;
         let cited = self.smallest.suspects.operations.clone();
-        let uncited = |script: &Script| -> Vec<usize> {
-            let indices = 0..script.operations.len();
+        let uncited = |schedule: &Schedule| -> Vec<usize> {
+            let indices = 0..schedule.operations.len();
             indices
-                .filter(|index| !cited.contains(&script.operations[*index]))
+                .filter(|index| !cited.contains(&schedule.operations[*index]))
                 .collect()
         };
-        let without = |script: &Script, chunk: Range<usize>| {
-            script.without_operations(&uncited(script)[chunk], workload)
+        let without = |schedule: &Schedule, chunk: Range<usize>| {
+            schedule.without_operations(&uncited(schedule)[chunk], workload)
         };
-        self.leave_out(budget, |script| uncited(script).len(), without);
+        self.leave_out(budget, |schedule| uncited(schedule).len(), without);
     }
 
     /// Leaves out the idle end, faults, operations and nodes, until no more can be left out.
     fn leave_out_all(&mut self, budget: &mut Budget<'_>) {
         let workload = self.workload;
-        let without_operations = |script: &Script, chunk: Range<usize>| {
-            script.without_operations(&chunk.collect::<Vec<_>>(), workload)
+        let without_operations = |schedule: &Schedule, chunk: Range<usize>| {
+            schedule.without_operations(&chunk.collect::<Vec<_>>(), workload)
         };
 
         while !budget.is_over() {
-            let end = self.script().last() + REMAINING_TIME;
-            if end < self.script().time_limit {
-                let shorter = Script {
-                    time_limit: end,
-                    ..self.script().clone()
-                };
+            let end = self.schedule().last() + REMAINING_TIME;
+            if end < self.schedule().time_limit {
+                let mut shorter = self.schedule().clone();
+                shorter.time_limit = end;
                 self.adopt_first(budget, iter::once(shorter));
             }
 
-            let before = self.script().clone();
-            self.leave_out(budget, Script::removable_faults, Script::without_faults);
-            self.leave_out(budget, |script| script.operations.len(), without_operations);
+            let before = self.schedule().clone();
+            self.leave_out(budget, Schedule::removable_faults, Schedule::without_faults);
             self.leave_out(
                 budget,
-                |script| script.cast.nodes().len(),
-                Script::without_nodes,
+                |schedule| schedule.operations.len(),
+                without_operations,
             );
-            if *self.script() == before && !budget.is_over() {
+            self.leave_out(
+                budget,
+                |schedule| schedule.nodes.len(),
+                Schedule::without_nodes,
+            );
+            if *self.schedule() == before && !budget.is_over() {
                 self.is_minimal = true;
                 return;
             }
@@ -224,20 +227,20 @@ impl<'a, T: Send> Shrinker<'a, T> {
     fn leave_out(
         &mut self,
         budget: &mut Budget<'_>,
-        count: impl Fn(&Script) -> usize,
-        without: impl Fn(&Script, Range<usize>) -> Script + Sync,
+        count: impl Fn(&Schedule) -> usize,
+        without: impl Fn(&Schedule, Range<usize>) -> Schedule + Sync,
     ) {
-        let mut length = count(self.script());
+        let mut length = count(self.schedule());
         while length > 0 && !budget.is_over() {
             // The number of items at the end that have had their try.
             let mut kept = 0;
             loop {
-                let whole = self.script().clone();
+                let whole = self.schedule().clone();
                 let ends = (1..=count(&whole).saturating_sub(kept))
                     .rev()
                     .step_by(length);
-                let scripts = ends.map(|end| without(&whole, end.saturating_sub(length)..end));
-                match self.adopt_first(budget, scripts) {
+                let schedules = ends.map(|end| without(&whole, end.saturating_sub(length)..end));
+                match self.adopt_first(budget, schedules) {
                     Some(index) => kept += index * length,
                     None => break,
                 }
@@ -246,30 +249,26 @@ impl<'a, T: Send> Shrinker<'a, T> {
         }
     }
 
-    /// Runs scripts until one fails, which becomes the smallest. Returns its index.
+    /// Runs schedules until one fails, which becomes the smallest. Returns its index.
     fn adopt_first(
         &mut self,
         budget: &mut Budget<'_>,
-        scripts: impl Iterator<Item = Script> + Send,
+        schedules: impl Iterator<Item = Schedule> + Send,
     ) -> Option<usize> {
         let seeds = self.seeds;
-        let current = self.script().clone();
-        let smaller = scripts.enumerate().filter(|(_, script)| *script != current);
-        let redrawn = smaller.flat_map(|(index, script)| {
+        let current = self.schedule().clone();
+        let smaller = schedules
+            .enumerate()
+            .filter(|(_, schedule)| *schedule != current);
+        let redrawn = smaller.flat_map(|(index, schedule)| {
             (0..seeds).map(move |offset| {
-                let seed = script.seed.wrapping_add(offset);
-                (
-                    index,
-                    Script {
-                        seed,
-                        ..script.clone()
-                    },
-                )
+                let seed = schedule.seed.wrapping_add(offset);
+                (index, schedule.with_seed(seed))
             })
         });
         let index = self.adopt(budget, redrawn, self.smallest.suspects.has_probes)?;
 
-        // A smaller script may fail earlier, and all that follows its violation is then needless.
+        // A smaller schedule may fail earlier, and all that follows its violation is then needless.
         let shorter = self.reduced(Reduction::LaterTime);
         let shorter = shorter.filter(|shorter| parts(shorter) < self.size());
         let has_probes = self.smallest.suspects.has_probes;
@@ -277,21 +276,27 @@ impl<'a, T: Send> Shrinker<'a, T> {
         Some(index)
     }
 
-    /// Runs those of these scripts that have not run yet, until one fails. Returns its number.
+    /// Runs those of these schedules that have not run yet, until one fails. Returns its number.
     fn adopt(
         &mut self,
         budget: &mut Budget<'_>,
-        scripts: impl Iterator<Item = (usize, Script)> + Send,
+        schedules: impl Iterator<Item = (usize, Schedule)> + Send,
         has_probes: bool,
     ) -> Option<usize> {
         let mut fingerprints = Vec::new();
-        let candidates = scripts.filter_map(|(number, script)| {
-            let fingerprint = Candidate::fingerprint(&script, has_probes);
+        let candidates = schedules.filter_map(|(number, schedule)| {
+            let fingerprint = Candidate::fingerprint(&schedule, has_probes);
             if self.tried.contains(&fingerprint) || fingerprints.contains(&fingerprint) {
                 return None;
             }
             fingerprints.push(fingerprint);
-            Some((number, Candidate { script, has_probes }))
+            Some((
+                number,
+                Candidate {
+                    schedule,
+                    has_probes,
+                },
+            ))
         });
 
         let runs_before = budget.runs();
@@ -303,7 +308,7 @@ impl<'a, T: Send> Shrinker<'a, T> {
         self.tried.extend(&fingerprints[..runs]);
 
         let (number, failing) = found?;
-        budget.note(&failing.script, failing.work);
+        budget.note(&failing.schedule, failing.work);
         self.smallest = failing;
         self.is_minimal = false;
         Some(number)

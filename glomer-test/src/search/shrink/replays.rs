@@ -4,7 +4,6 @@ use std::io;
 use std::time::Instant;
 
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::{ScheduleExt, Script, SettingExt};
 use glomer_engine::workloads::Asks;
 
 use super::cache::{CachedSearch, SearchCache};
@@ -25,7 +24,7 @@ use crate::search::nodes::{Nodes, Purpose};
 #[allow(missing_debug_implementations, reason = "nodes hold closures")]
 pub struct Replays<'a> {
     runner: Runner<'a>,
-    script: Script,
+    schedule: Schedule,
     limits: Limits,
 }
 
@@ -34,8 +33,8 @@ impl<'a> Replays<'a> {
     pub fn new(whole: &'a Tested, nodes: &'a dyn Nodes) -> Option<Replays<'a>> {
         let run = &whole.run;
         let failure = whole.failure()?;
-        let script = whole.script()?;
-        let never_began = parts(&script) == 0 && run.problem.is_some() && run.violation.is_none();
+        let schedule = whole.schedule()?;
+        let never_began = parts(&schedule) == 0 && run.problem.is_some() && run.violation.is_none();
         let can_repeat = whole.can_run_again() && !whole.remarks.is_too_slow;
         if whole.ending() < Ending::Invalid || !can_repeat || never_began {
             return None;
@@ -46,7 +45,7 @@ impl<'a> Replays<'a> {
                 failure,
                 nodes,
             },
-            script,
+            schedule,
             limits: nodes.limits(nodes.host(whole))?,
         })
     }
@@ -138,7 +137,7 @@ impl<'a> Replays<'a> {
     fn search(&self, budget: &mut Budget<'_>) -> io::Result<Smallest> {
         let began = Instant::now();
         let whole = self.runner.whole;
-        let own = self.shrinker(whole, self.script.clone());
+        let own = self.shrinker(whole, self.schedule.clone());
         let mut drawn = 0;
         let best = shrink(own, budget, |budget, best| {
             self.next_short_run(budget, best, &mut drawn)
@@ -150,7 +149,7 @@ impl<'a> Replays<'a> {
         let Some(outcome) = best.smallest.outcome else {
             return Ok(Err(NotShrunk::new(&whole.run.schedule, stop)));
         };
-        let found = self.for_page(best.smallest.script, outcome, stop, budget)?;
+        let found = self.for_page(best.smallest.schedule, outcome, stop, budget)?;
         Ok(found.map(|found| Shrunk {
             runs,
             took: began.elapsed(),
@@ -159,11 +158,11 @@ impl<'a> Replays<'a> {
         }))
     }
 
-    /// Returns the shrinker for a failed run with this script.
-    fn shrinker(&self, from: &Tested, script: Script) -> Shrinker<'a, Tested> {
+    /// Returns the shrinker for a failed run with this schedule.
+    fn shrinker(&self, from: &Tested, schedule: Schedule) -> Shrinker<'a, Tested> {
         let runner = self.runner;
-        let failing = move |script, tested: &Tested| Failing {
-            script,
+        let failing = move |schedule, tested: &Tested| Failing {
+            schedule,
             suspects: Suspects::new(tested),
             work: runner.nodes.host(tested).work(tested),
             outcome: None,
@@ -171,25 +170,29 @@ impl<'a> Replays<'a> {
         let base = Base::new(from);
         let asks = from.plan.asks;
 
-        let attempt = move |thread, Candidate { script, has_probes }| {
+        let attempt = move |thread,
+                            Candidate {
+                                schedule,
+                                has_probes,
+                            }| {
             let base = base.clone().asking(match asks {
                 Asks::Probes if !has_probes => Asks::Reads,
                 asks => asks,
             });
-            let once = || runner.failing(base.input(script.clone()), Purpose::Verdict(thread));
+            let once = || runner.failing(base.input(schedule.clone()), Purpose::Verdict(thread));
             let tried = if runner.runs_differ() {
                 frequency::mostly_fails(once)?
             } else {
                 once()?
             };
             Ok(tried.map(|tested| {
-                let mut found = failing(script, &tested);
+                let mut found = failing(schedule, &tested);
                 found.outcome = Some(tested);
                 found
             }))
         };
         let workload = &runner.whole.plan.workload;
-        Shrinker::new(failing(script, from), workload, Box::new(attempt))
+        Shrinker::new(failing(schedule, from), workload, Box::new(attempt))
     }
 
     /// Draws short runs until one fails in the same way. `drawn` counts them.
@@ -201,7 +204,7 @@ impl<'a> Replays<'a> {
     ) -> Option<Shrinker<'a, Tested>> {
         let runner = self.runner;
         // A changed message has no counterpart in another run.
-        if runner.runs_differ() || !self.script.message_changes.is_empty() {
+        if runner.runs_differ() || !self.schedule.message_changes.is_empty() {
             return None;
         }
         let short_runs = ShortRuns {
@@ -210,9 +213,9 @@ impl<'a> Replays<'a> {
             keeps_nodes: runner.keeps_nodes(),
             // While the best run still shrinks, only a much shorter one can overtake it.
             max_length: if best.is_minimal {
-                self.script.time_limit
+                self.schedule.time_limit
             } else {
-                best.script().time_limit / 4
+                best.schedule().time_limit / 4
             },
         };
 
@@ -223,34 +226,36 @@ impl<'a> Replays<'a> {
         *drawn += (budget.runs() - runs_before) as usize;
 
         let tested = found?;
-        let mut shrinker = self.shrinker(&tested, tested.script()?);
+        let mut shrinker = self.shrinker(&tested, tested.schedule()?);
         shrinker.origin = Some(Origin::new(&tested.plan));
         shrinker.smallest.outcome = Some(tested);
         Some(shrinker)
     }
 
-    /// Runs the smallest script once more, with all that the user asks of a run, and with logs and states.
+    /// Runs the smallest schedule once more, with all that the user asks of a run, and with logs and states.
     fn for_page(
         &self,
-        mut script: Script,
+        mut candidate: Schedule,
         smallest: Tested,
         stop: Option<EarlyStop>,
         budget: &mut Budget<'_>,
     ) -> io::Result<Smallest> {
         let Runner { whole, failure, .. } = self.runner;
-        // The run keeps the options that the user set, although the search removed them from its script.
-        let choices = smallest.run.schedule.choices();
-        script.choices = choices
-            .map(|(name, value)| (name.to_owned(), value.to_owned()))
-            .collect();
-        script.cast = smallest.plan.setting.cast();
-        let mut schedule = Schedule::from(script.clone());
-        schedule.set_command(smallest.run.schedule.command());
+        // The run keeps the options that the user set, although the search removed them from its schedule.
+        candidate.choices.clone_from(&smallest.run.schedule.choices);
+        candidate
+            .client_nodes
+            .clone_from(&smallest.run.schedule.client_nodes);
+        let mut schedule = candidate.clone();
+        schedule
+            .settings
+            .clone_from(&smallest.run.schedule.settings);
+        schedule.is_shrunk = true;
 
         let base = self.base(&smallest);
         let run = || {
             self.runner
-                .failing(base.input(script.clone()), Purpose::Page)
+                .failing(base.input(candidate.clone()), Purpose::Page)
         };
         let whole = &whole.run.schedule;
         let mut found = Shrunk::new(whole, schedule, smallest, stop);

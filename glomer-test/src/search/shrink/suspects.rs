@@ -1,4 +1,4 @@
-//! The parts of a script that the reason of its failure points to, and the large reductions that
+//! The parts of a schedule that the reason of its failure points to, and the large reductions that
 //! keep only them.
 
 use std::collections::BTreeSet;
@@ -7,16 +7,17 @@ use std::time::Duration;
 
 use glomer_checkers_core::history::OpType;
 use glomer_engine::faults::schedule::Planned;
-use glomer_engine::internal::{AnyWorkload, Script};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::AnyWorkload;
 
 use super::REMAINING_TIME;
 use crate::results::tested::Tested;
 use crate::search::sameness::cited_operations;
 
-/// What the decisive reason of a run says about its script.
+/// What the decisive reason of a run says about its schedule.
 #[derive(Debug, Default)]
 pub(super) struct Suspects {
-    /// The operations of the script that the reason cites.
+    /// The operations of the schedule that the reason cites.
     pub(super) operations: Vec<Planned>,
     /// The threads and times of the other operations that definitely failed.
     pub(super) failed: BTreeSet<(usize, Duration)>,
@@ -26,7 +27,7 @@ pub(super) struct Suspects {
     pub(super) has_probes: bool,
 }
 
-/// A way to leave out much of a script at once.
+/// A way to leave out much of a schedule at once.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Reduction {
     /// Only the final phase and the probes remain.
@@ -64,9 +65,9 @@ impl Suspects {
         suspects
     }
 
-    /// Returns the script with this number of nodes: those of the cited operations, and then the first ones.
-    pub(super) fn with_nodes(&self, count: usize, script: &Script) -> Script {
-        let cast = &script.cast;
+    /// Returns the schedule with this number of nodes: those of the cited operations, and then the first ones.
+    pub(super) fn with_nodes(&self, count: usize, schedule: &Schedule) -> Schedule {
+        let cast = schedule.cast();
         let is_cited = |node| {
             self.operations
                 .iter()
@@ -74,34 +75,35 @@ impl Suspects {
         };
         let mut nodes = Vec::from_iter(0..cast.nodes().len());
         nodes.sort_by_key(|node| !is_cited(*node));
-        script.without_nodes(BTreeSet::from_iter(nodes.split_off(count)).into_iter())
+        schedule.without_nodes(BTreeSet::from_iter(nodes.split_off(count)).into_iter())
     }
 
-    /// Returns the reduced script, or `None` if the reason does not say what to keep.
+    /// Returns the reduced schedule, or `None` if the reason does not say what to keep.
     pub(super) fn reduce(
         &self,
         reduction: Reduction,
-        script: &Script,
+        schedule: &Schedule,
         workload: &AnyWorkload,
-    ) -> Option<Script> {
+    ) -> Option<Schedule> {
         let only = |keep: &dyn Fn(&Planned) -> bool| {
-            let indexed = script.operations.iter().enumerate();
+            let indexed = schedule.operations.iter().enumerate();
             let kept: BTreeSet<usize> = indexed
                 .filter(|(_, op)| keep(op))
                 .map(|(index, _)| index)
                 .collect();
-            (!kept.is_empty()).then(|| script.with_operations(&kept))
+            (!kept.is_empty()).then(|| schedule.with_operations(&kept))
         };
         let end = self.end.map(|end| end + REMAINING_TIME);
 
         match reduction {
-            Reduction::Everything => self.has_probes.then(|| Script {
-                time_limit: REMAINING_TIME.min(script.time_limit),
-                operations: Vec::new(),
-                ..script.without_faults(0..script.removable_faults())
+            Reduction::Everything => self.has_probes.then(|| {
+                let mut empty = schedule.without_faults(0..schedule.removable_faults());
+                empty.time_limit = REMAINING_TIME.min(schedule.time_limit);
+                empty.operations.clear();
+                empty
             }),
             Reduction::OtherOperations => only(&|op| self.operations.contains(op)),
-            Reduction::LaterTime => Some(script.until(end?.min(script.time_limit))),
+            Reduction::LaterTime => Some(schedule.until(end?.min(schedule.time_limit))),
             Reduction::OtherKeys => {
                 let keys = |op: &Planned| workload.keys(&op.notation());
                 let cited: Vec<_> = self.operations.iter().flat_map(keys).collect();

@@ -3,11 +3,11 @@ use std::sync::Mutex;
 use std::{io, thread};
 
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::Cast;
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::plan::Plan;
+use glomer_engine::faults::schedule::PlannedFault;
 use glomer_engine::faults::schedule::{Planned, Schedule};
-use glomer_engine::internal::{AnyWorkload, Episode};
+use glomer_engine::internal::AnyWorkload;
 use glomer_engine::workloads::{Broadcast, Notation, NotedOp};
 
 use super::passes::{Candidate, Failing};
@@ -23,7 +23,7 @@ fn second(number: u64) -> Duration {
     Duration::from_secs(number)
 }
 
-fn script() -> Script {
+fn long_schedule() -> Schedule {
     let operation = |number: usize| Planned {
         thread: number % 6,
         at: second(number as u64),
@@ -31,22 +31,22 @@ fn script() -> Script {
         value: number.into(),
         extra: Vec::new(),
     };
-    let fault = |number: u64| Episode {
-        name: "kill".to_owned(),
-        target: Edn::Nil,
+    let fault = |number: u64| PlannedFault {
+        fault: "kill".to_owned(),
+        value: Edn::Nil,
         begin: second(10 * number),
         end: Some(second(10 * number + 5)),
         effects: vec![Effect::Kill(number as usize % 3)],
     };
-    Script {
-        workload: "broadcast".to_owned(),
-        seed: 1,
-        cast: Cast::new(["n0", "n1", "n2"].map(str::to_owned).to_vec(), 6),
-        time_limit: second(500),
-        operations: (0..400).map(operation).collect(),
-        faults: (0..14).map(fault).collect(),
-        ..Script::default()
-    }
+    let mut schedule = Schedule::default();
+    schedule.workload = "broadcast".to_owned();
+    schedule.seed = 1;
+    schedule.nodes = ["n0", "n1", "n2"].map(str::to_owned).to_vec();
+    schedule.concurrency = 6;
+    schedule.time_limit = second(500);
+    schedule.operations = (0..400).map(operation).collect();
+    schedule.faults = (0..14).map(fault).collect();
+    schedule
 }
 
 const WORK: u64 = 1_000_000;
@@ -59,7 +59,7 @@ const LIMITS: Limits = Limits {
     threads: 2,
 };
 
-/// These tests decide themselves whether a script fails.
+/// These tests decide themselves whether a schedule fails.
 struct NoNodes;
 
 impl Nodes for NoNodes {
@@ -96,34 +96,41 @@ impl Nodes for NoNodes {
     fn show(&self, _: Headway) {}
 }
 
-fn shrunk(fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
+fn shrunk(fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
     shrunk_within(LIMITS, fails)
 }
 
-fn shrunk_within(limits: Limits, fails: impl Fn(&Script) -> bool + Sync) -> Option<Shrunk<()>> {
+fn shrunk_within(limits: Limits, fails: impl Fn(&Schedule) -> bool + Sync) -> Option<Shrunk<()>> {
     let workload = AnyWorkload::new(Broadcast::default());
-    let attempt = |script: &Script| fails(script).then(Suspects::default);
-    shrink_script(script(), Suspects::default(), &workload, limits, attempt).ok()
+    let attempt = |schedule: &Schedule| fails(schedule).then(Suspects::default);
+    shrink_schedule(
+        long_schedule(),
+        Suspects::default(),
+        &workload,
+        limits,
+        attempt,
+    )
+    .ok()
 }
 
-/// Shrinks a script without short runs. In these tests, each operation is one unit of work.
-fn shrink_script(
-    whole: Script,
+/// Shrinks a schedule without short runs. In these tests, each operation is one unit of work.
+fn shrink_schedule(
+    whole: Schedule,
     suspects: Suspects,
     workload: &AnyWorkload,
     limits: Limits,
-    fails: impl Fn(&Script) -> Option<Suspects> + Sync,
+    fails: impl Fn(&Schedule) -> Option<Suspects> + Sync,
 ) -> Result<Shrunk<()>, NotShrunk> {
-    let failing = |script: Script, suspects, outcome| Failing {
-        work: script.operations.len() as u64,
-        script,
+    let failing = |schedule: Schedule, suspects, outcome| Failing {
+        work: schedule.operations.len() as u64,
+        schedule,
         suspects,
         outcome,
     };
-    let attempt = |_, Candidate { script, .. }| {
+    let attempt = |_, Candidate { schedule, .. }| {
         Ok(Tried {
-            work: script.operations.len() as u64,
-            outcome: fails(&script).map(|suspects| failing(script, suspects, Some(()))),
+            work: schedule.operations.len() as u64,
+            outcome: fails(&schedule).map(|suspects| failing(schedule, suspects, Some(()))),
         })
     };
     let mut budget = Budget::new(&NoNodes, limits);
@@ -131,15 +138,14 @@ fn shrink_script(
     let original = Shrinker::new(first, workload, Box::new(attempt));
     let best = shrink(original, &mut budget, |_, _| None);
 
-    let whole = Schedule::from(whole);
     let stop = (!best.is_minimal).then(|| budget.stop());
     let Failing {
-        script, outcome, ..
+        schedule, outcome, ..
     } = best.smallest;
     outcome.ok_or(NotShrunk::new(&whole, stop))?;
     Ok(Shrunk {
         runs: budget.runs(),
-        ..Shrunk::new(&whole, script.into(), (), stop)
+        ..Shrunk::new(&whole, schedule, (), stop)
     })
 }
 
@@ -194,10 +200,8 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
             extra,
         }
     });
-    let script = Script {
-        operations: operations.collect(),
-        ..script()
-    };
+    let mut schedule = long_schedule();
+    schedule.operations = operations.collect();
     let operations_of = |operations: &[Planned]| -> Vec<Op> {
         let operations = operations.iter();
         operations
@@ -205,8 +209,8 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
             .collect()
     };
     // The run fails only if every lock that was taken is returned, and the reverse.
-    let fails = |script: &Script| {
-        let operations = operations_of(&script.operations);
+    let fails = |schedule: &Schedule| {
+        let operations = operations_of(&schedule.operations);
         let is_whole = operations.iter().all(|op| match op {
             Op::Take(lock) => operations.contains(&Op::Give(*lock)),
             Op::Give(lock) => operations.contains(&Op::Take(*lock)),
@@ -214,14 +218,14 @@ fn an_operation_is_removed_together_with_the_one_that_it_needs() {
         is_whole && operations.contains(&Op::Take(17))
     };
     let workload = AnyWorkload::new(Locks);
-    let attempt = |script: &Script| fails(script).then(Suspects::default);
-    let shrunk = shrink_script(script, Suspects::default(), &workload, LIMITS, attempt);
+    let attempt = |schedule: &Schedule| fails(schedule).then(Suspects::default);
+    let shrunk = shrink_schedule(schedule, Suspects::default(), &workload, LIMITS, attempt);
     let smallest = operations_of(&shrunk.unwrap().schedule.operations);
     assert_eq!(smallest, [Op::Take(17), Op::Give(17)]);
 }
 
-fn has(script: &Script, value: i64) -> bool {
-    script
+fn has(schedule: &Schedule, value: i64) -> bool {
+    schedule
         .operations
         .iter()
         .any(|op| op.value == Edn::Int(value))
@@ -229,13 +233,13 @@ fn has(script: &Script, value: i64) -> bool {
 
 #[test]
 fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
-    let shrunk = shrunk(|script| {
+    let shrunk = shrunk(|schedule| {
         let kills = |node: usize| {
             let kill = Effect::Kill(node);
-            let mut faults = script.faults.iter();
+            let mut faults = schedule.faults.iter();
             faults.any(|fault| fault.effects.contains(&kill))
         };
-        has(script, 17) && has(script, 300) && kills(1)
+        has(schedule, 17) && has(schedule, 300) && kills(1)
     });
     let shrunk = shrunk.unwrap();
     let Schedule {
@@ -261,10 +265,11 @@ fn the_parts_that_cause_the_failure_stay_and_all_others_are_removed() {
 
 #[test]
 fn a_smaller_schedule_that_fails_only_with_another_seed_is_found() {
-    let shrunk =
-        shrunk(|script| has(script, 5) && (script.operations.len() > 3 || script.seed == 4));
-    let script = shrunk.unwrap().schedule;
-    assert_eq!((script.operations.len(), script.seed), (1, 4));
+    let shrunk = shrunk(|schedule| {
+        has(schedule, 5) && (schedule.operations.len() > 3 || schedule.seed == 4)
+    });
+    let schedule = shrunk.unwrap().schedule;
+    assert_eq!((schedule.operations.len(), schedule.seed), (1, 4));
 }
 
 #[test]
@@ -274,8 +279,8 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
         work: 15_000,
         ..LIMITS
     };
-    let shrunk = shrunk_within(limits, |script| {
-        script.seed == 1 && needed.iter().all(|value| has(script, *value))
+    let shrunk = shrunk_within(limits, |schedule| {
+        schedule.seed == 1 && needed.iter().all(|value| has(schedule, *value))
     });
     let shrunk = shrunk.unwrap();
     assert_eq!(shrunk.schedule.size(), "4 operations, 0 faults");
@@ -285,15 +290,15 @@ fn a_rare_failure_shrinks_without_the_cost_of_other_seeds() {
 #[test]
 fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
     // As with a probe, the reason cites nothing. Any removal from the prefix hides the failure. It needs a quarter of the run.
-    let is_prefix = |script: &Script| {
-        let prefix = self::script().until(script.time_limit);
-        (&script.operations, &script.faults) == (&prefix.operations, &prefix.faults)
+    let is_prefix = |schedule: &Schedule| {
+        let prefix = self::long_schedule().until(schedule.time_limit);
+        (&schedule.operations, &schedule.faults) == (&prefix.operations, &prefix.faults)
     };
     let limits = Limits {
         work: 1_000,
         ..LIMITS
     };
-    let shrunk = shrunk_within(limits, |script| is_prefix(script) && has(script, 100));
+    let shrunk = shrunk_within(limits, |schedule| is_prefix(schedule) && has(schedule, 100));
     assert_eq!(shrunk.unwrap().schedule.operations.len(), 125);
 }
 
@@ -301,13 +306,13 @@ fn the_shortest_failing_prefix_is_found_before_anything_else_is_removed() {
 fn an_accepted_candidate_is_cut_at_its_violation() {
     // Without its last operation, the run fails earlier. No later operation may be tried after that.
     let sizes = Mutex::new(Vec::new());
-    let attempt = |script: &Script| {
+    let attempt = |schedule: &Schedule| {
         let mut sizes = sizes.lock().unwrap();
-        let is_prefix = script.time_limit < second(500);
-        if sizes.is_empty() && (is_prefix || has(script, 399)) || !has(script, 20) {
+        let is_prefix = schedule.time_limit < second(500);
+        if sizes.is_empty() && (is_prefix || has(schedule, 399)) || !has(schedule, 20) {
             return None;
         }
-        sizes.push(script.operations.len());
+        sizes.push(schedule.operations.len());
         Some(Suspects {
             end: Some(second(20)),
             ..Suspects::default()
@@ -318,7 +323,14 @@ fn an_accepted_candidate_is_cut_at_its_violation() {
         threads: 1,
         ..LIMITS
     };
-    shrink_script(script(), Suspects::default(), &workload, limits, attempt).unwrap();
+    shrink_schedule(
+        long_schedule(),
+        Suspects::default(),
+        &workload,
+        limits,
+        attempt,
+    )
+    .unwrap();
     assert_eq!(sizes.into_inner().unwrap()[..2], [200, 21]);
 }
 
@@ -341,15 +353,15 @@ fn shrinking_without_progress_gives_up_long_before_the_limit() {
 
 #[test]
 fn shrinking_finds_nothing_without_removable_parts_or_time() {
-    let whole = script();
-    assert!(shrunk(|script| *script == whole).is_none());
+    let whole = long_schedule();
+    assert!(shrunk(|schedule| *schedule == whole).is_none());
     let workload = AnyWorkload::new(Broadcast::default());
     let limits = Limits {
         time: Duration::ZERO,
         ..LIMITS
     };
-    let attempt = |_: &Script| Some(Suspects::default());
-    let shrunk = shrink_script(whole, Suspects::default(), &workload, limits, attempt);
+    let attempt = |_: &Schedule| Some(Suspects::default());
+    let shrunk = shrink_schedule(whole, Suspects::default(), &workload, limits, attempt);
     let text = shrunk.unwrap_err().to_string();
     assert!(
         text.starts_with("Not shrunk: the search reached its limit"),
@@ -365,10 +377,10 @@ fn the_result_depends_on_the_work_and_not_on_threads() {
             threads,
             ..LIMITS
         };
-        let fails = |script: &Script| {
+        let fails = |schedule: &Schedule| {
             // Some runs take longer than others.
-            (0..script.seed % 3 * 9).for_each(|_| thread::yield_now());
-            has(script, 17) && has(script, 300) && script.seed % 3 != 2
+            (0..schedule.seed % 3 * 9).for_each(|_| thread::yield_now());
+            has(schedule, 17) && has(schedule, 300) && schedule.seed % 3 != 2
         };
         let found = shrunk_within(limits, fails);
         found.map(|found| (found.schedule, found.runs, found.is_smallest))
@@ -377,10 +389,10 @@ fn the_result_depends_on_the_work_and_not_on_threads() {
     for work in [500, 1_000, 1_500, 2_000, 4_000, WORK] {
         let alone = within(work, 1);
         assert_eq!(alone, within(work, 4), "{work} work");
-        let Some((script, _, is_smallest)) = alone else {
+        let Some((schedule, _, is_smallest)) = alone else {
             continue;
         };
-        let size = script.operations.len();
+        let size = schedule.operations.len();
         assert!(size == 2 || !is_smallest, "{size} with {work} work");
         assert!(is_smallest || work < WORK);
         sizes.insert(size);
@@ -390,7 +402,7 @@ fn the_result_depends_on_the_work_and_not_on_threads() {
 
 #[test]
 fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
-    let mut whole = script();
+    let mut whole = long_schedule();
     for (number, op) in whole.operations.iter_mut().enumerate() {
         op.f = "write".to_owned();
         op.value = Edn::vector([number % 5, number]);
@@ -404,10 +416,10 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
         ..Suspects::default()
     };
     let tried = Mutex::new(Vec::new());
-    let attempt = |script: &Script| {
-        let Script {
+    let attempt = |schedule: &Schedule| {
+        let Schedule {
             operations, faults, ..
-        } = script;
+        } = schedule;
         tried.lock().unwrap().push((operations.len(), faults.len()));
         let fails = operations.contains(&needed) && operations.contains(&cited);
         fails.then(suspects)
@@ -417,7 +429,7 @@ fn what_the_reason_does_not_point_to_is_removed_first_with_one_run_each() {
         threads: 1,
         ..LIMITS
     };
-    let shrunk = shrink_script(whole, suspects(), &workload, limits, attempt);
+    let shrunk = shrink_schedule(whole, suspects(), &workload, limits, attempt);
     assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
     let tried = tried.into_inner().unwrap();
     // The cited operation runs without probes and with them, and the probes run alone.
@@ -436,12 +448,12 @@ fn failed_operations_are_removed_in_one_run() {
         ..Suspects::default()
     };
     // Delta debugging cannot remove them in pieces.
-    let attempt = |script: &Script| {
-        let is_whole = [2, 400].contains(&script.operations.len());
-        (is_whole && has(script, 0) && has(script, 399)).then(suspects)
+    let attempt = |schedule: &Schedule| {
+        let is_whole = [2, 400].contains(&schedule.operations.len());
+        (is_whole && has(schedule, 0) && has(schedule, 399)).then(suspects)
     };
     let workload = AnyWorkload::new(Broadcast::default());
-    let shrunk = shrink_script(script(), suspects(), &workload, LIMITS, attempt);
+    let shrunk = shrink_schedule(long_schedule(), suspects(), &workload, LIMITS, attempt);
     assert_eq!(shrunk.unwrap().schedule.size(), "2 operations, 0 faults");
 }
 
@@ -454,7 +466,13 @@ fn a_search_that_gives_up_does_not_blame_its_limit() {
             ..LIMITS
         };
         let workload = AnyWorkload::new(Broadcast::default());
-        let shrunk = shrink_script(script(), Suspects::default(), &workload, limits, |_| None);
+        let shrunk = shrink_schedule(
+            long_schedule(),
+            Suspects::default(),
+            &workload,
+            limits,
+            |_| None,
+        );
         shrunk.unwrap_err().stop
     };
     assert_eq!(stop(1_000, WORK), Some(EarlyStop::NoProgress));
@@ -469,7 +487,8 @@ fn a_costly_run_is_split_into_chunks_smaller_than_halves() {
         unit: 10,
         ..LIMITS
     };
-    let needs_each_eighth = |script: &Script| (1..=8).all(|eighth| has(script, eighth * 50 - 1));
+    let needs_each_eighth =
+        |schedule: &Schedule| (1..=8).all(|eighth| has(schedule, eighth * 50 - 1));
     let shrunk = shrunk_within(limits, needs_each_eighth).unwrap();
     assert_eq!(shrunk.schedule.operations.len(), 8);
 }
@@ -477,14 +496,12 @@ fn a_costly_run_is_split_into_chunks_smaller_than_halves() {
 #[test]
 fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
     let changes = ["drop:n2:n0:3", "drop:n1:n0:4"].map(|text| text.parse().unwrap());
-    let whole = Script {
-        message_changes: changes.into(),
-        ..script()
-    };
+    let mut whole = long_schedule();
+    whole.message_changes = changes.into();
     let without = whole.without_node(1);
-    assert_eq!(without.cast.nodes(), ["n0", "n1"]);
+    assert_eq!(without.cast().nodes(), ["n0", "n1"]);
     assert_eq!(without.message_changes, ["drop:n1:n0:3".parse().unwrap()]);
-    assert_eq!(without.cast.threads(), 4);
+    assert_eq!(without.cast().threads(), 4);
     for op in &without.operations {
         let Edn::Int(number) = op.value else {
             panic!("{op:?}")
@@ -503,16 +520,16 @@ fn a_node_is_removed_with_its_clients_and_later_nodes_close_the_gap() {
 
 #[test]
 fn threads_stay_with_their_client_nodes_when_another_node_is_removed() {
-    let mut whole = script();
+    let mut whole = long_schedule();
     let names = ["n2", "n0"].map(str::to_owned);
-    whole.cast = whole.cast.serving(Some(&names));
-    let homes = |script: &Script| {
-        let operations = script.operations.iter().take(4);
+    whole.client_nodes = Some(names.to_vec());
+    let homes = |schedule: &Schedule| {
+        let operations = schedule.operations.iter().take(4);
         Vec::from_iter(operations.map(|op| {
             (
                 op.value.as_int().unwrap(),
                 op.thread,
-                script.cast.node_index(op.thread),
+                schedule.cast().node_index(op.thread),
             )
         }))
     };
@@ -533,18 +550,18 @@ fn threads_stay_with_their_client_nodes_when_another_node_is_removed() {
 #[test]
 fn the_highest_limit_shrinks_to_the_end() {
     let limits = Limits::within(Duration::MAX, Hosting::Processes, 1);
-    let shrunk = shrunk_within(limits, |script| has(script, 100));
+    let shrunk = shrunk_within(limits, |schedule| has(schedule, 100));
     assert_eq!(shrunk.unwrap().schedule.size(), "1 operation, 0 faults");
 }
 
 /// Most removals hide this failure by chance.
-fn is_brittle_failure(script: &Script) -> bool {
-    let sum: i64 = script
+fn is_brittle_failure(schedule: &Schedule) -> bool {
+    let sum: i64 = schedule
         .operations
         .iter()
         .filter_map(|op| op.value.as_int())
         .sum();
-    has(script, 300) && (sum as u64 + script.seed) % 5 < 2
+    has(schedule, 300) && (sum as u64 + schedule.seed) % 5 < 2
 }
 
 #[test]
@@ -564,16 +581,16 @@ fn a_higher_limit_never_gives_a_larger_result() {
 }
 
 #[test]
-fn no_script_runs_twice() {
+fn no_schedule_runs_twice() {
     let tried = Mutex::new(BTreeSet::new());
     let limits = Limits {
         unit: 2,
         threads: 1,
         ..LIMITS
     };
-    let shrunk = shrunk_within(limits, |script| {
-        assert!(tried.lock().unwrap().insert(format!("{script:?}")));
-        is_brittle_failure(script)
+    let shrunk = shrunk_within(limits, |schedule| {
+        assert!(tried.lock().unwrap().insert(format!("{schedule:?}")));
+        is_brittle_failure(schedule)
     });
     assert!(shrunk.unwrap().is_smallest);
 }
@@ -581,24 +598,26 @@ fn no_script_runs_twice() {
 #[test]
 fn a_short_run_gets_its_turn_while_the_original_is_far_from_its_end() {
     let workload = AnyWorkload::new(Broadcast::default());
-    let shrinker = |script: Script, fails: fn(&Script) -> bool| {
-        let failing = |script: Script| Failing {
-            work: script.operations.len() as u64,
-            script,
+    let shrinker = |schedule: Schedule, fails: fn(&Schedule) -> bool| {
+        let failing = |schedule: Schedule| Failing {
+            work: schedule.operations.len() as u64,
+            schedule,
             suspects: Suspects::default(),
             outcome: Some(()),
         };
-        let attempt = move |_, Candidate { script, .. }| {
+        let attempt = move |_, Candidate { schedule, .. }| {
             Ok(Tried {
-                work: script.operations.len() as u64,
-                outcome: fails(&script).then(|| failing(script)),
+                work: schedule.operations.len() as u64,
+                outcome: fails(&schedule).then(|| failing(schedule)),
             })
         };
-        Shrinker::new(failing(script), &workload, Box::new(attempt))
+        Shrinker::new(failing(schedule), &workload, Box::new(attempt))
     };
-    let original = shrinker(script(), |_| false);
+    let original = shrinker(long_schedule(), |_| false);
     let short_run = |_: &mut Budget<'_>, _: &Shrinker<'_, ()>| {
-        Some(shrinker(script().until(second(9)), |script| has(script, 3)))
+        Some(shrinker(long_schedule().until(second(9)), |schedule| {
+            has(schedule, 3)
+        }))
     };
     let mut budget = Budget::new(&NoNodes, LIMITS);
     assert_eq!(shrink(original, &mut budget, short_run).size(), 1);
@@ -614,13 +633,13 @@ fn only_the_command_shrink_continues_once_the_run_is_readable() {
             ..LIMITS
         };
         // Only the last seed fails without the third operation.
-        let fails = |script: &Script| {
-            has(script, 0) && has(script, 1) && (has(script, 2) || script.seed == 8)
+        let fails = |schedule: &Schedule| {
+            has(schedule, 0) && has(schedule, 1) && (has(schedule, 2) || schedule.seed == 8)
         };
-        let whole = script().until(second(3)).without_faults(0..1);
+        let whole = long_schedule().until(second(3)).without_faults(0..1);
         let workload = AnyWorkload::new(Broadcast::default());
-        let attempt = |script: &Script| fails(script).then(Suspects::default);
-        let shrunk = shrink_script(whole, Suspects::default(), &workload, limits, attempt);
+        let attempt = |schedule: &Schedule| fails(schedule).then(Suspects::default);
+        let shrunk = shrink_schedule(whole, Suspects::default(), &workload, limits, attempt);
         shrunk.unwrap().schedule.operations.len()
     };
     assert_eq!((size(true), size(false)), (3, 2));

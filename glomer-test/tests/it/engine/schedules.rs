@@ -139,8 +139,8 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
         ),
         (
             r#""seed": 3,"#,
-            r#""seed": "new", "version": 13,"#,
-            "written by a newer version of Glomer, in version 13 of its format",
+            r#""seed": "new", "version": 14,"#,
+            "written by a newer version of Glomer, in version 14 of its format",
         ),
         (r#"["a", "b"]"#, "[]", "the schedule has no nodes"),
         (
@@ -168,6 +168,11 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
             r#""value": "(""#,
             "the value \"(\" is not EDN",
         ),
+        (
+            r#""seed": 3"#,
+            r#""version": 13, "arguments": [], "seed": 3"#,
+            "unknown field `arguments`",
+        ),
         (r#""seed": 3"#, r#""sede": 3"#, "unknown field `sede`"),
     ] {
         let found = complaint(from, to);
@@ -180,10 +185,9 @@ fn an_invalid_schedule_is_rejected_with_a_reason() {
 fn names_of_nodes_are_checked_in_every_schedule() {
     let plan = plan(Echo, 2);
     let schedule = |names: [&str; 2]| {
-        Arc::new(Schedule {
-            nodes: names.map(str::to_owned).into(),
-            ..Schedule::from_json(SMALL).unwrap()
-        })
+        let mut schedule = Schedule::from_json(SMALL).unwrap();
+        schedule.nodes = names.map(str::to_owned).into();
+        Arc::new(schedule)
     };
     for (name, said) in [
         ("b", "two nodes have the name b"),

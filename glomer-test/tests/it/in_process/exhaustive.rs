@@ -134,7 +134,7 @@ fn each_pair_of_deviations_is_tried_once_whatever_the_states_show() {
         .time_limit(ms(150));
     let test = test.tolerate_unknown().judge(move |tested| {
         let schedule = &tested.run.schedule;
-        let changes = schedule.messages().unwrap();
+        let changes = schedule.message_changes.clone();
         if changes.len() == 2 {
             seen.lock()
                 .unwrap()

@@ -518,11 +518,10 @@ fn a_failing_run_is_shrunk_and_its_schedule_fails_again() {
     assert!(smallest.is_smallest);
     // Only a broadcast to one side of the partition remains.
     let asked: Vec<&str> = schedule.operations.iter().map(|op| &*op.f).collect();
-    let faults = schedule.faults.iter().filter(|entry| entry.is_fault());
+    let faults = schedule.faults.iter();
     assert_eq!((asked.as_slice(), faults.count()), (&["broadcast"][..], 1));
     // So does its trigger, and no other.
-    let triggers = schedule.faults.iter().filter(|entry| !entry.is_fault());
-    let triggers = Vec::from_iter(triggers.map(|trigger| trigger.begin));
+    let triggers = Vec::from_iter(schedule.triggers.iter().map(|write| write.start));
     assert_eq!(triggers, [schedule.operations[0].at]);
     assert_eq!(schedule.nodes.len(), 2, "{schedule:?}");
     let history = smallest.outcome.run.history.clone();

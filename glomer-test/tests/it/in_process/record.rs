@@ -156,13 +156,12 @@ fn in_turn_a_request_stays_behind_the_message_that_it_waited_for_except_in_an_ol
     let replay = |json: &str| overtaking_in(echoes(2).schedule(Schedule::from_json(json).unwrap()));
     assert_eq!(replay(&json), (0, json.clone()));
 
-    let older = json.replace(
-        "\"version\": 12,\n  \"keeps-order\": true",
-        "\"version\": 1",
-    );
-    let (count, again) = replay(&older);
+    let mut older: serde_json::Value = serde_json::from_str(&json).unwrap();
+    older.as_object_mut().unwrap().remove("settings");
+    older["version"] = 1.into();
+    let (count, again) = replay(&older.to_string());
     assert!(count > 0);
-    assert!(again.contains("\"version\": 1"), "{again}");
+    assert!(again.contains(r#""keeps-order":false"#), "{again}");
 }
 
 /// Stores a time of its clock, which means nothing after a restart.

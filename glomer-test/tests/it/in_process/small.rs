@@ -147,10 +147,8 @@ fn shrinking_does_not_replace_a_failure_by_a_loss_of_all_nodes() {
     assert_eq!((smallest.operations.len(), smallest.faults.len()), (4, 0));
 
     // On its own, the second loss is a failure.
-    let killed = Schedule {
-        operations: schedule.operations[4..].to_vec(),
-        ..schedule
-    };
+    let mut killed = schedule;
+    killed.operations.drain(..4);
     let tests = Test::new(Keeping).schedule(killed).run::<Forgetful>();
     assert_eq!(tests.count(Validity::False), 1);
 }
@@ -162,7 +160,7 @@ fn seeds_draw_what_a_test_does_not_set() {
         let runs = Arc::clone(&seen);
         let test = test.judge(move |tested| {
             let schedule = &tested.run.schedule;
-            let run = (schedule.concurrency, schedule.arguments.clone());
+            let run = (schedule.concurrency, schedule.settings["latency"].clone());
             runs.lock().unwrap().insert(tested.seed, run);
         });
         let test = test.time_limit(secs(2)).seeds(0..20);
@@ -173,14 +171,34 @@ fn seeds_draw_what_a_test_does_not_set() {
     let runs = drawn(test());
     let clients: BTreeSet<usize> = runs.values().map(|(clients, _)| *clients).collect();
     assert_eq!(clients, BTreeSet::from([2, 4, 8]));
-    let latencies: BTreeSet<&[String]> = runs.values().map(|(_, words)| &words[..2]).collect();
+    let latencies: BTreeSet<&String> = runs.values().map(|(_, latency)| latency).collect();
     assert!(latencies.len() > 10, "{latencies:?}");
     assert_eq!(drawn(test()), runs);
 
     let set = drawn(test().concurrency(3).latency(Latency::default()));
     assert!(
-        set.values()
-            .all(|run| run.0 == 3 && run.1[..2] == ["--latency", "0"]),
+        set.values().all(|run| run.0 == 3 && run.1 == "0"),
         "{set:?}"
     );
+}
+
+#[test]
+fn unique_ids_draw_their_turn_latency_like_other_workloads() {
+    let (sender, latencies) = std::sync::mpsc::channel();
+    let test = Test::new(workloads::UniqueIds).judge(move |tested| {
+        sender
+            .send(tested.run.schedule.settings["turn-latency"].clone())
+            .unwrap();
+    });
+    // The node lacks the handler, so each seed needs a test of its own.
+    for seed in 0..12 {
+        let test = test
+            .clone()
+            .time_limit(secs(1))
+            .shrink(secs(0))
+            .seeds([seed]);
+        assert!(test.run::<EchoNode>().refused().is_some());
+    }
+    let latencies: BTreeSet<String> = latencies.try_iter().collect();
+    assert_eq!(Vec::from_iter(latencies), ["10", "2", "5"]);
 }

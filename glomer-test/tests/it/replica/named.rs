@@ -96,11 +96,10 @@ fn a_schedule_that_loses_data_on_disks_is_refused() {
         ("wipe", json!({"wipe": "n0"})),
         ("lying-disk", json!({"disk-health": ["n0", "lying"]})),
     ] {
-        let mut schedule = Schedule::from_json(SEEDS).unwrap();
-        let planned = json!({"fault": fault, "value": "nil", "begin": 0.1, "effects": [effect]});
-        schedule
-            .faults
-            .push(serde_json::from_value(planned).unwrap());
+        let mut file: serde_json::Value = serde_json::from_str(SEEDS).unwrap();
+        file["faults"] =
+            json!([{"fault": fault, "value": "nil", "begin": 0.1, "effects": [effect]}]);
+        let schedule = serde_json::from_value(file).unwrap();
         assert_has(
             &failure::<Map<CORRECT>>(Test::replicas().schedule(schedule)),
             &[&format!("cannot run with the fault `{fault}`")],

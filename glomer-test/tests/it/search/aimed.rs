@@ -6,7 +6,7 @@ use std::time::Duration;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
 use glomer_test::faults::Aimed;
-use glomer_test::faults::schedule::NamedEffect;
+use glomer_test::faults::Effect;
 use serde_json::Value;
 
 use super::echoes;
@@ -53,10 +53,10 @@ fn leads(member: &Member) -> bool {
 }
 
 /// Returns the node that an effect targets.
-fn struck(effect: &NamedEffect) -> &str {
+fn struck(effect: &Effect) -> &usize {
     match effect {
-        NamedEffect::Kill(node) | NamedEffect::Pause(node) => node,
-        NamedEffect::Partition(grudge) => {
+        Effect::Kill(node) | Effect::Pause(node) => node,
+        Effect::Partition(grudge) | Effect::Hold { 0: grudge, .. } => {
             grudge
                 .iter()
                 .find(|(_, others)| others.len() == 2)
@@ -84,15 +84,12 @@ fn an_aimed_fault_targets_the_node_that_has_the_role_at_that_time() {
                     if let [effect] = &fault.effects[..]
                         && fault.begin.abs_diff(secs(2)) > ms(50)
                     {
-                        assert_eq!(
-                            struck(effect),
-                            if fault.begin < secs(2) { "n1" } else { "n2" }
-                        );
+                        assert_eq!(struck(effect), if fault.begin < secs(2) { &1 } else { &2 });
                         leaders.push(struck(effect));
                     }
                 }
                 leaders.dedup();
-                assert_eq!(leaders, ["n1", "n2"]);
+                assert_eq!(leaders, [&1, &2]);
             })
             .run::<Member>();
         assert!(

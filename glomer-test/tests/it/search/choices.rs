@@ -9,7 +9,7 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::{Test, workloads};
 use serde_json::Value;
 
-use super::{echoes, failure, version_of_entries};
+use super::{echoes, failure};
 
 #[derive(Default)]
 struct Configured {
@@ -46,9 +46,8 @@ fn an_option_has_one_value_in_a_run_and_others_in_other_runs() {
 fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
     let tests = echoes().run::<Configured>();
     let whole = &tests.refused().unwrap().run.schedule;
-    assert_eq!(whole.choices().count(), 2);
+    assert_eq!(whole.choices.len(), 2);
     let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 3);
     let smallest = Schedule::from_json(&json).unwrap();
     assert_eq!(smallest.size(), "1 operation, 0 faults, lies = true");
     let text = failure(tests);
@@ -64,7 +63,7 @@ fn the_smallest_run_keeps_only_the_option_that_the_failure_needs() {
             .run::<Configured>()
     };
     let mut without_option = smallest.clone();
-    without_option.faults.remove(0);
+    without_option.choices.clear();
     replay(without_option).assert_valid();
     assert!(replay(smallest).refused().is_some());
 }

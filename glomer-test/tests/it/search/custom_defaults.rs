@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use glomer_engine::internal::ScheduleExt;
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{ms, secs};
 use glomer_test::checker::Availability;
@@ -267,12 +266,7 @@ fn loss_drops_replies_and_a_schedule_records_that() {
     assert_fails(test().p_loss(0.3).run::<Bag>(), "twice");
 
     let mut older = schedule;
-    let mut command = older.command();
-    let at = command
-        .iter()
-        .position(|word| word.contains("--lose-replies"));
-    command.drain(at.unwrap()..at.unwrap() + 2);
-    older.set_command(command);
+    older.settings.remove("lose-replies").unwrap();
     let replay = test().nemesis(Loss).schedule(older);
     replay.run::<Bag>().assert_valid();
 

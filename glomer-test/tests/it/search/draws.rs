@@ -128,7 +128,7 @@ fn a_new_schedule_replays_its_run_in_each_of_its_forms() {
     let from_file = Schedule::from_json(&schedule.to_json().unwrap()).unwrap();
     let from_serde = serde_json::from_value(serde_json::to_value(&schedule).unwrap()).unwrap();
     let mut edited = schedule.clone();
-    edited.arguments.extend(["--rate", "3"].map(str::to_owned));
+    edited.settings.insert("rate".to_owned(), "3".to_owned());
     for form in [schedule, from_file, from_serde, edited] {
         assert_eq!(schedule_and_history(replay(form)).1, history);
     }

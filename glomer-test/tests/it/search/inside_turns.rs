@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use glomer_runtime::prelude::*;
 use glomer_runtime::sim::{Latency, ms, secs};
-use glomer_test::faults::Kill;
-use glomer_test::faults::schedule::{NamedEffect, Schedule};
+use glomer_test::faults::schedule::Schedule;
+use glomer_test::faults::{Effect, Kill};
 use glomer_test::workloads::GSet;
 use glomer_test::{NemesisTiming, Test, Tests};
 use serde_json::json;
@@ -81,13 +81,9 @@ fn some_kills_of_a_search_wait_for_steps() {
         .nemesis(Kill)
         .disk_latency(Latency::default());
     let counts = per_run::<Relay, _>(test.time_limit(secs(10)).seeds(0..10), |tested| {
-        let kills = tested
-            .run
-            .schedule
-            .faults
-            .iter()
-            .filter(|entry| entry.is_fault());
-        Vec::from_iter(kills.map(|kill| kill.value.to_string().contains(":after-steps")))
+        let kills = tested.run.schedule.faults.iter();
+        let waits = |effect: &Effect| matches!(effect, Effect::AfterSteps { .. });
+        Vec::from_iter(kills.map(|kill| kill.effects.iter().any(waits)))
     });
     let waits = counts.concat();
     let waiting = waits.iter().filter(|waits| **waits).count();
@@ -154,16 +150,14 @@ fn kills_prefer_a_rare_message_and_move_to_its_sender() {
     let victims = |step: &str| {
         let kills = faults
             .iter()
-            .filter(|kill| kill.value.to_string().contains(step));
+            .filter(|kill| format!("{:?}", kill.effects).contains(step));
         Vec::from_iter(kills.map(|kill| &kill.effects))
     };
-    let rare = victims(r#"[:send "rare"]"#);
+    let rare = victims(r#"Send, object: "rare" "#);
     assert!(
-        rare.len() > 3 * victims(r#"[:send "ping"]"#).len(),
+        rare.len() > 3 * victims(r#"Send, object: "ping" "#).len(),
         "{rare:?}"
     );
-    let of_sender = rare
-        .iter()
-        .filter(|effects| effects[..] == [NamedEffect::Kill("n2".into())]);
+    let of_sender = rare.iter().filter(|effects| effects[0] == Effect::Kill(2));
     assert!(2 * of_sender.count() > rare.len(), "{rare:?}");
 }

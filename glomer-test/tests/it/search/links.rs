@@ -12,7 +12,7 @@ use glomer_test::faults::{
 };
 use serde_json::Value;
 
-use super::{echoes, failure, version_of_entries};
+use super::{echoes, failure};
 
 /// Sends numbered messages to its peers for five seconds.
 #[derive(Default)]
@@ -134,7 +134,6 @@ fn a_schedule_replays_holds_and_late_copies() {
     ] {
         let tests = test.clone().run::<Counting>();
         let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-        assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 3);
         let smallest = Schedule::from_json(&json).unwrap();
         assert_eq!(smallest.size(), "0 operations, 1 fault");
         let replay = test.seeds([smallest.seed]).schedule(smallest);
@@ -200,13 +199,11 @@ fn ordered_links_neither_reorder_nor_copy() {
 #[test]
 fn a_delayed_message_keeps_its_place_on_an_ordered_link() {
     let fault_free = counting().seeds([0]).shrink(secs(0));
-    let schedule = Schedule {
-        workload: "echo".to_owned(),
-        nodes: ["n0", "n1", "n2"].map(str::to_owned).into(),
-        concurrency: 3,
-        time_limit: secs(5),
-        ..Schedule::default()
-    };
+    let mut schedule = Schedule::default();
+    schedule.workload = "echo".to_owned();
+    schedule.nodes = ["n0", "n1", "n2"].map(str::to_owned).into();
+    schedule.concurrency = 3;
+    schedule.time_limit = secs(5);
     let test = fault_free
         .schedule(schedule.with_message(&"delay:n0:n1:3:1.5".parse().unwrap()))
         .eventually(|states: &BTreeMap<&str, &Counting>| {

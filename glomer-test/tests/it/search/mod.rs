@@ -32,7 +32,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 
 use glomer_runtime::sim::secs;
-use glomer_test::faults::schedule::Schedule;
 use glomer_test::workloads::Echo;
 use glomer_test::{Test, Tested, Tests};
 
@@ -46,14 +45,6 @@ fn echoes() -> Test {
 fn failure(tests: Tests) -> String {
     let panic = catch_unwind(AssertUnwindSafe(|| tests.assert_valid())).unwrap_err();
     *panic.downcast::<String>().unwrap()
-}
-
-/// Returns the version that a schedule would have in a file if it had the draws of an old one.
-fn version_of_entries(schedule: &Schedule) -> u64 {
-    let mut old = schedule.clone();
-    old.arguments.push("--draws-by-count".to_owned());
-    let file: serde_json::Value = serde_json::from_str(&old.to_json().unwrap()).unwrap();
-    file["version"].as_u64().unwrap()
 }
 
 /// Runs a test that must pass, and returns a value for each run, in any order.

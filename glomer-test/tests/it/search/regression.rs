@@ -175,7 +175,7 @@ fn a_bug_that_the_probes_alone_show_passes_plainly_once_it_is_fixed() {
     assert_eq!(schedule.size(), "0 operations, 0 faults");
 
     let text = schedule.to_json().unwrap();
-    let file = file(&text.replacen('{', r#"{"shrunk": true,"#, 1));
+    let file = file(&text);
     let replay = broadcast().schedule_file(&file);
     assert!(run(replay.clone(), Duration::ZERO).refused().is_some());
     let fixed = run(replay, secs(4));

@@ -9,7 +9,7 @@ use glomer_runtime::sim::{Latency, ms, secs};
 use glomer_test::checker::Availability;
 use glomer_test::edn::Edn;
 use glomer_test::faults::plan::Plan;
-use glomer_test::faults::schedule::{NamedEffect, PlannedFault, Schedule};
+use glomer_test::faults::schedule::{PlannedFault, Schedule};
 use glomer_test::faults::{
     self, Effect, Fault, Hold, Kill, Loss, OneWayPartition, Partition, Pause, Strike,
 };
@@ -80,9 +80,16 @@ fn entries<'a>(schedule: &'a Schedule, names: &[&str]) -> Vec<&'a PlannedFault> 
         .collect()
 }
 
+fn victims(kill: &PlannedFault) -> usize {
+    kill.effects
+        .iter()
+        .filter(|effect| matches!(effect, Effect::Kill(_)))
+        .count()
+}
+
 /// Returns the nodes on the smaller side of a partition.
-fn minority(cut: &PlannedFault) -> &BTreeSet<String> {
-    let [NamedEffect::Partition(grudge)] = &cut.effects[..] else {
+fn minority(cut: &PlannedFault) -> &BTreeSet<usize> {
+    let [Effect::Partition(grudge) | Effect::Hold { 0: grudge, .. }] = &cut.effects[..] else {
         panic!("{cut:?}");
     };
     grudge.values().min_by_key(|others| others.len()).unwrap()
@@ -121,10 +128,7 @@ fn a_minority_is_always_cut_off_and_half_the_time_has_the_busiest_node() {
         assert_eq!(cuts.last().unwrap().end, None);
         rounds += cuts.len();
         held += entries(&schedule, &["hold"]).len();
-        with_busiest += cuts
-            .iter()
-            .filter(|cut| minority(cut).contains("n1"))
-            .count();
+        with_busiest += cuts.iter().filter(|cut| minority(cut).contains(&1)).count();
         sizes.extend(cuts.iter().map(|cut| minority(cut).len()));
     }
     assert_eq!(sizes, [1, 2].into());
@@ -162,7 +166,7 @@ fn rounds_without_a_write_grow_to_four_intervals_and_the_evidence_counts_them() 
     let rounds = rounds.len();
     assert!((40..60).contains(&rounds), "{rounds}");
 
-    let writes = entries(&schedule, &["trigger"]).len();
+    let writes = schedule.triggers.len();
     let tests = test.run::<Tally>();
     let evidence = format!("{writes} of {rounds} rounds ended with a write");
     assert!(
@@ -183,12 +187,16 @@ fn some_rounds_kill_nodes_which_restart_within_milliseconds() {
         let kills = entries(schedule, &["kill"]);
         for kill in kills.iter().filter(|kill| kill.begin < secs(19)) {
             // A kill that waits for a step may land as late as the end of its round.
-            if !kill.value.to_string().contains(":after-steps") {
+            if !kill
+                .effects
+                .iter()
+                .any(|effect| matches!(effect, Effect::AfterSteps { .. }))
+            {
                 let downtime = kill.end.unwrap() - kill.begin;
                 assert!((ms(1)..ms(50)).contains(&downtime), "{kill:?}");
             }
         }
-        sizes[usize::from(*keeps_majority)].extend(kills.iter().map(|kill| kill.effects.len()));
+        sizes[usize::from(*keeps_majority)].extend(kills.iter().map(|kill| victims(kill)));
     }
     let [any, minority] = sizes.each_ref().map(|sizes| sizes.iter().max());
     assert_eq!((any, minority), (Some(&5), Some(&2)));
@@ -245,10 +253,10 @@ fn rounds_use_only_the_named_faults_and_others_run_beside_them() {
         ),
     ] {
         let schedule = schedules(test).remove(0);
-        let faults = schedule.faults.iter().filter(|entry| entry.is_fault());
+        let faults = schedule.faults.iter();
         let names: BTreeSet<&str> = faults.map(|entry| entry.fault.as_str()).collect();
         assert_eq!(Vec::from_iter(names).join(" "), expected);
-        assert!(!entries(&schedule, &["trigger"]).is_empty(), "{expected}");
+        assert!(!schedule.triggers.is_empty(), "{expected}");
     }
 }
 
@@ -310,7 +318,7 @@ fn a_replay_has_the_same_history_and_the_same_schedule() {
             .tolerate_unknown();
         for (history, schedule) in per_run::<Tally, _>(test.clone().seeds(0..6), record) {
             let json = schedule.to_json().unwrap();
-            assert!(json.contains(":acknowledged-write"), "{json}");
+            assert!(json.contains("triggers"), "{json}");
             let replay = Test::new(GCounter).schedule(Schedule::from_json(&json).unwrap());
             let (again, recorded) = per_run::<Tally, _>(replay, record).remove(0);
             assert_eq!(recorded.faults, schedule.faults, "seed {}", schedule.seed);
@@ -328,7 +336,7 @@ fn a_replay_with_slower_or_faster_nodes_still_ends_rounds_at_their_writes() {
     };
     let schedule = schedules(test.clone()).remove(0);
     let mut fixed = schedule.clone();
-    fixed.faults.retain(|entry| entry.fault != "trigger");
+    fixed.triggers.clear();
     let recorded = at_once(test.clone());
     assert!(recorded > 8, "{recorded}");
     for delay in [5, 70] {
@@ -389,7 +397,7 @@ fn a_wrong_trigger_is_refused_or_gets_a_warning() {
     let test = test.judge(|tested| assert_eq!(tested.run.schedule.operations.len(), 2));
     let tests = test.run::<Tally>();
     assert!(
-        tests.warnings()[0].starts_with("faults[0] of the schedule has no effect"),
+        tests.warnings()[0].starts_with("triggers[0] of the schedule has no effect"),
         "{:?}",
         tests.warnings()
     );
@@ -405,7 +413,7 @@ fn a_minority_is_less_than_half_of_an_even_cluster() {
         .seeds(0..6);
     let largest = per_run::<Tally, _>(test, |tested| {
         let kills = entries(&tested.run.schedule, &["kill"]);
-        let largest = kills.iter().map(|kill| kill.effects.len()).max();
+        let largest = kills.iter().map(|kill| victims(kill)).max();
         if tested.plan.keeps_majority {
             largest
         } else {

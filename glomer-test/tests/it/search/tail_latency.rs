@@ -13,7 +13,7 @@ use glomer_test::faults::schedule::Schedule;
 use glomer_test::faults::{self, Effect, Fault, LinkKind, Strike, TailLatency};
 use serde_json::Value;
 
-use super::{echoes, failure, per_run, version_of_entries};
+use super::{echoes, failure, per_run};
 
 /// For two seconds, sends the time to its peers, and writes to a service.
 #[derive(Default)]
@@ -112,7 +112,7 @@ fn a_schedule_replays_the_fault_and_no_set_has_it() {
     });
     let tests = prompt.clone().nemesis(TailLatency).run::<Timing>();
     let json = tests.smallest().unwrap().schedule.to_json().unwrap();
-    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 11);
+    assert!(json.contains(r#"{"tail-latency":["#), "{json}");
 
     // The failure lists the late request or reply, with the time that it took.
     let text = failure(tests);
@@ -132,20 +132,20 @@ fn a_schedule_replays_the_fault_and_no_set_has_it() {
             .is_some_and(|run| run.run.violation.is_some())
     };
     assert!(replay(&json));
-    assert!(!replay(&json.replace("[0.05 300]", "[0.05 30]")));
-    for wrong in ["[1.5 300]", "[0.05 -1]", "0.05"] {
-        assert!(Schedule::from_json(&json.replace("[0.05 300]", wrong)).is_err());
+    assert!(!replay(&json.replace("[0.05,0.3]", "[0.05,0.03]")));
+    for wrong in ["[1.5,0.3]", "[0.05,-1]", "0.05"] {
+        assert!(Schedule::from_json(&json.replace("[0.05,0.3]", wrong)).is_err());
     }
     assert!(faults::all().named("tail-latency").is_none());
 }
 
-/// A custom fault from before the built-in one. It leaves its effect on purpose.
+/// A custom fault with the name of a built-in one. It leaves its effect on purpose.
 #[derive(Debug)]
 struct Namesake;
 
 impl Fault for Namesake {
     fn name(&self) -> &str {
-        "tail-latency"
+        "slow"
     }
 
     fn about(&self) -> &str {
@@ -174,7 +174,6 @@ fn a_custom_fault_of_the_same_name_stays_custom() {
     });
     let schedules = per_run::<Timing, _>(stays_slow.clone(), |tested| tested.run.schedule.clone());
     let json = schedules[0].to_json().unwrap();
-    assert_eq!(version_of_entries(&Schedule::from_json(&json).unwrap()), 1);
     let replay = stays_slow.schedule(Schedule::from_json(&json).unwrap());
     replay.run::<Timing>().assert_valid();
 

@@ -331,7 +331,7 @@ fn workload_of_run<'a>(file: &Path, args: &Args, workloads: &'a Workloads) -> Op
     }
     let summary = RunSummary::open(dir).ok().flatten().unwrap_or_default();
     let name = (summary.workload.clone())
-        .or_else(|| Some(settings::schedule(dir).ok()?.schedule.workload))
+        .or_else(|| Some(settings::schedule(dir).ok()?.workload))
         .or_else(|| CheckOptions::from_dir(dir, &args.given()).ok()?.workload)?;
     let workload = workloads.get(&name).ok()?;
     (summary.has_workload(&name, workloads)).then_some(workload.name())

@@ -37,7 +37,7 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
         return Ok(None);
     }
     if let Some(given) = &args.workload
-        && *given != settings::schedule(&dir)?.schedule.workload
+        && *given != settings::schedule(&dir)?.workload
     {
         return Ok(None);
     }

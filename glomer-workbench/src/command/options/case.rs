@@ -10,6 +10,7 @@ use glomer_engine::faults::{Faults, LinkKind, MessageChange};
 use glomer_engine::internal::limits::{MAX_FILE_BYTES, MAX_NODES};
 use glomer_engine::workloads::Topology;
 use glomer_runtime::driver::{NodeName, NodeNameError};
+use glomer_runtime::sim::Latency;
 use glomer_test::internal::case::forms::{self, positive};
 use glomer_test::internal::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTargets, NemesisTiming,
@@ -235,6 +236,14 @@ pub struct CaseOptions {
     #[arg(help_heading = "Network", hide_short_help = true)]
     pub turn_latency: Option<Duration>,
 
+    /// Time that a sync takes on the disk of a Glomer node, in ms, in virtual time
+    ///
+    /// A distribution may come first, as in exponential:1, which is the default of a `Test`. A kill then
+    /// loses some of the writes whose sync has not ended. Default: 0.
+    #[arg(long, value_name = "[DIST:]MILLIS", value_parser = forms::SHAPED_LATENCY.read)]
+    #[arg(help_heading = "Faults", hide_short_help = true)]
+    pub disk_latency: Option<Latency>,
+
     /// Let a partition cut off the services, too, in virtual time
     ///
     /// A node that a partition cuts off from a majority then also loses lin-kv and the other
@@ -402,6 +411,7 @@ impl CaseOptions {
             delivery: self.delivery,
             links: self.links,
             turn_latency: self.turn_latency,
+            disk_latency: self.disk_latency,
             nemesis_interval: self.nemesis_interval,
             nemesis_targets: self.nemesis_targets,
             nemesis_timing: self.nemesis_timing,

@@ -241,14 +241,6 @@ pub struct Ignored {
     password: Option<String>,
     #[arg(long, hide = true, value_name = "FILE")]
     ssh_private_key: Option<PathBuf>,
-    // The stored command of a `Test` may have this setting.
-    #[arg(long, hide = true, value_name = "LATENCY")]
-    disk_latency: Option<String>,
-    // `Schedule::arguments` may have these flags, and programs pass it to the command.
-    #[arg(long, hide = true)]
-    shuffles_links: bool,
-    #[arg(long, hide = true)]
-    draws_by_count: bool,
 }
 
 impl Ignored {
@@ -262,9 +254,6 @@ impl Ignored {
             ("--username", self.username.is_some()),
             ("--password", self.password.is_some()),
             ("--ssh-private-key", self.ssh_private_key.is_some()),
-            ("--disk-latency", self.disk_latency.is_some()),
-            ("--shuffles-links", self.shuffles_links),
-            ("--draws-by-count", self.draws_by_count),
         ];
         let given = all.into_iter().filter(|(_, given)| *given);
         given.map(|(name, _)| name).collect()

@@ -75,16 +75,15 @@ pub(super) fn run(
     let _running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
 
     let change: MessageChange = form.change.parse().map_err(io::Error::other)?;
-    let stored = settings::schedule(dir)?;
-    let schedule = Arc::new(stored.schedule);
+    let schedule = Arc::new(settings::schedule(dir)?);
     let seed = schedule.seed;
     let (workload, recorded) = settings::workload_and_case(dir, &schedule, workloads)?;
     let mut case = Case {
-        schedule: Some(schedule),
+        schedule: Some(Arc::clone(&schedule)),
         ..recorded
     };
     case.what_if.push(change);
-    case.rules.is_shrunk = stored.is_shrunk;
+    case.rules.is_shrunk = schedule.is_shrunk;
     let programs = consent::programs(&case);
     // As JSON, since a form changes line breaks.
     let agreed = serde_json::to_string(&programs)?;

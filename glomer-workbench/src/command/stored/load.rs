@@ -179,7 +179,7 @@ impl Folder<'_> {
     /// Reads a run of Glomer. Without a schedule or without its workload, the run keeps its stored results.
     pub(super) fn record(self, summary: RunSummary) -> io::Result<Record> {
         let schedule = upgrade::has_schedule(&summary).then(|| settings::schedule(self.dir));
-        let mut schedule = schedule.transpose()?.map(|stored| stored.schedule);
+        let mut schedule = schedule.transpose()?;
         let recorded = results::read(self.dir)?;
         let verdict = results::verdict(&recorded, &summary);
         let name = schedule.as_ref().map(|schedule| &schedule.workload);

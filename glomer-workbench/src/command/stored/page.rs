@@ -107,8 +107,7 @@ impl PageOf<'_> {
         if has_related(self.dir, SMALLEST) {
             // The page of the smallest run shows the error.
             let schedule = settings::schedule(&self.dir.join(SMALLEST));
-            let size =
-                schedule.map_or_else(|_| "damaged".to_owned(), |stored| stored.schedule.size());
+            let size = schedule.map_or_else(|_| "damaged".to_owned(), |stored| stored.size());
             report::link_smallest(self.into, &size)?;
         }
         Ok(())

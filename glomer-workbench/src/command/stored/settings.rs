@@ -9,12 +9,11 @@ use std::path::Path;
 
 use glomer_checkers_core::checker::{Availability, ConsistencyModel};
 use glomer_engine::faults::schedule::Schedule;
-use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_engine::internal::{AnyWorkload, Workloads, options_in};
 use glomer_test::internal::case::rules::Rules;
-use glomer_test::internal::case::{Case, Concurrency, forms, options_in};
+use glomer_test::internal::case::{Case, Concurrency, forms};
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::save::JEPSEN_LOG;
-use glomer_test::internal::stored::schedule::StoredSchedule;
 use glomer_test::internal::stored::summary::RunSummary;
 
 /// Number of bytes at the start of Maelstrom's log in which its command line is.
@@ -24,10 +23,10 @@ const LOG_START: u64 = 64 << 10;
 ///
 /// # Errors
 /// If it is missing or damaged, or the run is half-written. The error names the file.
-pub(crate) fn schedule(dir: &Path) -> io::Result<StoredSchedule> {
+pub(crate) fn schedule(dir: &Path) -> io::Result<Schedule> {
     folder::require_finished(dir)?;
     if folder::has_file(dir, SCHEDULE)? {
-        StoredSchedule::open(&dir.join(SCHEDULE))
+        Schedule::open(dir.join(SCHEDULE))
     } else {
         Err(folder::missing(dir, SCHEDULE))
     }
@@ -45,10 +44,8 @@ pub(crate) fn workload_and_case(
     let wrong = |error: String| in_file(dir, SCHEDULE, error);
     let case: Case = match RunSummary::open(dir)?.and_then(|summary| summary.case) {
         Some(case) => case,
-        None if schedule.command().is_empty() => {
-            return Err(wrong(
-                "\"arguments\" is missing, the command that created the run".to_owned(),
-            ));
+        None if schedule.settings.is_empty() => {
+            return Err(wrong("the settings of the run are missing".to_owned()));
         }
         None => Case::recorded_in(schedule).map_err(wrong)?,
     };
@@ -102,7 +99,7 @@ impl CheckOptions {
             });
         }
         let (file, words) = if folder::has_file(dir, SCHEDULE)? {
-            (SCHEDULE, schedule(dir)?.schedule.command())
+            (SCHEDULE, schedule(dir)?.typed_command)
         } else {
             (JEPSEN_LOG, maelstrom_command(dir)?)
         };

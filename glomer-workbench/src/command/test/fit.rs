@@ -57,12 +57,12 @@ pub(in crate::command) fn checked_plan(
         Some(option) => return Err(needs_virtual_time(option)),
         None => drivers::fits(&plan, Needs::Nothing)?,
     }
-    let unchanged = Schedule {
-        nodes: plan.setting.nodes.clone(),
-        ..Schedule::default()
-    };
-    let changed = case.what_if.iter().fold(unchanged, Schedule::with_message);
-    changed.messages().map_err(io::Error::other)?;
+    let mut changed = Schedule::default();
+    changed.nodes.clone_from(&plan.setting.nodes);
+    changed.message_changes.clone_from(&case.what_if);
+    changed
+        .check_message_changes()
+        .map_err(|(_, problem)| io::Error::other(problem))?;
     Ok(plan)
 }
 
@@ -70,6 +70,7 @@ pub(in crate::command) fn checked_plan(
 pub fn needing_virtual_time(case: &Case) -> Option<&'static str> {
     let all = [
         ("--turn-latency", case.turn_latency.is_some()),
+        ("--disk-latency", case.disk_latency.is_some()),
         ("--traced", case.traced == Some(true)),
         (
             "--links",

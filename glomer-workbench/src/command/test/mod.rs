@@ -18,12 +18,12 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::{env, io};
 
-use glomer_engine::internal::{AnyWorkload, ScheduleExt, Workloads};
+use glomer_engine::faults::schedule::Schedule;
+use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::{Broadcast, Workload};
 use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, DeliveryOrder, Style};
 use glomer_test::internal::stored::folder;
-use glomer_test::internal::stored::schedule::StoredSchedule;
 
 use self::job::{Job, Logs};
 use self::seeds::Seeds;
@@ -128,7 +128,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     }
     given.swarm = selection.swarm;
     let file = typed.schedule.as_deref();
-    let stored = file.map(StoredSchedule::open).transpose()?;
+    let stored = file.map(Schedule::open).transpose()?;
     let in_file = |error: String| match file {
         Some(file) => folder::with_path(file)(io::Error::other(error)),
         None => io::Error::other(error),
@@ -136,14 +136,14 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let name = typed
         .workload
         .as_ref()
-        .or(stored.as_ref().map(|stored| &stored.schedule.workload));
+        .or(stored.as_ref().map(|stored| &stored.workload));
     let workload = workloads
         .get(name.map_or(DEFAULT_WORKLOAD, |name| name))
         .map_err(in_file)?;
     given.rules.is_shrunk = stored.as_ref().is_some_and(|stored| stored.is_shrunk);
     let mut case = given.clone();
     let mut notes = Vec::<String>::new();
-    if let Some(StoredSchedule { schedule, .. }) = stored {
+    if let Some(schedule) = stored {
         let recorded = Case::recorded_in(&schedule).map_err(in_file)?;
         notes = given.replaced(
             &given.unchecked_plan(workload, 0),
@@ -151,8 +151,7 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
             &recorded,
             Style::Options,
         );
-        let words = schedule.command();
-        notes.extend(options.unknown_in(&words).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
+        notes.extend(options.unknown_in(&schedule.typed_command).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
         case = case.replaying(Arc::new(schedule), recorded.clone());
         notes.extend(
             case.lacking(&recorded, case.always.is_some(), Style::Options)

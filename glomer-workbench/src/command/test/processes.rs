@@ -287,7 +287,8 @@ impl Job<'_> {
         };
         let mut quiet = Progress::new(true);
         let log_stderr = self.output.log_stderr;
-        match (self.nodes, case.turn_latency_of(&plan)) {
+        let settings = case.schedule_settings(&plan);
+        let mut run = match (self.nodes, case.turn_latency_of(&plan)) {
             (NodeKind::Remote(nodes), _) => {
                 nodes.run(case, plan, interrupt, progress.unwrap_or(&mut quiet))
             }
@@ -332,7 +333,16 @@ impl Job<'_> {
                     states,
                 )
             }
+        }?;
+        run.schedule.settings = settings;
+        if case.schedule.is_none()
+            && case
+                .disk_latency
+                .is_some_and(|latency| !latency.mean().is_zero())
+        {
+            run.impact.add_disk_latency();
         }
+        Ok(run)
     }
 }
 

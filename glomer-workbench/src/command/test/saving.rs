@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use glomer_engine::internal::ScheduleExt;
 use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::{Case, option};
@@ -97,9 +96,7 @@ impl Job<'_> {
             && self.case.rules.is_shrunk
         {
             let small = RunDir::within(dir.path().join(SMALLEST))?;
-            small.write_with(SCHEDULE, |file| {
-                schedule.write_json(&schedule.command(), true, file)
-            })?;
+            small.write_with(SCHEDULE, |file| schedule.write_json(true, file))?;
         }
         Ok(dir.path().to_owned())
     }
@@ -207,24 +204,16 @@ impl Job<'_> {
         comparison_warning: Option<String>,
     ) -> io::Result<()> {
         let shared = tested.case.shareable();
-        let mut case = with_drawn_choices(tested, &shared);
         let plan = &tested.plan;
-        case.turn_latency = case.turn_latency_of(plan);
-        let further = [self.kept_options.clone(), option("seed", tested.seed)].concat();
         // The schedule may fill the disk, and the results matter more.
         save::write_results(dir, &tested.results.map, tested.ending())?;
-        save::schedule(
-            dir,
-            &tested.run.schedule,
-            &case.arguments(&self.workload, &further),
-            is_shrunk,
-        )?;
+        save::schedule(dir, &tested.run.schedule, is_shrunk)?;
         let summary = RunSummary {
             comparison_warning,
             challenge: self.challenge.get().cloned(),
             ..RunSummary::from_run(tested, tested.case.listed(plan))
         };
-        let options = case.described(plan);
+        let options = shared.described(plan);
         let replay = command(tested, &shared, dir, &self.kept_options);
         let challenge = self.challenge_command(&shared);
         let page = ReportInput {
@@ -270,7 +259,7 @@ pub(crate) fn command(tested: &Tested, case: &Case, dir: &Path, kept: &[String])
 /// Returns the case of a run with the options of nodes that its seed drew, which a single run would not draw.
 fn with_drawn_choices(tested: &Tested, case: &Case) -> Case {
     let mut case = case.clone();
-    for (name, value) in tested.run.schedule.choices() {
+    for (name, value) in &tested.run.schedule.choices {
         case.choices
             .entry(name.to_owned())
             .or_insert(value.to_owned());

@@ -32,6 +32,8 @@ pub(super) struct Crashes {
     has_seen_write: bool,
     /// The crashes, with times since the start of the run.
     all: Vec<(Duration, String, Crash)>,
+    /// What the simulated disks of killed nodes have lost, until the next round says when.
+    simulated: Vec<(String, Crash)>,
     /// The things that kept a power loss from dropping data.
     unknown: BTreeSet<&'static str>,
 }
@@ -41,10 +43,11 @@ impl Crashes {
         Crashes {
             seed: plan.seed,
             are_possible: plan.has_crashes(),
-            drops_unsynced: plan.drops_unsynced(),
+            drops_unsynced: plan.drops_unsynced() && !plan.simulates_power_loss(),
             disks: BTreeMap::new(),
             has_seen_write: false,
             all: Vec::new(),
+            simulated: Vec::new(),
             unknown: BTreeSet::new(),
         }
     }
@@ -103,9 +106,13 @@ impl Crashes {
         slot: &NodeSlot,
         details: CrashDetails,
     ) -> io::Result<()> {
-        let mut crash = Crash::new(CrashCause::Kill);
+        let simulated = self
+            .simulated
+            .extract_if(.., |(name, _)| *name == slot.name)
+            .next();
+        let mut crash = simulated.map_or(Crash::new(CrashCause::Kill), |(_, crash)| crash);
         crash.after = details.after;
-        crash.unsent = details.unsent;
+        crash.unsent.splice(0..0, details.unsent);
         crash.in_restart = details.in_restart;
         if details.drops_unsynced
             && let Some(disk) = self.disks.get_mut(&details.node)
@@ -123,6 +130,16 @@ impl Crashes {
         }
         self.all.push((now, slot.name.clone(), crash));
         Ok(())
+    }
+
+    pub(super) fn add_simulated(&mut self, node: &str, crash: Crash) {
+        self.simulated.push((node.to_owned(), crash));
+    }
+
+    pub(super) fn record_simulated(&mut self, now: Duration) {
+        let crashes = self.simulated.drain(..);
+        self.all
+            .extend(crashes.map(|(node, crash)| (now, node, crash)));
     }
 
     /// Returns a warning if the power losses had nothing to drop.

@@ -196,7 +196,9 @@ pub(crate) fn only_start(mut plan: Plan) -> Plan {
 /// Refuses a fault if this machine cannot run the tracer, even for a shell.
 fn check_tracer(fault: &str) -> io::Result<()> {
     let reason = match Program::spawn(Command::new("/bin/sh"), 0) {
-        Err(Error::Unsupported) => "it runs only on Linux, on x86-64 or 64-bit Arm".to_owned(),
+        Err(Error::Unsupported) => {
+            "it runs only on Linux 5.6 or later, on x86-64 or 64-bit Arm".to_owned()
+        }
         Err(Error::Forbidden { error }) => format!(
             "this system does not permit ptrace and pidfd_getfd ({error}); start the container with \
              --security-opt seccomp=unconfined, or set kernel.yama.ptrace_scope to 1 or less"

@@ -29,13 +29,15 @@ use glomer_engine::internal::drivers::states::StateRecorder;
 use glomer_engine::internal::drivers::timers::Timers;
 use glomer_engine::internal::drivers::virtual_time::{VirtualNodes, drive};
 use glomer_engine::internal::engine::{Engine, Warn};
+use glomer_runtime::internal::DiskModel;
+use glomer_runtime::sim::DiskUse;
 use memchr::memmem::Finder;
 
 use self::crashes::Crashes;
 use self::detect::ClockSupport;
 use self::eventually::Eventually;
 use self::node::{CLOCK, NodeSlot};
-use self::nodes::ProcessNodes;
+use self::nodes::{ProcessNodes, no_disk_latency};
 use self::search_notes::SearchNotes;
 use self::state_checks::{StateChecker, start_of};
 use self::state_lines::StateLines;
@@ -111,6 +113,13 @@ fn run_as(
     states: StateUse<'_>,
 ) -> io::Result<Run> {
     super::fits(&plan, Needs::VirtualTime)?;
+    let disk_latency = plan.disk_latency;
+    let has_slow_disks = !disk_latency.mean().is_zero();
+    if has_slow_disks && matches!(support, ClockSupport::None | ClockSupport::TracedProtocol) {
+        return Err(no_disk_latency(
+            "is no Glomer node, or runs under the tracer for --traced or `power-loss`",
+        ));
+    }
     let _core = OneCore::bind();
     let names = node_names(&plan)?;
     let per_node = match support {
@@ -133,9 +142,10 @@ fn run_as(
         .map(|program| StateChecker::start("--always", program));
     let eventually =
         (states.eventually).map(|program| Eventually::start(program, &plan.setting.nodes));
+    let model = |name: &str| DiskModel::new(seed, name, disk_latency, plan.draws_by_time());
     let mut nodes = ProcessNodes {
         seed,
-        draws_by_time: plan.draws_by_time(),
+        modes: plan.modes(),
         support,
         launch,
         notes: SearchNotes::default(),
@@ -146,7 +156,7 @@ fn run_as(
         directory: directory.path(),
         slots: names
             .iter()
-            .map(|name| NodeSlot::new(name.as_str()))
+            .map(|name| NodeSlot::new(name.as_str(), has_slow_disks.then(|| model(name.as_str()))))
             .collect(),
         due: BTreeSet::new(),
         buffer: Vec::new(),
@@ -165,6 +175,7 @@ fn run_as(
         followed: None,
         timers: Timers::default(),
         violation: None,
+        failed_crash: None,
         failure: None,
     };
     let mut engine = Engine::new(plan);
@@ -223,6 +234,14 @@ fn run_as(
     nodes.notes.finish(&nodes.chooser, &mut run);
     nodes.timers.finish(&mut run);
     nodes.crashes.finish(&mut run);
+    if has_slow_disks {
+        let used: Vec<DiskUse> = nodes
+            .slots
+            .iter()
+            .filter_map(|slot| Some(slot.disk.as_ref()?.used))
+            .collect();
+        run.impact.count_disks(&used, disk_latency.mean());
+    }
     if let Some(states) = nodes.states.as_ref()
         && run.fails_in_the_end()
     {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_engine::internal::engine::wire;
-use glomer_runtime::internal::{FiredTimer, FollowedTurn};
+use glomer_runtime::internal::{DiskModel, DiskReport, FiredTimer, FollowedTurn};
 use glomer_runtime::sim::{Chooser, Clock};
 use memchr::memmem::Finder;
 use serde::Deserialize;
@@ -73,6 +73,12 @@ pub(super) struct NodeSlot {
     pub(super) halt: Halt,
     /// When the node wants its next turn, by its own clock.
     pub(super) next: Option<Duration>,
+    /// The model of its disk, if syncs take time.
+    pub(super) disk: Option<DiskModel>,
+    /// When the sync in progress ends, by the time of the run.
+    pub(super) sync_end: Option<Duration>,
+    /// The time of a turn in which the node runs all that is due before its messages.
+    pub(super) wakes_first_at: Option<Duration>,
     /// Whether the node has sent anything besides the ends of its turns.
     pub(super) has_sent: bool,
     /// Time of the node's entry in [`ProcessNodes::due`](super::nodes::ProcessNodes).
@@ -80,7 +86,7 @@ pub(super) struct NodeSlot {
 }
 
 impl NodeSlot {
-    pub(super) fn new(name: &str) -> NodeSlot {
+    pub(super) fn new(name: &str, disk: Option<DiskModel>) -> NodeSlot {
         NodeSlot {
             name: name.to_owned(),
             process: None,
@@ -94,6 +100,9 @@ impl NodeSlot {
             is_in_turn: false,
             halt: Halt::None,
             next: None,
+            disk,
+            sync_end: None,
+            wakes_first_at: None,
             has_sent: false,
             due: None,
         }
@@ -126,7 +135,8 @@ impl NodeSlot {
         if self.turn == 0 || self.messages > 0 || self.halt == Halt::Released {
             return Some(Duration::ZERO);
         }
-        self.next.map(|next| self.clock.when(next))
+        let next = self.next.map(|next| self.clock.when(next));
+        next.into_iter().chain(self.sync_end).min()
     }
 
     /// Writes the message that starts a turn, and the messages of the turn, as far as the pipe
@@ -150,6 +160,7 @@ impl NodeSlot {
         let is_first_turn = self.turn == 0;
         self.turn += 1;
         self.is_in_turn = true;
+        let run_time = now;
         let now = self.clock.at(now);
         if let Some(VirtualProcess::Traced(process)) = &mut self.process {
             let lines: &[u8] = if is_first_turn { &[] } else { &self.inbox };
@@ -176,9 +187,18 @@ impl NodeSlot {
             if syncs {
                 body += r#","sync":true"#;
             }
+            if let Some(disk) = &self.disk {
+                body += &format!(r#","disk":{}"#, serde_json::json!(disk));
+            }
             if *chooser != Chooser::default() {
                 body += &format!(r#","choose":{}"#, serde_json::json!(chooser));
             }
+        }
+        if self.disk.is_some() {
+            body += &format!(r#","disk_now":{}"#, run_time.as_nanos());
+        }
+        if self.wakes_first_at.take() == Some(run_time) {
+            body += r#","wakes_first":true"#;
         }
         if !markers.is_empty() {
             body += &format!(r#","follow":{}"#, serde_json::json!(markers));
@@ -204,6 +224,25 @@ impl NodeSlot {
             Some(VirtualProcess::Traced(_)) | None => {}
         }
     }
+
+    /// Starts the last turn of a process with a simulated disk, in which it stores the writes that survive its kill.
+    /// Returns `false` if the process needs no such turn.
+    pub(super) fn begin_crash(&mut self) -> bool {
+        let Some(VirtualProcess::ClockProtocol(process)) = &mut self.process else {
+            return false;
+        };
+        if self.disk.is_none() || self.turn == 0 {
+            return false;
+        }
+        self.turn += 1;
+        let body = format!(
+            r#"{{"type":"clock","msg_id":{},"now":0,"messages":0,"crash":true}}"#,
+            self.turn
+        );
+        wire::write(process.output(), 0, CLOCK, &self.name, &body);
+        process.flush();
+        true
+    }
 }
 
 /// The reply with which a node ends a turn.
@@ -223,6 +262,7 @@ struct ClockReply {
     timeouts: Vec<u64>,
     /// What the node saw of the markers of this turn.
     followed: Option<FollowedTurn>,
+    disk: Option<Box<DiskReport>>,
     #[serde(flatten)]
     notes: SearchNotes,
 }
@@ -234,6 +274,7 @@ pub(super) struct TurnReport {
     pub(super) state: Option<String>,
     pub(super) timers: Vec<FiredTimer>,
     pub(super) followed: Option<FollowedTurn>,
+    pub(super) disk: Option<Box<DiskReport>>,
 }
 
 /// The meaning of a line that a node writes during a turn.
@@ -281,6 +322,7 @@ pub(super) fn read(line: &[u8], turn: u64, for_clock: &Finder<'_>) -> TurnLine {
                     state: done.state,
                     timers: timers.take(Journal::MOST_TIMERS).collect(),
                     followed: done.followed,
+                    disk: done.disk,
                 };
                 TurnLine::Done(report, done.notes)
             }

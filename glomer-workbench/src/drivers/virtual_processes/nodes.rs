@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use glomer_engine::faults::schedule::Modes;
 use glomer_engine::internal::drivers::run::Incident;
 use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::drivers::states::StateRecorder;
@@ -16,8 +17,8 @@ use glomer_engine::internal::engine::problem::{FirstTurnFailure, NonReply, Probl
 use glomer_engine::internal::engine::sightings::Lookout;
 use glomer_engine::internal::engine::{CrashDetails, Engine, wire};
 use glomer_engine::internal::text::excerpt;
-use glomer_runtime::internal::FollowedTurn;
 use glomer_runtime::internal::incarnation_at;
+use glomer_runtime::internal::{DiskReport, FollowedTurn};
 use glomer_runtime::sim::{Chooser, Health, Latency, node_seed};
 use memchr::memmem::Finder;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -57,7 +58,7 @@ const ROUNDS_UNSEEN: u32 = 64;
 
 pub(super) struct ProcessNodes<'a> {
     pub(super) seed: u64,
-    pub(super) draws_by_time: bool,
+    pub(super) modes: Modes,
     pub(super) support: ClockSupport,
     pub(super) launch: &'a Launch,
     pub(super) logs: NodeLogs,
@@ -93,6 +94,8 @@ pub(super) struct ProcessNodes<'a> {
     pub(super) timers: Timers,
     /// The turn whose state the checker rejected, with its time since the start of the run.
     pub(super) violation: Option<(Duration, Incident)>,
+    /// The problem of a node that did not end the turn before its kill.
+    pub(super) failed_crash: Option<Box<Problem>>,
     /// The error that has ended the run, and is not the fault of a node.
     pub(super) failure: Option<io::Error>,
 }
@@ -102,7 +105,7 @@ impl VirtualNodes for ProcessNodes<'_> {
         // `between_rounds` handles failures of the checker.
         let _ = self.show_state(now, node, String::new());
         let slot = &mut self.slots[node];
-        if self.draws_by_time {
+        if !self.modes.draws_by_count {
             slot.incarnation = incarnation_at(now, slot.incarnation);
         }
         let seed = node_seed(self.seed, &slot.name, slot.incarnation);
@@ -142,7 +145,13 @@ impl VirtualNodes for ProcessNodes<'_> {
     }
 
     fn kill(&mut self, node: usize) {
+        if self.slots[node].begin_crash()
+            && let Err(problem) = self.end_protocol_turn(Duration::ZERO, node, &mut |_, _| {})
+        {
+            self.failed_crash.get_or_insert(problem);
+        }
         let slot = &mut self.slots[node];
+        slot.sync_end = None;
         slot.process = None;
         slot.is_paused = false;
         slot.halt = Halt::None;
@@ -177,19 +186,19 @@ impl VirtualNodes for ProcessNodes<'_> {
         self.update_due(node);
     }
 
-    fn resume(&mut self, _: Duration, node: usize) {
+    fn resume(&mut self, now: Duration, node: usize) {
         self.slots[node].is_paused = false;
-        self.update_due(node);
+        self.catch_up(now, node);
     }
 
     fn skew(&mut self, now: Duration, node: usize, rate: f64) {
         self.slots[node].clock.set_rate(now, rate);
-        self.update_due(node);
+        self.catch_up(now, node);
     }
 
     fn leap(&mut self, now: Duration, node: usize, ahead: Duration) {
         self.slots[node].clock.leap(now, ahead);
-        self.update_due(node);
+        self.catch_up(now, node);
     }
 
     fn set_wall_clock(&mut self, node: usize, offset: i64) {
@@ -223,6 +232,9 @@ impl VirtualNodes for ProcessNodes<'_> {
         now: Duration,
         outlet: &mut Outlet<'_>,
     ) -> Result<Vec<usize>, Box<Problem>> {
+        self.crashes.record_simulated(now);
+        self.failed_crash.take().map_or(Ok(()), Err)?;
+
         // All nodes have their turns at the same time, so no node receives in this round what
         // another sends in it.
         let due = self.due.range(..=(now, usize::MAX));
@@ -233,7 +245,7 @@ impl VirtualNodes for ProcessNodes<'_> {
             let slot = &mut self.slots[*node];
             let greeting = Greeting {
                 seed: node_seed(self.seed, &slot.name, slot.incarnation - 1),
-                draws_by_time: self.draws_by_time,
+                draws_by_time: !self.modes.draws_by_count,
                 shows_state: self.lines.is_some(),
                 syncs: self.crashes.drops_unsynced,
                 chooser: &self.chooser,
@@ -327,6 +339,12 @@ impl VirtualNodes for ProcessNodes<'_> {
 }
 
 impl ProcessNodes<'_> {
+    /// Lets a node run what is due after its pause, or after a change of its clock.
+    fn catch_up(&mut self, now: Duration, node: usize) {
+        self.slots[node].wakes_first_at = self.modes.wakes_first.then_some(now);
+        self.update_due(node);
+    }
+
     /// Updates the entry of a node in `due`, after a change of its state or its clock.
     fn update_due(&mut self, node: usize) {
         let slot = &mut self.slots[node];
@@ -519,7 +537,7 @@ impl ProcessNodes<'_> {
                 self.followed = report.followed;
                 slot.is_in_turn = false;
                 slot.next = report.next;
-                return Ok(());
+                return self.follow_disk(node, report.disk);
             }
             match state {
                 ReadState::TooLong => {
@@ -550,6 +568,29 @@ impl ProcessNodes<'_> {
             }
             wait(process);
         }
+    }
+
+    /// Notes what a node has said about its simulated disk. Fails if it should have one, and has none.
+    fn follow_disk(
+        &mut self,
+        node: usize,
+        report: Option<Box<DiskReport>>,
+    ) -> Result<(), Box<Problem>> {
+        let slot = &mut self.slots[node];
+        let Some(model) = &mut slot.disk else {
+            return Ok(());
+        };
+        let Some(report) = report else {
+            return Err(self.fail(no_disk_latency(
+                "is no Glomer node, or must be built again with this version of glomer-runtime",
+            )));
+        };
+        *model = report.model;
+        slot.sync_end = report.next;
+        if let Some(crash) = report.crash {
+            self.crashes.add_simulated(&slot.name, crash);
+        }
+        Ok(())
     }
 
     /// Ends the turn of a node under `glomer-clock`. If the node speaks the clock protocol, its reply says
@@ -672,6 +713,14 @@ impl ProcessNodes<'_> {
         }
         self.show(Duration::ZERO, engine);
     }
+}
+
+/// Refuses a disk latency. `why` describes the program.
+pub(super) fn no_disk_latency(why: &str) -> io::Error {
+    io::Error::other(format!(
+        "the run has a disk latency, which Glomer cannot simulate for this program: it {why}. `glomer test` with \
+         --disk-latency 0 runs without that latency, but a replay is then another run than the recorded one"
+    ))
 }
 
 fn note_stray(stray: &mut Option<String>, node: &str, line: &[u8]) {

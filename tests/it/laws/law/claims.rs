@@ -146,9 +146,7 @@ fn had_effect(fault: &str, run: &Stored) -> Option<bool> {
             event["fault"] != fault && names.iter().any(|name| event["fault"] == *name)
         })
     };
-    let is_changed = list(&run.schedule["faults"])
-        .iter()
-        .any(|entry| entry["fault"] == "message");
+    let is_changed = run.schedule.get("message-changes").is_some();
     match fault {
         "partition" | "one-way-partition" => {
             let others = ["partition", "one-way-partition", "isolate-holder"];

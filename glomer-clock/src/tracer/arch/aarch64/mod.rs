@@ -219,6 +219,18 @@ pub(in crate::tracer) const FUNCTIONS: &[(&[u8], &[u8])] = &[
     (b"__kernel_gettimeofday", GETTIMEOFDAY),
 ];
 
+/// Returns code of at most `room` bytes that jumps `distance` bytes past its start.
+pub(in crate::tracer) fn jump(distance: u64, room: u64) -> Option<Vec<u8>> {
+    // `bti c` lets a call land on a guarded page. A function without room for it is on no such page.
+    const BTI_C: u32 = 0xd503_245f;
+    let branch = |distance: u64| (0x1400_0000 | (distance / 4) as u32).to_le_bytes();
+    match room {
+        8.. => Some([BTI_C.to_le_bytes(), branch(distance - 4)].concat()),
+        4.. => Some(branch(distance).to_vec()),
+        _ => None,
+    }
+}
+
 /// A function that runtimes look up, and can do without.
 pub(in crate::tracer) const GETRANDOM: &[u8] = b"__kernel_getrandom";
 

@@ -1,4 +1,4 @@
-//! Smaller versions of a script, which shrinking and experiments try.
+//! Smaller versions of a schedule, which shrinking and experiments try.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use glomer_runtime::sim::MessageChange;
 
-use super::Script;
+use super::Schedule;
 use crate::faults::Effect;
 use crate::workloads::{AnyWorkload, Notation};
 
-impl Script {
-    /// Returns the script without the operations with these ascending indices, and without those that depend on them.
-    pub fn without_operations(&self, removed: &[usize], workload: &AnyWorkload) -> Script {
+#[doc(hidden)]
+impl Schedule {
+    /// Returns the schedule without the operations with these ascending indices, and without those that depend on them.
+    pub fn without_operations(&self, removed: &[usize], workload: &AnyWorkload) -> Schedule {
         let operations = self.operations.iter().map(|op| (op.thread, op.notation()));
         let operations: Vec<(usize, Notation)> = operations.collect();
         let mut kept = BTreeSet::new();
@@ -25,8 +26,8 @@ impl Script {
         self.with_operations(&kept)
     }
 
-    /// Returns the script with these operations only.
-    pub fn with_operations(&self, kept: &BTreeSet<usize>) -> Script {
+    /// Returns the schedule with these operations only.
+    pub fn with_operations(&self, kept: &BTreeSet<usize>) -> Schedule {
         let mut smaller = self.clone();
         let mut indices = 0..;
         smaller
@@ -35,8 +36,16 @@ impl Script {
         smaller.without_idle_triggers()
     }
 
-    /// Returns the script up to a time.
-    pub fn until(&self, end: Duration) -> Script {
+    /// Returns the schedule with another seed.
+    pub fn with_seed(&self, seed: u64) -> Schedule {
+        Schedule {
+            seed,
+            ..self.clone()
+        }
+    }
+
+    /// Returns the schedule up to a time.
+    pub fn until(&self, end: Duration) -> Schedule {
         let mut shorter = self.clone();
         shorter.time_limit = end;
         shorter.operations.retain(|op| op.at < end);
@@ -47,18 +56,18 @@ impl Script {
     /// Returns the number of options, final crashes, changed messages, faults and crashes in restarts. Triggers do
     /// not count, because they leave with their writes.
     pub fn removable_faults(&self) -> usize {
-        let effects = self.faults.iter().flat_map(|fault| &fault.effects);
         self.choices.len()
             + usize::from(self.final_crash.is_some())
             + self.message_changes.len()
             + self.faults.len()
-            + effects
+            + self
+                .effects()
                 .filter(|effect| matches!(effect, Effect::InRestart(_)))
                 .count()
     }
 
-    /// Returns the script without some of its [removable](Script::removable_faults) faults.
-    pub fn without_faults(&self, removed: Range<usize>) -> Script {
+    /// Returns the schedule without some of its [removable](Schedule::removable_faults) faults.
+    pub fn without_faults(&self, removed: Range<usize>) -> Schedule {
         let mut smaller = self.clone();
         let mut indices = 0..;
         let mut stays = || {
@@ -79,13 +88,23 @@ impl Script {
         smaller.without_idle_triggers()
     }
 
-    /// Returns the script [without a node](glomer_checkers_core::internal::Cast::without_node), its clients, and
+    /// Returns the schedule [without a node](glomer_checkers_core::internal::Cast::without_node), its clients, and
     /// the effects on it.
-    pub fn without_node(&self, removed: usize) -> Script {
+    pub fn without_node(&self, removed: usize) -> Schedule {
         let mut smaller = self.clone();
-        smaller.cast = self.cast.without_node(removed);
+        let cast = self.cast();
+        let rest = cast.without_node(removed);
+        smaller.nodes = rest.nodes().to_vec();
+        smaller.concurrency = rest.threads();
+        if let Some(names) = &mut smaller.client_nodes {
+            *names = rest
+                .client_nodes()
+                .iter()
+                .map(|node| rest.nodes()[*node].clone())
+                .collect();
+        }
         smaller.operations.retain_mut(|op| {
-            let thread = self.cast.thread_without_node(op.thread, removed);
+            let thread = cast.thread_without_node(op.thread, removed);
             thread.inspect(|thread| op.thread = *thread).is_some()
         });
 
@@ -98,8 +117,8 @@ impl Script {
             !fault.effects.iter().all(Effect::is_crash_point)
         });
 
-        let names = self.cast.nodes();
-        let rename = |name: &str| Some(&names[renumber(self.cast.index(name)?)?]);
+        let names = &self.nodes;
+        let rename = |name: &str| Some(&names[renumber(cast.index(name)?)?]);
         let changes = self.message_changes.iter().filter_map(|change| {
             let [from, to] = [rename(&change.from)?, rename(&change.to)?];
             Some(MessageChange::new(from, to, change.number, change.fate))
@@ -108,11 +127,11 @@ impl Script {
         smaller.without_idle_triggers()
     }
 
-    /// Returns the script without the nodes with these ascending indices. The last node with clients stays.
-    pub fn without_nodes(&self, removed: impl DoubleEndedIterator<Item = usize>) -> Script {
+    /// Returns the schedule without the nodes with these ascending indices. The last node with clients stays.
+    pub fn without_nodes(&self, removed: impl DoubleEndedIterator<Item = usize>) -> Schedule {
         let mut smaller = self.clone();
         for node in removed.rev() {
-            if smaller.cast.client_nodes() != [node] {
+            if smaller.cast().client_nodes() != [node] {
                 smaller = smaller.without_node(node);
             }
         }
@@ -135,7 +154,7 @@ impl Script {
     }
 
     /// Removes the triggers whose write is gone, or that no fault follows.
-    fn without_idle_triggers(mut self) -> Script {
+    fn without_idle_triggers(mut self) -> Schedule {
         let invocations: BTreeSet<Duration> = self.operations.iter().map(|op| op.at).collect();
         let last_change = self
             .faults
