@@ -3,6 +3,7 @@
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::Op;
 use glomer_checkers_core::internal::ReasonExt;
+use glomer_checkers_core::internal::without_numbers;
 use glomer_checkers_core::verdict::{Reason, Validity};
 use glomer_engine::internal::drivers::run::Unsettled;
 use glomer_engine::internal::engine::epilogue::{
@@ -139,7 +140,7 @@ impl Identity {
     pub fn from_words(text: &str) -> Identity {
         Identity {
             kind: Kind::NodeError,
-            what: glomer_checkers_core::internal::without_numbers(text),
+            what: without_numbers(text),
         }
     }
 

@@ -540,6 +540,10 @@ pub fn involves_client(src: &str, dest: &str) -> bool {
 mod tests {
     use super::*;
 
+    fn event(time: i64, kind: EventKind, id: u64, message: [&Arc<str>; 3]) -> NetEvent {
+        NetEvent::new(time, kind, id, message.map(Arc::clone))
+    }
+
     #[test]
     fn counts_everything_and_keeps_the_first_events() {
         let mut journal = Journal::default();
@@ -548,24 +552,14 @@ mod tests {
         let body: Arc<str> = "x".repeat(1 << 20).into();
         let many = (Journal::BYTES / Journal::EXCERPT_BYTES) as u64;
         for id in 0..many {
-            journal.record(NetEvent::new(
-                0,
-                EventKind::Send,
-                id,
-                [&n1, &n2, &body].map(Arc::clone),
-            ));
-            journal.record(NetEvent::new(
-                1,
-                EventKind::Recv,
-                id,
-                [&n1, &c1, &body].map(Arc::clone),
-            ));
+            journal.record(event(0, EventKind::Send, id, [&n1, &n2, &body]));
+            journal.record(event(1, EventKind::Recv, id, [&n1, &c1, &body]));
         }
-        journal.record(NetEvent::new(
+        journal.record(event(
             2,
             EventKind::Drop(Dropped::Partition),
             0,
-            [&n1, &n2, &body].map(Arc::clone),
+            [&n1, &n2, &body],
         ));
 
         let kept: usize = (journal.events().iter())
@@ -602,18 +596,8 @@ mod tests {
         let long: Arc<str> = "é".repeat(Journal::WHOLE_BYTES / 8).into();
         let short: Arc<str> = "é".repeat(Journal::EXCERPT_BYTES / 2).into();
         for id in 0..8 {
-            journal.record(NetEvent::new(
-                0,
-                EventKind::Send,
-                id,
-                [&n1, &n2, &long].map(Arc::clone),
-            ));
-            journal.record(NetEvent::new(
-                0,
-                EventKind::Send,
-                id,
-                [&n1, &n2, &short].map(Arc::clone),
-            ));
+            journal.record(event(0, EventKind::Send, id, [&n1, &n2, &long]));
+            journal.record(event(0, EventKind::Send, id, [&n1, &n2, &short]));
         }
         let (long_ones, short_ones): (Vec<&NetEvent>, Vec<&NetEvent>) = journal
             .events()
@@ -623,6 +607,7 @@ mod tests {
         let (whole, truncated) = long_ones.split_at(4);
         assert!(whole.iter().all(|event| event.body == long));
         for event in truncated {
+            assert!(event.is_truncated);
             let mark = format!("é… ({} bytes)", Journal::WHOLE_BYTES / 4);
             assert!(event.body.ends_with(&mark), "{}", event.body);
             assert!(event.body.len() < Journal::EXCERPT_BYTES + 32);

@@ -204,7 +204,7 @@ fn the_later_carrier_ends_soon_after_a_partition() {
 }
 
 #[test]
-fn a_running_carrier_of_a_released_version_stays() {
+fn a_running_carrier_of_the_released_version_stays() {
     let released = Member::new("n1", "n1", seconds(0)).released();
     let mut network = Network::new(0, vec![released, Member::new("n1", "n1", seconds(1))]);
     network.is_partitioned = true;
