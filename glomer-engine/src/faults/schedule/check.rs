@@ -92,9 +92,7 @@ impl Schedule {
     /// If a name is invalid, a number exceeds its limits, or a part refers to a missing one.
     #[doc(hidden)]
     pub fn check(&self) -> Result<(), ScheduleError> {
-        self.check_sizes()?;
-        NodeName::of_test(&self.nodes)
-            .map_err(|(index, error)| ScheduleError::at("nodes", index, error.to_string()))?;
+        self.check_cluster()?;
         for (index, op) in self.operations.iter().enumerate() {
             let invalid = |problem| ScheduleError::at("operations", index, problem);
             limits::time(op.at).map_err(invalid)?;
@@ -178,7 +176,7 @@ impl Schedule {
         Ok(())
     }
 
-    fn check_sizes(&self) -> Result<(), ScheduleError> {
+    pub(super) fn check_cluster(&self) -> Result<(), ScheduleError> {
         let nodes = self.nodes.len();
         if nodes == 0 {
             return Err(ScheduleError::new(
@@ -192,6 +190,8 @@ impl Schedule {
                 format!("the schedule has {nodes} nodes; the maximum is {MAX_NODES}"),
             ));
         }
+        NodeName::of_test(&self.nodes)
+            .map_err(|(index, error)| ScheduleError::at("nodes", index, error.to_string()))?;
         if !(1..=MAX_CLIENTS).contains(&self.concurrency) {
             let problem = format!(
                 "{} is not a number of clients; use a number from 1 to {MAX_CLIENTS}",

@@ -120,29 +120,7 @@ impl ScheduleFile<'_> {
     }
 
     pub(super) fn into_schedule(self) -> Result<Schedule, ScheduleError> {
-        let nodes: NodeIndices<'_> = self.nodes.iter().map(String::as_str).zip(0..).collect();
-        let mut faults = Vec::new();
-        for (index, entry) in self.faults.into_iter().enumerate() {
-            let effects = entry
-                .effects
-                .into_iter()
-                .map(|effect| effect.into_effect(&nodes));
-            let effects: Result<_, String> = effects.collect();
-            faults.push(PlannedFault {
-                fault: entry.fault,
-                value: entry.value,
-                begin: entry.begin,
-                end: entry.end,
-                effects: effects.map_err(|problem| ScheduleError::at("faults", index, problem))?,
-            });
-        }
-        let mut message_changes = Vec::new();
-        for (index, text) in self.message_changes.iter().enumerate() {
-            let invalid = |problem: String| ScheduleError::at("message-changes", index, problem);
-            message_changes.push(text.parse().map_err(invalid)?);
-        }
-
-        let schedule = Schedule {
+        let mut schedule = Schedule {
             workload: self.workload,
             seed: self.seed,
             nodes: self.nodes,
@@ -153,17 +131,38 @@ impl ScheduleFile<'_> {
             is_shrunk: self.shrunk,
             modes: self.modes,
             operations: self.operations.into_owned(),
-            faults,
             triggers: self
                 .triggers
                 .iter()
                 .map(|write| write.begin..write.end)
                 .collect(),
             choices: self.choices,
-            message_changes,
             final_crash: self.final_crash,
-            typed_command: Vec::new(),
+            ..Schedule::default()
         };
+        schedule.check_cluster()?;
+
+        let nodes: NodeIndices<'_> = schedule.nodes.iter().map(String::as_str).zip(0..).collect();
+        for (index, entry) in self.faults.into_iter().enumerate() {
+            let effects = entry
+                .effects
+                .into_iter()
+                .map(|effect| effect.into_effect(&nodes));
+            let effects: Result<_, String> = effects.collect();
+            schedule.faults.push(PlannedFault {
+                fault: entry.fault,
+                value: entry.value,
+                begin: entry.begin,
+                end: entry.end,
+                effects: effects.map_err(|problem| ScheduleError::at("faults", index, problem))?,
+            });
+        }
+        for (index, text) in self.message_changes.iter().enumerate() {
+            let invalid = |problem: String| ScheduleError::at("message-changes", index, problem);
+            schedule
+                .message_changes
+                .push(text.parse().map_err(invalid)?);
+        }
         schedule.check()?;
         Ok(schedule)
     }
