@@ -39,6 +39,7 @@ pub(crate) fn assert_command_of_test_passes(name: &str, tests: Tests) {
 pub(crate) fn lengthened(smallest: &Schedule) -> Schedule {
     let mut schedule: Schedule = smallest.clone();
     schedule.time_limit += secs(1);
+    schedule.is_shrunk = false;
     schedule
 }
 
