@@ -162,7 +162,8 @@ fn a_test_neither_prints_nor_stores_its_password() {
     let mut text = format!("{:?}", Output::run(&args));
     for file in ["schedule.json", "index.html"] {
         let stored = fs::read_to_string(store.path().join("latest").join(file)).unwrap();
-        assert!(stored.contains(&server.url()), "{file} has no command");
+        // Only the page has a command.
+        assert_eq!(stored.contains(&server.url()), file == "index.html");
         text += &stored;
     }
     assert!(!text.contains("hunter2"));
