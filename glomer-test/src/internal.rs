@@ -15,24 +15,20 @@ pub mod checks {
     pub use crate::checks::*;
 }
 
-pub mod diagram {
-    pub use crate::diagram::*;
-}
-
 pub mod explanation {
     pub use crate::explanation::*;
+}
+
+pub mod inquiry {
+    pub use crate::inquiry::*;
 }
 
 pub mod judge {
     pub use crate::judge::*;
 }
 
-pub mod layout {
-    pub use crate::layout::*;
-}
-
-pub mod results {
-    pub use crate::results::*;
+pub mod report {
+    pub use crate::report::*;
 }
 
 pub mod search {

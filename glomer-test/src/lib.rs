@@ -73,32 +73,23 @@
 
 #![doc(html_root_url = "https://docs.rs/glomer-test/latest")]
 
-// Facts flow one way, as data:
-//
-// 1. A `case` gives the plan, which the engine runs and records.
-// 2. The `checks` turn the record into findings.
-// 3. The `judge`, a pure function, turns the findings into a verdict.
-// 4. The `explanation` puts the findings into words.
-// 5. The `results` hold all of that. A `diagram` draws them, and `stored` saves them.
-//
-// A `search` repeats these steps for many seeds, and shrinks the runs that fail.
+// Facts flow one way, as data. ARCHITECTURE.md has the layers, and `search/mod.rs` the path of a run through them.
 
 // First, so that rustdoc lists `Test::new` before the methods for replicas.
 mod test;
 
 mod case;
 mod checks;
-mod diagram;
 mod environment;
 mod explanation;
+mod inquiry;
 #[doc(hidden)]
 pub mod internal;
 mod judge;
-mod layout;
 mod printable;
 pub mod record;
 pub mod replica;
-mod results;
+mod report;
 mod search;
 mod stored;
 
@@ -109,10 +100,9 @@ pub use glomer_checkers_core::{checker, edn, history, objects, verdict};
 pub use glomer_engine::internal::drivers::Run;
 #[doc(inline)]
 pub use glomer_engine::{faults, workloads};
-pub use results::Results;
-pub use results::tested::Tested;
-pub use search::shrink::Shrunk;
-pub use test::{Test, Tests};
+pub use inquiry::shrink::Shrunk;
+pub use report::results::Results;
+pub use test::{Test, Tested, Tests};
 
 /// The items needed to write a custom workload.
 ///

@@ -30,7 +30,8 @@ use glomer_test::faults::Partition;
 use glomer_test::faults::plan::Plan;
 use glomer_test::faults::schedule::Schedule;
 use glomer_test::history::OpType;
-use glomer_test::internal::results::{Expectations, check_run};
+use glomer_test::internal::case::Case;
+use glomer_test::internal::judge::Trial;
 use glomer_test::verdict::Validity;
 use glomer_test::workloads::{Broadcast, Echo};
 use glomer_workbench::internal::command::options::program::ProgramOptions;
@@ -283,22 +284,14 @@ fn measure(launch: &Launch, plan: &Plan, runs: u32) -> io::Result<Costs> {
         let (_, start) = cost(|| run(idle))?;
         add(&mut costs.start, start);
 
-        let expected = Expectations {
-            faults: plan.faults.clone(),
-            workload: plan.workload.clone(),
-            setting: plan.setting.clone(),
-            availability: None,
-            seed,
-            stale_reads_may_hide: false,
-        };
         let began = Instant::now();
-        let (ran, turning) = cost(|| run(plan))?;
+        let (ran, turning) = cost(|| run(plan.clone()))?;
         add(&mut costs.run, turning);
-        let (results, checking) = cost(|| Ok(check_run(&ran, &expected)))?;
+        let (trial, checking) = cost(|| Ok(Trial::new(Case::default(), plan, ran)))?;
         add(&mut costs.check, checking);
         costs.wall += began.elapsed();
-        costs.valid += u32::from(results.validity == Validity::True);
-        if let Timing::Virtual { turns, .. } = ran.timing {
+        costs.valid += u32::from(trial.validity() == Validity::True);
+        if let Timing::Virtual { turns, .. } = trial.run.timing {
             costs.turns += turns;
         }
     }

@@ -63,7 +63,7 @@ use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::internal::Workloads;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::{ClockKind, numbered_nodes, option};
-use glomer_test::internal::results::FAILURE;
+use glomer_test::internal::judge::FAILURE;
 use glomer_workbench::internal::command::options::TestOptions;
 use glomer_workbench::internal::command::test::{fit, run_elsewhere};
 use glomer_workbench::internal::drivers::terminal::print_error;

@@ -7,8 +7,8 @@ use glomer_checkers_core::verdict::Validity;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::Run;
 use glomer_engine::internal::engine::problem::Problem;
-use glomer_test::Tested;
 use glomer_test::internal::case::Case;
+use glomer_test::internal::judge::Trial;
 use tokio::time::{sleep, timeout};
 
 use super::carriers::{Carriers, out_of_reach};
@@ -138,7 +138,7 @@ impl Outage {
     /// because the loss may have caused its failure.
     pub(super) fn add_to(self, mut run: Run, case: &Case, plan: Plan) -> Run {
         run.epilogue.has_outside_loss = true;
-        let undisturbed = Tested::of(case.clone(), plan, run);
+        let undisturbed = Trial::new(case.clone(), plan, run);
         let has_coped = undisturbed.validity() == Validity::True;
         let mut run = undisturbed.run;
         let Outage { what, remedy } = self;

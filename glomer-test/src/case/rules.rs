@@ -12,7 +12,7 @@ pub struct Rules {
     pub role: Role,
     /// Whether node errors fail the run.
     pub errors: ErrorRule,
-    /// Whether the run was shrunk from one that Maelstrom may reject.
+    /// Whether the run is the result of shrinking.
     pub is_shrunk: bool,
     /// Whether the user accepts runs in which a function never succeeds.
     pub tolerates_unknown: bool,

@@ -8,7 +8,6 @@ use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 
-use super::expectations::Expectations;
 use super::finding::{Finding, Kind};
 use super::verdicts::Verdicts;
 
@@ -21,19 +20,14 @@ const FAILURE_FIGURES: [&str; 5] = [
     "stale-count",
 ];
 
-pub(super) fn findings(
-    run: &Run,
-    plan: &Plan,
-    expected: &Expectations,
-    checked: &Verdicts,
-) -> Vec<Finding> {
+pub(super) fn findings(run: &Run, plan: &Plan, checked: &Verdicts) -> Vec<Finding> {
     if checked.validity() == Validity::True {
         return Vec::new();
     }
     let repeated = after_repeated_reads(run, plan, &checked.workload);
     let workload = repeated.as_ref().unwrap_or(&checked.workload);
     let of_workload = kind_of_rejection(workload, &checked.stats);
-    let nodes = &expected.setting.nodes;
+    let nodes = &plan.setting.nodes;
     let mut findings = Vec::new();
     for (checker, verdict, kind) in [
         ("workload", workload, of_workload),
@@ -55,7 +49,7 @@ pub(super) fn findings(
             continue;
         }
         // The headlines of Glomer's own checkers differ only in numbers, so they need no source location.
-        let is_custom = kind == of_workload && expected.workload.is_custom();
+        let is_custom = kind == of_workload && plan.workload.is_custom();
         // A span takes a pass over the history, which a run without faults can skip.
         let has_faults = !run.journal.faults().is_empty();
         for reason in verdict.reasons() {

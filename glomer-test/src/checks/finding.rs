@@ -350,6 +350,21 @@ impl Finding {
         }
     }
 
+    /// Returns the operations that show the finding, by the indices of their invocations.
+    pub(crate) fn operations(&self) -> Vec<usize> {
+        match self {
+            Finding::Rejected { reason, .. } => reason.operations().to_vec(),
+            Finding::DirtyWrites(writes) => writes.iter().map(|write| write.operation).collect(),
+            Finding::Dropped { first, .. } | Finding::Unusable(FailedRequests { first, .. }) => {
+                vec![first.operation]
+            }
+            Finding::Endless(requests) | Finding::Unsupported(requests) => {
+                vec![requests.first.index]
+            }
+            _ => self.first_symptom().map_or(Vec::new(), Symptom::operations),
+        }
+    }
+
     /// Returns the identity. If the finding has a source location, its wording is ignored.
     pub fn identity(&self) -> Identity {
         let mut what = self.location().unwrap_or(self.name()).to_owned();

@@ -3,7 +3,6 @@
 pub mod answers;
 mod checkers;
 pub mod dirty_writes;
-pub(crate) mod expectations;
 pub mod finding;
 mod nodes;
 mod progress;
@@ -19,12 +18,11 @@ use serde::{Deserialize, Serialize};
 
 use self::answers::Answers;
 pub(crate) use self::checkers::follows_power_loss;
-use self::expectations::Expectations;
 use self::finding::Finding;
-pub(crate) use self::progress::missed_replication;
 pub(crate) use self::symptom::Scope;
 pub use self::symptom::Symptom;
 use self::verdicts::Verdicts;
+use crate::case::rules::Rules;
 
 /// A check of a `Test` or a target of a challenge that failed. Only these have its code, so a stored run keeps
 /// this result.
@@ -40,13 +38,12 @@ pub struct FailedCheck {
 pub(super) fn findings(
     run: &Run,
     plan: &Plan,
-    expected: &Expectations,
     checked: &Verdicts,
     answers: &Answers,
-    requires_replies: bool,
+    rules: Rules,
 ) -> Vec<Finding> {
     let mut findings = nodes::findings(run, plan);
-    findings.extend(checkers::findings(run, plan, expected, checked));
+    findings.extend(checkers::findings(run, plan, checked));
     // An early end leaves operations without a result, and skips the last checks.
     if run.problem.is_none() {
         findings.extend(progress::findings(run, plan));
@@ -54,11 +51,22 @@ pub(super) fn findings(
             findings.extend(dirty_writes::finding(run, plan));
         }
         if answers.results < answers.operations {
-            findings.extend(requests::findings(run, plan, answers, requires_replies));
+            findings.extend(requests::findings(
+                run,
+                plan,
+                answers,
+                rules.requires_replies,
+            ));
         }
     }
     if answers.operations == 0 {
         findings.push(Finding::NoOperation);
+    }
+    if rules.requires_replication
+        && let Some(missed) = progress::missed_replication(run, plan)
+    {
+        findings.retain(|finding| !matches!(finding, Finding::NotReplicated(_)));
+        findings.push(missed);
     }
     findings
 }

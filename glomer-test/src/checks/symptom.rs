@@ -99,6 +99,16 @@ impl Symptom {
         self.alike.first().unwrap_or(&self.last).index
     }
 
+    /// Returns the writes that the node may lack or its first failed operation, and its last try.
+    pub(super) fn operations(&self) -> Vec<usize> {
+        let mut operations = match self.lacks {
+            Some(_) => self.writes.clone(),
+            None => vec![self.start()],
+        };
+        operations.push(self.last.index);
+        operations
+    }
+
     /// Returns the time of the first operation that may show it.
     pub(crate) fn since(&self) -> i64 {
         let first = self.earlier.iter().chain(&self.alike).next();

@@ -3,9 +3,11 @@
 
 use glomer_checkers_core::checker::{Availability, availability};
 use glomer_checkers_core::history::History;
-use glomer_checkers_core::internal::{exceptions, stats};
+use glomer_checkers_core::internal::{VerdictExt, exceptions, stats};
 use glomer_checkers_core::verdict::{Validity, Verdict, merge_validity};
+use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
+use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::workloads::Setting;
 
 /// All verdicts on a history.
@@ -74,6 +76,22 @@ pub fn check_history(
 ) -> Verdicts {
     let expected = expected.or_else(|| workload.availability());
     with_verdict(workload.check(setting, record), record, expected)
+}
+
+/// Returns the verdicts of the checkers on a run.
+pub fn check_run(run: &Run, plan: &Plan, expected: Option<Availability>) -> Verdicts {
+    let workload = &plan.workload;
+    let mut checked = match run.epilogue.refuted.as_ref().or(run.verdict.as_ref()) {
+        Some(verdict) => {
+            let expected = expected.or_else(|| workload.availability());
+            with_verdict(verdict.clone(), &run.history, expected)
+        }
+        None => check_history(workload, &plan.setting, &run.history, expected),
+    };
+    if run.lacks_final_phase {
+        checked.workload = checked.workload.without_final_phase();
+    }
+    checked
 }
 
 /// Checks a history of which the workload's checker has already given its verdict.

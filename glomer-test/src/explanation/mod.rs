@@ -11,13 +11,16 @@
 pub(crate) mod collect;
 mod differences;
 pub(crate) mod draft;
+mod error_codes;
 pub mod experiments;
 pub(crate) mod facts;
 pub mod index;
+pub mod saving_change;
 mod select;
 pub mod text;
 pub mod trail;
 pub mod turns;
+pub(crate) mod warnings;
 pub(crate) mod words;
 
 use std::collections::BTreeSet;
@@ -44,7 +47,7 @@ use self::turns::Turns;
 pub use self::words::errors::without_backtraces;
 use self::words::sentences::{with_errors, with_fact};
 use crate::checks::finding::Finding;
-use crate::results::judged::Judged;
+use crate::judge::Trial;
 
 /// Number of columns of the turns, where the terminal is not known.
 const WIDTH: usize = 100;
@@ -61,6 +64,8 @@ pub struct Explanation {
     reasons: Vec<Reason>,
     /// Number of first reasons that a brief explanation shows whole.
     leading: usize,
+    /// Whether that must include the first one, because the run explains itself.
+    is_first_whole: bool,
     /// Number of further reasons.
     left_out: usize,
     /// The errors that the first reason quotes.
@@ -139,13 +144,41 @@ impl Explanation {
         Explanation::from_drafts(drafts, &Experiments::default())
     }
 
-    /// Explains the judgement on a run.
-    pub(crate) fn new(judged: &Judged, run: &Run, plan: &Plan) -> Explanation {
-        let stuck = judged
-            .at(&judged.judgement.reasons)
+    /// Explains the verdict of a run, with what experiments have confirmed.
+    pub(crate) fn new(trial: &Trial, experiments: &Experiments) -> Explanation {
+        let stuck = trial
+            .at(&trial.judgement.reasons)
             .find_map(Finding::first_symptom);
-        let index = Index::new(run, plan, stuck);
-        Explanation::from_drafts(collect::collect(judged, &index), &judged.experiments)
+        let index = Index::new(&trial.run, &trial.plan, stuck);
+        let drafts = collect::collect(trial, experiments, &index);
+        let mut why = Explanation::from_drafts(drafts, experiments);
+        why.is_first_whole = trial.run.explains_itself();
+        if why.is_first_whole {
+            why.leading = why.leading.max(1).min(why.reasons.len());
+        }
+        if trial.validity() == Validity::False {
+            why.trails.clone_from(&experiments.trails);
+            why.turns.clone_from(&experiments.turns);
+        }
+        why
+    }
+
+    /// Returns the reasons of a stored run, with the trails and the turns of this explanation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn replaced_by(self, stored: Explanation) -> Explanation {
+        Explanation {
+            leading: usize::from(self.is_first_whole).min(stored.reasons.len()),
+            trails: self.trails,
+            turns: self.turns,
+            ..stored
+        }
+    }
+
+    /// Returns the reason that gives the run its verdict. Node errors may come before it.
+    #[doc(hidden)]
+    pub fn decisive_reason(&self) -> Option<&Reason> {
+        self.reasons.get(self.decisive)
     }
 
     fn from_drafts(drafts: Drafts<'_>, experiments: &Experiments) -> Explanation {
@@ -191,16 +224,6 @@ impl Explanation {
             }
             _ => {}
         }
-    }
-
-    /// Lets a brief explanation show all lines of the first reason.
-    pub(crate) fn keep_first_whole(&mut self) {
-        self.leading = self.leading.max(1).min(self.reasons.len());
-    }
-
-    /// Returns whether the explanation says that Maelstrom would accept the run.
-    pub(crate) fn names_maelstrom(&self) -> bool {
-        self.reasons.iter().any(Reason::is_accepted_by_maelstrom)
     }
 
     /// Removes the sentence that Maelstrom would accept the run.

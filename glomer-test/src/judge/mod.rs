@@ -15,12 +15,17 @@
 //! the same facts their verdicts differ only as their [`Rules`] do.
 
 pub mod ending;
+pub mod recording;
 mod search;
+mod slowness;
+mod trial;
 
 use glomer_checkers_core::verdict::Validity;
 
-use self::ending::Ending;
+pub use self::ending::{Ending, FAILURE};
 pub use self::search::{Shortfall, Tally};
+pub use self::slowness::Diagnosis;
+pub use self::trial::Trial;
 use crate::case::rules::{ErrorRule, Role, Rules};
 use crate::checks::answers::{Answers, Lack, Missing, Probes};
 use crate::checks::finding::Kind;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Condvar, Mutex};
 
-use super::lock::locked;
+use crate::inquiry::locked;
 
 /// The indices of the runs that have begun and not ended.
 #[derive(Default)]

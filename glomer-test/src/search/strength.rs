@@ -11,9 +11,9 @@ use std::{fmt, io};
 use glomer_checkers_core::internal::counted;
 use glomer_runtime::internal::find_first_on;
 
-use super::lock::locked;
-use super::nodes::{Purpose, run_unless_check_crashes};
-use super::seeds::{Inputs, Search, Step, Threads};
+use super::{Inputs, Investigation, Search, Threads};
+use crate::case::Case;
+use crate::inquiry::{Purpose, locked};
 
 /// No variant starts after this much real time.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
@@ -31,20 +31,23 @@ pub struct Strength {
 }
 
 impl Search<'_> {
-    /// Continues a regression test after the failure that has ended it, only to count. `recorded` is the seed of the
-    /// schedule. Returns `None` for another search, or if no variant ran.
+    /// Continues the regression test of a case after the failure that has ended it, only to count. Returns `None` for
+    /// another search, or if no variant ran.
     ///
     /// # Errors
     /// If an input is wrong, or a run cannot take place.
     pub fn strength(
         &self,
-        last: &Step,
-        recorded: u64,
+        case: &Case,
+        last: Option<&Investigation>,
         indices: Range<u64>,
         inputs: &Inputs<'_>,
     ) -> io::Result<Option<Strength>> {
-        let tested = &last.tested;
-        if !tested.rules().tries_neighbours || tested.fails_with_any_seed() {
+        let Some((last, recorded)) = last.zip(case.schedule.as_ref()) else {
+            return Ok(None);
+        };
+        let tested = &last.report;
+        if !tested.rules.tries_neighbours || tested.fails_with_any_seed() {
             return Ok(None);
         }
 
@@ -52,21 +55,19 @@ impl Search<'_> {
         let verdicts: Mutex<BTreeMap<u64, bool>> = Mutex::default();
         let continues = |index: &u64| {
             let failures = locked(&verdicts).values().filter(|fails| **fails).count();
-            *index <= last.place
-                || failures < ENOUGH && began.elapsed() < TIME_LIMIT && !self.nodes.is_interrupted()
+            *index <= last.index
+                || failures < ENOUGH && began.elapsed() < TIME_LIMIT && !self.lab.is_interrupted()
         };
         let run = |thread: usize, index: u64| -> io::Result<()> {
             let (case, plan) = inputs(index).map_err(io::Error::other)?;
-            let fails = if plan.seed == recorded {
+            let fails = if plan.seed == recorded.seed {
                 None
-            } else if index <= last.place {
-                Some(index == last.place)
+            } else if index <= last.index {
+                Some(index == last.index)
             } else {
-                let variant =
-                    run_unless_check_crashes(self.nodes, case, plan, Purpose::Verdict(thread))?;
-                variant.and_then(|variant| {
-                    (!self.nodes.is_interrupted()).then(|| variant.has_failed())
-                })
+                let variant = self.lab.run_variant(case, plan, Purpose::Verdict(thread))?;
+                variant
+                    .and_then(|variant| (!self.lab.is_interrupted()).then(|| variant.has_failed()))
             };
             locked(&verdicts).extend(fails.map(|fails| (index, fails)));
             Ok(())

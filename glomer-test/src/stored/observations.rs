@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::case::rules::Rules;
 use crate::checks::FailedCheck;
-use crate::results::tested::Tested;
-use crate::search::summary::Summary;
+use crate::checks::finding::Finding;
+use crate::report::Report;
+use crate::report::summary::Summary;
 
 /// The rules of a run, and what its driver saw.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -54,6 +55,9 @@ pub struct Observations {
     /// The targets of its challenge that the run missed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missed_targets: Vec<FailedCheck>,
+    /// For a smallest run, whether Maelstrom would accept the run that it was shrunk from.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub original_passes_maelstrom: bool,
 }
 
 /// What happened after the main phase, apart from the entries.
@@ -68,14 +72,18 @@ pub struct StoredEpilogue {
 }
 
 impl Observations {
-    pub(crate) fn new(tested: &Tested) -> Observations {
-        let run = &tested.run;
-        let mut unused_options = tested.plan.setting.choices.clone();
+    pub(crate) fn new(report: &Report) -> Observations {
+        let run = &report.run;
+        let mut unused_options = report.plan.setting.choices.clone();
         unused_options.retain(|name, _| !run.choices.contains_key(name));
+        let missed_targets = report.findings.iter().filter_map(|finding| match finding {
+            Finding::MissedTarget(target) => Some(target.clone()),
+            _ => None,
+        });
         Observations {
             unused_options,
-            caveat: Summary::from_run(tested).caveat(),
-            rules: tested.rules(),
+            caveat: Summary::from_run(report).caveat(),
+            rules: report.rules,
             epilogue: Some(StoredEpilogue {
                 found: run.epilogue.clone(),
                 entries: run.epilogue.history.0.len(),
@@ -91,11 +99,9 @@ impl Observations {
             ended: run.node_errors.ended.clone(),
             unhandled: run.unhandled.clone(),
             stderr: run.stderr.clone(),
-            missed_targets: tested.remarks.missed_targets.clone(),
-            of_test: Some((
-                tested.remarks.failed_checks.clone(),
-                tested.remarks.notes.clone(),
-            )),
+            missed_targets: missed_targets.collect(),
+            of_test: Some((report.failed_checks(), report.inquiry.notes.clone())),
+            original_passes_maelstrom: report.inquiry.original_passes_maelstrom,
         }
     }
 

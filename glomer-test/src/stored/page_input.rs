@@ -11,10 +11,11 @@ use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 
 use super::folder::NODE_LOGS;
-use crate::diagram::Diagram;
 use crate::explanation::collect::incident;
-use crate::results::tested::Tested;
-use crate::results::{Ending, Results};
+use crate::judge::Ending;
+use crate::report::Report;
+use crate::report::diagram::Diagram;
+use crate::report::results::Results;
 use crate::stored::logs::LOG;
 
 /// What the files and the page of a run show.
@@ -114,7 +115,7 @@ impl<'a> ReportInput<'a> {
             journal: &run.journal,
             results,
             node_errors: &run.node_errors,
-            unrepeatable: run.timing.unrepeatable(),
+            unrepeatable: None,
             ending: Ending::of(None, results.validity),
             is_running: false,
             is_virtual: matches!(run.timing, Timing::Virtual { .. }),
@@ -130,19 +131,20 @@ impl<'a> ReportInput<'a> {
     /// Returns the input for a judged run, with the options for its page and the command that
     /// reproduces it.
     pub fn of(
-        tested: &'a Tested,
+        report: &'a Report,
         options: &'a [(String, String)],
         replay: &'a str,
     ) -> ReportInput<'a> {
         ReportInput {
             options,
-            seed: tested.seed,
+            seed: report.seed,
             replay,
-            problem: tested.problems(),
-            ending: tested.ending(),
-            sliced: Diagram::sliced(tested),
-            nodes: &tested.plan.setting.nodes,
-            ..ReportInput::new(&tested.plan.workload, &tested.run, &tested.results)
+            problem: report.problems(),
+            unrepeatable: report.inquiry.unrepeatable.as_deref(),
+            ending: report.ending(),
+            sliced: Diagram::sliced(report),
+            nodes: &report.plan.setting.nodes,
+            ..ReportInput::new(&report.plan.workload, &report.run, &report.results)
         }
     }
 

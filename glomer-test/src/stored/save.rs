@@ -12,7 +12,8 @@ use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
-use crate::results::{self, Ending};
+use crate::judge::Ending;
+use crate::report::results;
 
 /// The files with the whole history of a run.
 pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];

@@ -38,11 +38,11 @@ use serde::{Deserialize, Serialize};
 use super::folder;
 use crate::case::Case;
 use crate::checks::finding::Identity;
-use crate::explanation::experiments::{Cause, ErrorKind, Stall};
+use crate::explanation::experiments::{Cause, ErrorKind, Experiments, Stall};
 use crate::explanation::trail::Trail;
 use crate::explanation::turns::Turns;
-use crate::results::tested::Tested;
-use crate::results::{self, Results};
+use crate::report::Report;
+use crate::report::results::{self, Results};
 use crate::stored::observations::Observations;
 
 /// Options that a list shows elsewhere, or that do not affect the run.
@@ -165,17 +165,18 @@ impl RunSummary {
     const VERSION: u64 = 1;
 
     /// Returns the summary of a run. `given` has the options that a list may show.
-    pub fn from_run(tested: &Tested, mut given: Vec<(String, String)>) -> RunSummary {
-        let run = &tested.run;
-        let results = &tested.results;
-        let plan = &tested.plan;
-        let case = tested.case.to_record(plan);
+    pub fn from_run(report: &Report, mut given: Vec<(String, String)>) -> RunSummary {
+        let run = &report.run;
+        let results = &report.results;
+        let plan = &report.plan;
+        let case = report.case.to_record(plan);
         let nodes = &plan.setting.nodes;
+        let experiments = report.inquiry.experiments.clone();
         let clock = case.turn_latency.map_or("real", |_| "virtual");
         given.retain(|(name, _)| !SHOWN_ELSEWHERE.contains(&name.as_str()));
         RunSummary {
-            reason: reason(tested),
-            failure: tested.identity(),
+            reason: reason(report),
+            failure: report.identity(),
             options: given,
             faults: plan
                 .faults
@@ -183,19 +184,19 @@ impl RunSummary {
                 .map(|fault| fault.name().to_owned())
                 .collect(),
             clock: Some(clock.to_owned()),
-            seed: Some(tested.seed),
+            seed: Some(report.seed),
             own_workload: plan.workload.is_custom(),
             seconds: Some(run.end() as f64 / 1e9),
             lacks_final_phase: Some(run.lacks_final_phase),
             remedy: results.why.remedy.as_ref().map(ToString::to_string),
-            causes: tested.remarks.experiments.causes.clone(),
-            routine_errors: tested.remarks.experiments.routine_errors.clone(),
-            trails: tested.remarks.experiments.trails.clone(),
-            stall: tested.remarks.experiments.stall.clone(),
-            turns: tested.remarks.experiments.turns.clone(),
+            causes: experiments.causes,
+            routine_errors: experiments.routine_errors,
+            trails: experiments.trails,
+            stall: experiments.stall,
+            turns: experiments.turns,
             missing_replies: run.journal.missing_replies().to_vec(),
-            objections: tested.objections.clone(),
-            findings: Some(Observations::new(tested)),
+            objections: report.objections(),
+            findings: Some(Observations::new(report)),
             impact: Some(run.impact.clone()),
             case: Some(case),
             ..RunSummary::from_results(plan.workload.name(), nodes, &run.history, results)
@@ -230,6 +231,17 @@ impl RunSummary {
             workload: Some(workload.to_owned()),
             entries: Some(history.0.len()),
             ..RunSummary::default()
+        }
+    }
+
+    /// Returns what repetitions of the run showed.
+    pub fn experiments(&self) -> Experiments {
+        Experiments {
+            causes: self.causes.clone(),
+            routine_errors: self.routine_errors.clone(),
+            trails: self.trails.clone(),
+            stall: self.stall.clone(),
+            turns: self.turns.clone(),
         }
     }
 
@@ -341,16 +353,16 @@ pub fn parse_file<T, E: std::fmt::Display>(
 }
 
 /// Returns the main reason why a run is not valid, in a sentence.
-fn reason(tested: &Tested) -> Option<String> {
-    if let Some(problem) = tested.problems() {
+fn reason(report: &Report) -> Option<String> {
+    if let Some(problem) = report.problems() {
         return problem.lines().next().map(str::to_owned);
     }
-    if tested.validity() == Validity::True {
+    if report.validity() == Validity::True {
         return None;
     }
-    let reason = tested.reasons().next();
+    let reason = report.reasons().next();
     Some(reason.map_or_else(
-        || tested.main_failure(),
+        || report.main_failure(),
         |reason| reason.headline().to_owned(),
     ))
 }

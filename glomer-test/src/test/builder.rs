@@ -13,12 +13,12 @@ use glomer_engine::workloads::{Topology, Workload};
 use glomer_runtime::sim::{Delivery, Invariant, Latency, Turn};
 
 use super::Test;
+use super::Tested;
 use crate::case::rules::{Role, Rules};
 use crate::case::{
     Case, ClockKind, Concurrency, DeliveryOrder, LatencyDist, NemesisTiming, numbered_nodes,
 };
-use crate::results::tested::Tested;
-use crate::search::limits::USUAL_LIMIT;
+use crate::inquiry::limits::USUAL_LIMIT;
 
 /// # The cluster
 impl Test {

@@ -15,9 +15,7 @@
 //! future, which also depends on timers, disks and messages in flight.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::sync::Arc;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use glomer_checkers_core::edn::Edn;
@@ -28,12 +26,15 @@ use glomer_engine::faults::{ChangedFate, Effect, Fault, Kill, MessageChange};
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_runtime::sim::Latency;
 
-use super::nodes::{InProcess, cores};
-use super::{Test, Tested, Tests};
+use super::nodes::cores;
+use super::status::Status;
+use super::{Test, Tests};
 use crate::case::rules::Role;
 use crate::case::{Case, Concurrency, DeliveryOrder, LatencyDist, numbered_nodes};
-use crate::search::summary::Summary;
-use crate::search::{Observer, Search, Step, Threads};
+use crate::inquiry::{Lab, Purpose};
+use crate::judge::Trial;
+use crate::report::summary::Summary;
+use crate::search::{Event, Search, Threads};
 
 /// By how much a late message is late: less and more than the default RPC timeout of 1 s.
 const LATE: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(1_500)];
@@ -153,7 +154,8 @@ impl Test {
     /// Tries all runs, and returns the first that fails.
     pub(super) fn explore(
         &self,
-        nodes: &InProcess<'_>,
+        lab: Lab<'_>,
+        status: &Status,
         mut case: Case,
         seed: u64,
         deviations: usize,
@@ -167,7 +169,9 @@ impl Test {
             .concurrency
             .or(Concurrency::fewest(&case.plan(&self.workload, seed)?, 1));
         let plan = case.plan(&self.workload, seed)?;
-        let first = nodes.judged(case.clone(), plan.clone(), None);
+        let first = lab
+            .run(case.clone(), plan.clone(), Purpose::Verdict(0))
+            .map_err(|error| error.to_string())?;
         let choices = first.run.choices.iter();
         let drawn = choices.filter(|(name, _)| !plan.setting.choices.contains_key(*name));
         warnings.extend(drawn.map(|(name, chosen)| {
@@ -177,13 +181,8 @@ impl Test {
             )
         }));
         let requests = first.schedule().expect("the first run has no faults");
-        let search = Search {
-            nodes,
-            threads: Threads::New(cores()),
-            ends_at_failure: true,
-            repeats_first: false,
-            summary: Mutex::new(Summary::allowing_unreached(&self.optional_cases)),
-        };
+        let summary = Summary::allowing_unreached(&self.optional_cases);
+        let search = Search::new(lab, Threads::New(cores()), summary);
         let mut level = vec![Vec::<Deviation>::new()];
         let mut last = None;
         for left in (0..=deviations).rev() {
@@ -194,66 +193,52 @@ impl Test {
                 }
                 Ok((case.clone(), Arc::new(schedule).plan(&plan)?))
             };
-            let mut next = NextLevel {
-                level: &level,
-                lists: BTreeMap::new(),
-            };
-            let observer: &mut dyn Observer = if left > 0 { &mut next } else { &mut () };
-            last = search
-                .run(0..level.len() as u64, &inputs, observer)
-                .map_err(|error| error.to_string())?;
+            // The lists with one more deviation, by the indices of the runs that they follow from.
+            let mut next: BTreeMap<u64, Vec<Vec<Deviation>>> = BTreeMap::new();
+            let ended = search.run(0..level.len() as u64, &inputs, &mut |event| {
+                status.show(&event);
+                if let Event::Judged(run) = event
+                    && left > 0
+                {
+                    let earlier: &[Deviation] = &level[run.index as usize];
+                    let later = deviations_after(&run.report, earlier.last()).into_iter();
+                    let lists = later.map(|deviation| [earlier, &[deviation]].concat());
+                    next.insert(run.index, lists.collect());
+                }
+                Ok(())
+            });
+            last = ended.map_err(|error| error.to_string())?;
             if last.is_some() {
                 break;
             }
-            level = next.lists.into_values().flatten().collect();
+            level = next.into_values().flatten().collect();
         }
-        let mut summary = search.summary().clone();
-        summary.tally.empty_baseline = (!first.examined_something()).then_some(seed);
+        search.summary().tally.empty_baseline = (!first.examined_something()).then_some(seed);
         // As a run of a search, the run without deviations explains what it lacks.
         case.rules.role = Role::Search;
-        let mut tests = self.conclude(nodes, summary, last, |_| Ok((case, plan)))?;
-        tests.coverage = Some(coverage(deviations, &first.run.schedule));
+        let mut tests = self.conclude(search, last, &|_| Ok((case.clone(), plan.clone())))?;
+        tests.coverage =
+            (tests.refused.is_none()).then(|| coverage(deviations, &first.run.schedule));
         tests.warnings.splice(0..0, warnings);
         Ok(tests)
     }
 }
 
-/// Collects the lists with one more deviation, by the indices of the runs that they follow from.
-struct NextLevel<'a> {
-    level: &'a [Vec<Deviation>],
-    lists: BTreeMap<u64, Vec<Vec<Deviation>>>,
-}
-
-impl Observer for NextLevel<'_> {
-    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
-        let earlier: &[Deviation] = &self.level[step.place as usize];
-        let later = deviations_after(&step.tested, earlier.last()).into_iter();
-        self.lists.insert(
-            step.place,
-            later
-                .map(|deviation| [earlier, &[deviation]].concat())
-                .collect(),
-        );
-        Ok(())
-    }
-}
-
 /// Returns the deviations that a run can have after its last one. Earlier ones belong to other runs, so
 /// each set of deviations comes once.
-fn deviations_after(tested: &Tested, last: Option<&Deviation>) -> Vec<Deviation> {
+fn deviations_after(trial: &Trial, last: Option<&Deviation>) -> Vec<Deviation> {
     let Schedule {
         nodes, time_limit, ..
-    } = &tested.run.schedule;
+    } = &trial.run.schedule;
     let is_node = |name: &str| nodes.iter().any(|node| node == name);
     // A write may wait for one that is in progress.
-    let durable =
-        tested.case.turn_latency.unwrap_or_default() + 2 * tested.plan.disk_latency.mean();
-    let numbers = tested.run.journal.numbers_on_links();
+    let durable = trial.case.turn_latency.unwrap_or_default() + 2 * trial.plan.disk_latency.mean();
+    let numbers = trial.run.journal.numbers_on_links();
     let mut deviations = BTreeSet::new();
     let mut add = |time: Duration, kind| deviations.insert(Deviation { time, kind });
     // The times at which the writes of nodes are durable, unless a message shows an earlier one.
     let mut writing: BTreeSet<(&str, Duration)> = BTreeSet::new();
-    for event in tested.run.journal.events() {
+    for event in trial.run.journal.events() {
         let src = &*event.src;
         let dest = &*event.dest;
         let Ok(time) = u64::try_from(event.time).map(Duration::from_nanos) else {

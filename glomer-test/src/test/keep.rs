@@ -9,8 +9,8 @@ use glomer_checkers_core::internal::listed;
 
 use super::Test;
 use crate::case::Style;
-use crate::layout::keep::KeptSchedule;
-use crate::results::tested::Tested;
+use crate::report::Report;
+use crate::report::keep::KeptSchedule;
 
 /// How a regression test differs from the test that failed.
 pub(super) struct Recipe {
@@ -73,7 +73,7 @@ impl Recipe {
         }
     }
 
-    pub(super) fn advice(&self, failed: &Tested, kept: &KeptSchedule) -> String {
+    pub(super) fn advice(&self, failed: &Report, kept: &KeptSchedule) -> String {
         let command = &kept.command;
         if let Some(test) = self.whole_test(failed, kept) {
             return format!(
@@ -97,7 +97,7 @@ impl Recipe {
         )
     }
 
-    fn whole_test(&self, failed: &Tested, kept: &KeptSchedule) -> Option<String> {
+    fn whole_test(&self, failed: &Report, kept: &KeptSchedule) -> Option<String> {
         if !self.is_plain {
             return None;
         }

@@ -13,6 +13,7 @@ mod results;
 mod status;
 mod stored_cluster;
 pub(crate) mod stored_run;
+mod tested;
 
 use std::fmt;
 use std::path::PathBuf;
@@ -23,10 +24,10 @@ use glomer_engine::internal::AnyWorkload;
 use glomer_runtime::sim::Invariant;
 
 use crate::case::Case;
-use crate::results::tested::Tested;
 
 pub(crate) use nodes::Programs;
 pub use results::Tests;
+pub use tested::Tested;
 
 /// A test that runs a workload on nodes in this process, in virtual time, once for each seed, on
 /// all cores.

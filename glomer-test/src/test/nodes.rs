@@ -1,7 +1,6 @@
 //! Runs the nodes of a test in this process.
 
 use std::num::NonZero;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use std::{env, io, thread};
 
@@ -14,13 +13,16 @@ use glomer_runtime::sim::{Program, catch_failure};
 
 use super::paths::path_for_test;
 use super::status::Status;
-use super::{NewInvariant, Test, Tested};
+use super::{Test, Tested};
 use crate::case::Case;
 use crate::checks::FailedCheck;
+use crate::checks::finding::Finding;
 use crate::environment;
-use crate::search::repetition::SLOW;
-use crate::search::shrink::{Headway, Limits};
-use crate::search::{Detail, Hosting, Nodes, Purpose, Recording, confirmation};
+use crate::inquiry::repetition::SLOW;
+use crate::inquiry::{Detail, Hosting, Inquiry, Lab, Nodes, Purpose};
+use crate::judge::Trial;
+use crate::judge::recording::{Logs, Recording};
+use crate::report::Report;
 
 /// Environment variable that turns the shrinking of failed runs off.
 const SHRINK_VARIABLE: &str = "GLOMER_SHRINK";
@@ -55,81 +57,17 @@ pub(super) struct InProcess<'a> {
 }
 
 impl Nodes for InProcess<'_> {
-    fn host(&self, _: &Tested) -> Hosting {
+    fn hosting(&self, _: &Trial) -> Hosting {
         Hosting::InProcess
     }
 
-    fn run(&self, case: Case, plan: Plan, purpose: Purpose) -> io::Result<Tested> {
-        let states = match purpose {
-            Purpose::Search { with_states, .. } => with_states.then(state_budget),
-            Purpose::Page => Some(StateBudget::FULL),
-            Purpose::Verdict(_) | Purpose::Experiment => None,
+    fn run(&self, case: &Case, plan: Plan, purpose: Purpose<'_>) -> io::Result<Recording> {
+        let (invariants, states) = match (purpose, purpose.detail()) {
+            (Purpose::Page, _) => (&*self.test.invariants, Some(StateBudget::FULL)),
+            (_, Detail::States) => (&*self.test.invariants, Some(state_budget())),
+            (_, Detail::Checks) => (&*self.test.invariants, None),
+            (_, Detail::Messages) => (&[][..], None),
         };
-        Ok(self.judged(case, plan, states))
-    }
-
-    fn repeat(&self, case: &Case, plan: Plan, _: usize, detail: Detail) -> io::Result<Recording> {
-        let invariants = &self.test.invariants;
-        Ok(match detail {
-            Detail::Messages => self.record(case, &plan, &[], None),
-            Detail::Checks => self.record(case, &plan, invariants, None),
-            Detail::States => self.record(case, &plan, invariants, Some(state_budget())),
-        })
-    }
-
-    fn judge(&self, case: Case, plan: Plan, recording: Recording) -> Tested {
-        let mut tested = Tested::of(case, plan, recording.run);
-        tested.records = recording.records;
-        self.apply_checks(tested)
-    }
-
-    fn needs_confirmation(&self, tested: &Tested) -> bool {
-        self.changes.is_empty() && confirmation::is_needed(tested, || false)
-    }
-
-    fn limits(&self, host: Hosting) -> Option<Limits> {
-        let is_off = matches!(
-            env::var(SHRINK_VARIABLE).as_deref(),
-            Ok("0" | "false" | "no" | "off")
-        );
-        let limits = Limits::within(self.test.shrink_limit, host, cores());
-        (limits.work > 0 && !is_off).then_some(limits)
-    }
-
-    fn given(&self) -> Option<Case> {
-        let (case, _) = self.test.whole_case().ok()?;
-        (case.schedule.is_none() && self.test.deviations.is_none()).then_some(case)
-    }
-
-    fn announce(&self, tested: &Tested) {
-        self.status.print(&tested.announcement());
-    }
-
-    fn show(&self, headway: Headway) {
-        self.status.show(headway);
-    }
-
-    fn cache(&self) -> Option<PathBuf> {
-        let mut file = path_for_test(CACHE)?.into_os_string();
-        file.push(format!(".{}.json", self.test.workload));
-        Some(file.into())
-    }
-}
-
-impl InProcess<'_> {
-    /// Runs a plan and judges the run. With a budget for `states`, records the nodes for a page.
-    pub(super) fn judged(&self, case: Case, plan: Plan, states: Option<StateBudget>) -> Tested {
-        let recording = self.record(&case, &plan, &self.test.invariants, states);
-        self.judge(case, plan, recording)
-    }
-
-    fn record(
-        &self,
-        case: &Case,
-        plan: &Plan,
-        invariants: &[NewInvariant],
-        states: Option<StateBudget>,
-    ) -> Recording {
         let changes = plan.schedule.is_none().then(|| self.changes.clone());
         let mut records = states.and_then(|_| NodeRecords::new(&plan.setting.nodes));
         let recorded = records.as_mut().zip(states);
@@ -139,7 +77,7 @@ impl InProcess<'_> {
             let programs = (self.programs)();
             let mut run = in_process::run_observed(
                 plan.clone(),
-                case.turn_latency_of(plan).unwrap_or_default(),
+                case.turn_latency_of(&plan).unwrap_or_default(),
                 &|node| programs.for_node(node),
                 changes.unwrap_or_default(),
                 invariants.iter().map(|new| new()).collect(),
@@ -149,11 +87,11 @@ impl InProcess<'_> {
             took = began.elapsed();
             programs.explain(
                 &mut run,
-                states.is_some() && took < SLOW && self.limits(Hosting::InProcess).is_some(),
+                states.is_some() && took < SLOW && self.test.shrinking().is_some(),
             );
             run
         });
-        run.schedule.settings = case.schedule_settings(plan);
+        run.schedule.settings = case.schedule_settings(&plan);
         if self
             .test
             .case
@@ -162,37 +100,80 @@ impl InProcess<'_> {
         {
             run.impact.add_disk_latency();
         }
-        Recording {
-            run,
+        let logs = Logs {
+            has_states: states.is_some(),
             records,
-            logs: None,
+            folder: None,
+        };
+        Ok(Recording {
+            plan,
+            run,
+            logs,
             took,
+            original: None,
+        })
+    }
+}
+
+impl InProcess<'_> {
+    /// Returns the lab of a search with these nodes. `check` applies the [checks](Test::apply_checks) of the test.
+    pub(super) fn lab<'a>(
+        &'a self,
+        case: &Case,
+        check: &'a (dyn Fn(Trial) -> Trial + Sync),
+    ) -> Lab<'a> {
+        let test = self.test;
+        let is_drawn = case.schedule.is_none() && test.deviations.is_none();
+        Lab {
+            check,
+            changes_messages: !self.changes.is_empty(),
+            given: is_drawn.then(|| case.clone()),
+            shrink_limit: test.shrinking(),
+            threads: cores(),
+            cache: path_for_test(CACHE).map(|file| {
+                let mut file = file.into_os_string();
+                file.push(format!(".{}.json", test.workload));
+                file.into()
+            }),
+            ..Lab::new(self)
         }
+    }
+}
+
+impl Test {
+    /// Returns the limit of shrinking, unless that is turned off.
+    fn shrinking(&self) -> Option<Duration> {
+        let is_off = matches!(
+            env::var(SHRINK_VARIABLE).as_deref(),
+            Ok("0" | "false" | "no" | "off")
+        );
+        (!is_off && !self.shrink_limit.is_zero()).then_some(self.shrink_limit)
     }
 
     /// Applies the checks of [`Test::judge`], which see the run with the verdict of all other checks.
-    fn apply_checks(&self, mut tested: Tested) -> Tested {
+    pub(super) fn apply_checks(&self, trial: Trial) -> Trial {
+        if self.checks.is_empty() {
+            return trial;
+        }
+        let has_probes = trial.plan.setting.requires_every_node;
+        let mut tested = Tested::new(Report::new(Inquiry::new(trial)));
         let run = &mut tested.run;
         let main_phase_len = run.history.0.len();
-        if tested.plan.setting.requires_every_node {
+        if has_probes {
             run.history.0.append(&mut run.epilogue.history.0);
         }
-        let failed = self.test.checks.iter().filter_map(|check| {
+
+        let failed = self.checks.iter().filter_map(|check| {
             let (text, place) = catch_failure(|| check(&tested)).err()?;
             let place = Some(place);
-            Some(FailedCheck { text, place })
+            Some(Finding::FailedCheck(FailedCheck { text, place }))
         });
-        let failed: Vec<FailedCheck> = failed.collect();
-        let run = &mut tested.run;
-        run.epilogue
-            .history
-            .0
-            .extend(run.history.0.drain(main_phase_len..));
-        if failed.is_empty() {
-            tested
-        } else {
-            tested.amended(|_, remarks| remarks.failed_checks = failed)
-        }
+        let failed: Vec<Finding> = failed.collect();
+
+        let mut trial = tested.into_report().inquiry.trial;
+        let probes = trial.run.history.0.drain(main_phase_len..);
+        trial.run.epilogue.history.0.extend(probes);
+        trial.with_findings(failed)
     }
 }
 

@@ -14,18 +14,18 @@ use glomer_runtime::sim::command_for;
 use terminal_size::{Width, terminal_size_of};
 
 use super::keep::Recipe;
-use super::stored_run;
+use super::{Tested, stored_run};
 use crate::checks::finding::Kind;
-use crate::diagram::Diagram;
 use crate::explanation::without_backtraces;
+use crate::inquiry::shrink::{Shrunk, Smallest, is_complete};
 use crate::judge::Shortfall;
-use crate::layout::keep::KeptSchedule;
-use crate::layout::{self, Layout};
 use crate::printable::printable;
-use crate::results::tested::{Tested, WIDTH};
-use crate::search::shrink::{Shrunk, Smallest, is_complete};
-use crate::search::strength::Strength;
-use crate::search::summary::Summary;
+use crate::report::diagram::Diagram;
+use crate::report::failure::{self, Layout};
+use crate::report::keep::KeptSchedule;
+use crate::report::summary::Summary;
+use crate::report::{Report, WIDTH};
+use crate::search::Strength;
 
 /// Maximum number of warnings of single runs.
 const WARNINGS_OF_RUNS: usize = 5;
@@ -43,7 +43,7 @@ pub struct Tests {
     pub(super) summary: Summary,
     /// Warnings about the test, apart from those of the summary.
     pub(super) warnings: Vec<String>,
-    /// What the runs cover, if the test tried all runs with some deviations.
+    /// What the runs cover, if the test tried all runs with some deviations, and none failed.
     pub(super) coverage: Option<String>,
     /// Whether the test replays a file once, as it is.
     pub(super) is_single_replay: bool,
@@ -52,7 +52,7 @@ pub struct Tests {
     pub(super) strength: Option<Strength>,
     pub(super) refused: Option<Box<Tested>>,
     /// The result of shrinking, if the test tried it.
-    pub(super) shrunk: Option<Box<Smallest>>,
+    pub(super) shrunk: Option<Box<Smallest<Tested>>>,
     /// Whether the test has asked for the verdict.
     pub(super) is_read: AtomicBool,
 }
@@ -72,10 +72,10 @@ impl Tests {
     /// (partition), 96,300 states checked by 2 invariants; 3 runs inconclusive`.
     pub fn evidence(&self) -> String {
         match self.coverage.as_ref() {
-            Some(coverage) if self.refused.is_none() => {
+            Some(coverage) => {
                 format!("{}; {coverage}", self.summary.evidence())
             }
-            _ => self.summary.evidence(),
+            None => self.summary.evidence(),
         }
     }
 
@@ -128,52 +128,96 @@ impl Tests {
     /// such seed, the faults, the reason, and the command that reproduces the run. The panic
     /// prints no backtrace, so that the explanation comes last.
     #[track_caller]
-    pub fn assert_valid(self) {
+    pub fn assert_valid(mut self) {
         self.report();
     }
 
+    /// Returns what `read` makes of the failed run and the result of shrinking, if a run has failed.
+    #[doc(hidden)]
+    pub fn with_failure<R>(
+        &mut self,
+        read: impl FnOnce(&Tests, &Report, Option<&Smallest<Report>>) -> R,
+    ) -> Option<R> {
+        let whole = self.refused.take()?.into_report();
+        let smallest = self
+            .shrunk
+            .take()
+            .map(|smallest| smallest.map(|found| found.map(Tested::into_report)));
+        self.is_read.store(true, Relaxed);
+        let result = read(self, &whole, smallest.as_ref());
+        self.set_failure(whole, smallest);
+        Some(result)
+    }
+
+    pub(super) fn set_failure(&mut self, whole: Report, smallest: Option<Smallest<Report>>) {
+        self.refused = Some(Box::new(Tested::new(whole)));
+        self.shrunk =
+            smallest.map(|smallest| Box::new(smallest.map(|found| found.map(Tested::new))));
+    }
+
     #[track_caller]
-    fn report(&self) {
-        let Some(tested) = &self.refused else {
-            for warning in self.warnings() {
-                warn(&printable(&warning));
-            }
-            if let (_, Some(shortfall)) = self.summary.verdict() {
-                assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
-                let evidence = self.evidence();
-                fail(
-                    &format!("The test fails because {shortfall}.\n{self}\n{evidence}"),
-                    None,
-                );
-            }
-            if self.is_single_replay {
-                warn(SINGLE_REPLAY);
-            }
-            eprintln!("{}", self.evidence());
-            return;
-        };
+    fn report(&mut self) {
+        if let Some((text, fitted)) = self.with_failure(Tests::store_and_describe) {
+            fail(&text, fitted.as_deref());
+        }
+        for warning in self.warnings() {
+            warn(&printable(&warning));
+        }
+        if let (_, Some(shortfall)) = self.summary.verdict() {
+            assert!(shortfall != Shortfall::NoValidRun, "{shortfall}: {self}");
+            let evidence = self.evidence();
+            fail(
+                &format!("The test fails because {shortfall}.\n{self}\n{evidence}"),
+                None,
+            );
+        }
+        if self.is_single_replay {
+            warn(SINGLE_REPLAY);
+        }
+        eprintln!("{}", self.evidence());
+    }
+
+    /// Returns the text of the failure, and the same for the terminal if there is one.
+    fn store_and_describe(
+        &self,
+        whole: &Report,
+        smallest: Option<&Smallest<Report>>,
+    ) -> (String, Option<String>) {
         // Backtraces come before the failure, so that the last screen has all of it.
-        let errors = tested.run.node_errors.to_string();
+        let errors = whole.run.node_errors.to_string();
         if without_backtraces(&errors) != errors {
             eprintln!("{}", printable(&errors));
         }
-        let report = stored_run::store(|dir| stored_run::write(dir, tested, self.smallest()));
-        let terminal = terminal_size_of(io::stderr()).map(|(Width(columns), _)| columns.into());
-        let fitted = terminal.map(|width| self.failure(tested, &report, Some(width)));
-        fail(&self.failure(tested, &report, None), fitted.as_deref())
+        let found = smallest
+            .as_ref()
+            .and_then(|smallest| smallest.as_ref().ok());
+        let report = stored_run::store(|dir| stored_run::write(dir, whole, found));
+        let describe = |terminal| self.failure(whole, smallest, &report, terminal);
+        let fitted = terminal_size_of(io::stderr())
+            .map(|(Width(columns), _)| describe(Some(columns.into())));
+        (describe(None), fitted)
     }
 
     /// Describes the failure of the test, for a terminal with this number of columns if there is one.
-    fn failure(&self, whole: &Tested, report: &str, terminal: Option<usize>) -> String {
-        let smallest = self.shrunk.as_deref();
-        let shown = layout::shown(whole, smallest);
+    fn failure(
+        &self,
+        whole: &Report,
+        smallest: Option<&Smallest<Report>>,
+        report: &str,
+        terminal: Option<usize>,
+    ) -> String {
+        let shown = failure::shown(whole, smallest);
         let width = terminal.unwrap_or(WIDTH);
 
         // The user who reproduces a single seed wants all of it.
         let shows_all =
             chosen_seed().is_some() && smallest.is_some() && !shown.run.explains_itself();
         let all = shows_all.then(|| {
-            let run = self.smallest().map_or("the run", |_| "the smallest run");
+            let run = if smallest.is_some_and(Result::is_ok) {
+                "the smallest run"
+            } else {
+                "the run"
+            };
             format!("All of {run}:\n{}\n\n", Diagram::whole(shown, width))
         });
         let way_to_all = match (smallest, shows_all) {
@@ -184,7 +228,7 @@ impl Tests {
         let layout = Layout {
             whole,
             smallest,
-            hints: self.hints(whole, shown),
+            hints: self.hints(whole, smallest),
             way_to_all: way_to_all.to_owned(),
             report: report.to_owned(),
             command: format!("To repeat this run: {}", command_for(whole.seed)),
@@ -195,7 +239,7 @@ impl Tests {
     }
 
     /// Returns the lines with the verdict and the warnings.
-    fn heading(&self, whole: &Tested) -> String {
+    fn heading(&self, whole: &Report) -> String {
         let verdict = match whole.validity() {
             Validity::Unknown => "unknown",
             _ => "invalid",
@@ -213,9 +257,10 @@ impl Tests {
         text
     }
 
-    fn hints(&self, whole: &Tested, shown: &Tested) -> Vec<String> {
+    fn hints(&self, whole: &Report, smallest: Option<&Smallest<Report>>) -> Vec<String> {
+        let shown = failure::shown(whole, smallest);
         let mut hints = Vec::new();
-        if !self.shrunk.as_deref().is_none_or(is_complete) {
+        if !smallest.is_none_or(is_complete) {
             hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
         }
         hints.extend(self.way_to_keep(whole));
@@ -233,8 +278,8 @@ impl Tests {
     }
 
     /// Says how to keep the smallest run.
-    fn way_to_keep(&self, whole: &Tested) -> Option<String> {
-        if whole.rules().tries_neighbours || !whole.is_worth_keeping() {
+    fn way_to_keep(&self, whole: &Report) -> Option<String> {
+        if whole.rules.tries_neighbours || !whole.is_worth_keeping() {
             return None;
         }
         let schedule = stored_run::smallest_schedule()?;
@@ -270,8 +315,8 @@ impl fmt::Display for Tests {
             "{total} {runs}: {valid} valid, {invalid} invalid, {unknown} unknown"
         )?;
         match &self.coverage {
-            Some(coverage) if self.refused.is_none() => write!(f, "; {coverage}"),
-            _ => Ok(()),
+            Some(coverage) => write!(f, "; {coverage}"),
+            None => Ok(()),
         }
     }
 }

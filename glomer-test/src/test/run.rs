@@ -1,11 +1,10 @@
 //! Runs a test once for each seed.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use glomer_engine::faults::Effect;
 use glomer_engine::faults::MessageChange;
-use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_runtime::Init;
 use glomer_runtime::internal::chosen_seed;
@@ -17,8 +16,10 @@ use super::status::Status;
 use super::{Test, Tests};
 use crate::case::rules::Role;
 use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, numbered_nodes};
-use crate::search::summary::Summary;
-use crate::search::{Search, Step, Threads, run_seed};
+use crate::inquiry::Lab;
+use crate::report::Report;
+use crate::report::summary::Summary;
+use crate::search::{Inputs, Investigation, Search, Threads};
 
 /// Default number of runs of a search.
 const SEEDS: u64 = 100;
@@ -99,14 +100,17 @@ impl Test {
             changes,
             status: Status::new(),
         };
+        let check = |trial| self.apply_checks(trial);
+        let lab = nodes.lab(&case, &check);
         let mut tests = match self.deviations {
             Some(deviations) => self.explore(
-                &nodes,
+                lab,
+                &nodes.status,
                 case,
                 seeds.first().copied().unwrap_or(0),
                 deviations,
             )?,
-            None => self.search(&nodes, &case, seeds)?,
+            None => self.search(lab, &nodes.status, &case, seeds)?,
         };
         tests.warnings.splice(0..0, warnings);
         tests.is_single_replay = self.schedule_file.is_some()
@@ -173,20 +177,26 @@ impl Test {
 
     /// Runs seeds until one fails.
     #[track_caller]
-    fn search(&self, nodes: &InProcess<'_>, case: &Case, seeds: Vec<u64>) -> Result<Tests, String> {
+    fn search(
+        &self,
+        lab: Lab<'_>,
+        status: &Status,
+        case: &Case,
+        seeds: Vec<u64>,
+    ) -> Result<Tests, String> {
         let chosen = chosen_seed();
         let others = seeds.into_iter().filter(|seed| Some(*seed) != chosen);
         let seeds: Vec<u64> = chosen.into_iter().chain(others).collect();
-        let search = Search {
-            nodes,
-            threads: chosen.map_or(Threads::New(cores()), |_| Threads::This),
-            ends_at_failure: true,
-            repeats_first: seeds.len() > 1 && chosen.is_none(),
-            summary: Mutex::new(match chosen {
-                Some(_) => Summary::partial(),
-                None => Summary::allowing_unreached(&self.optional_cases)
-                    .drawing(&case.nemesis.clone().unwrap_or_default()),
-            }),
+        let search = match chosen {
+            Some(_) => Search::new(lab, Threads::This, Summary::partial()),
+            None => {
+                let summary = Summary::allowing_unreached(&self.optional_cases)
+                    .drawing(&case.nemesis.clone().unwrap_or_default());
+                Search {
+                    repeats_first: seeds.len() > 1,
+                    ..Search::new(lab, Threads::New(cores()), summary)
+                }
+            }
         };
 
         // Correct nodes have inconclusive runs, and so do nodes that refuse everything.
@@ -195,20 +205,19 @@ impl Test {
         };
         let indices = (0..seeds.len() as u64).take_while(continues);
         let inputs = |index: u64| case.of_seed(&self.workload, seeds[index as usize]);
-        let last = search
-            .run(indices, &inputs, &mut ())
-            .map_err(|error| error.to_string())?;
-        let strength = match (&last, &case.schedule, chosen) {
-            (Some(last), Some(schedule), None) => search
-                .strength(last, schedule.seed, 0..seeds.len() as u64, &inputs)
+        let last = search.run(indices, &inputs, &mut |event| {
+            status.show(&event);
+            Ok(())
+        });
+        let last = last.map_err(|error| error.to_string())?;
+        let strength = match chosen {
+            Some(_) => None,
+            None => search
+                .strength(case, last.as_ref(), 0..seeds.len() as u64, &inputs)
                 .map_err(|error| error.to_string())?,
-            _ => None,
         };
 
-        let summary = search.summary().clone();
-        let mut tests = self.conclude(nodes, summary, last, |seed| {
-            case.of_seed(&self.workload, seed)
-        })?;
+        let mut tests = self.conclude(search, last, &|seed| case.of_seed(&self.workload, seed))?;
         tests.strength = strength;
         if let Some(seed) = chosen
             && tests.summary.total() > 1
@@ -218,28 +227,30 @@ impl Test {
         Ok(tests)
     }
 
-    /// Returns the results of a search. If it fails although none of its runs did, runs a seed that shows why.
+    /// Returns the results of a search. `seeds` returns the input of a seed.
     pub(super) fn conclude(
         &self,
-        nodes: &InProcess<'_>,
-        mut summary: Summary,
-        last: Option<Step>,
-        input: impl FnOnce(u64) -> Result<(Case, Plan), String>,
+        search: Search<'_>,
+        last: Option<Investigation>,
+        seeds: &Inputs<'_>,
     ) -> Result<Tests, String> {
-        summary.tally.accepts_independence = true;
-        let (mut refused, shrunk) = last.map(|step| (step.tested, step.smallest)).unzip();
-        if let (_, Some(shortfall)) = summary.verdict()
-            && let Some(seed) = shortfall.seed()
+        search.summary().tally.accepts_independence = true;
+        let (mut refused, shrunk) = last.map(|run| (run.report, run.smallest)).unzip();
+        let shortfall = search.show_shortfall(seeds, &|_| Ok(()));
+        if let Some((shortfall, Some(mut inquiry))) =
+            shortfall.map_err(|error| error.to_string())?
         {
-            let (case, plan) = input(seed)?;
-            let tested = run_seed(nodes, case, plan, 0, true).map_err(|error| error.to_string())?;
-            refused = Some(tested.noting(format!("The test fails because {shortfall}.")));
+            inquiry
+                .notes
+                .push(format!("The test fails because {shortfall}."));
+            refused = Some(Report::new(inquiry));
         }
+        let summary = search.summary().clone();
 
         // The explanation of the whole run says this itself.
         let explained = match shrunk {
             Some(Some(Ok(_))) => None,
-            _ => refused.as_ref().map(|tested| tested.seed),
+            _ => refused.as_ref().map(|report| report.seed),
         };
         let unrepeatable = summary
             .unrepeatable
@@ -256,7 +267,7 @@ impl Test {
             .tolerated()
             .map(|shortfall| shortfall.to_string());
 
-        Ok(Tests {
+        let mut tests = Tests {
             name: self.workload.name(),
             warnings: unrepeatable.chain(tolerated).collect(),
             summary,
@@ -264,10 +275,14 @@ impl Test {
             is_single_replay: false,
             recipe: Recipe::new(self),
             strength: None,
-            refused: refused.map(Box::new),
-            shrunk: shrunk.flatten().map(Box::new),
+            refused: None,
+            shrunk: None,
             is_read: false.into(),
-        })
+        };
+        if let Some(whole) = refused {
+            tests.set_failure(whole, shrunk.flatten());
+        }
+        Ok(tests)
     }
 }
 

@@ -6,8 +6,10 @@ use std::thread;
 
 use glomer_engine::internal::drivers::slowness::Observation;
 
+use crate::inquiry::Headway;
 use crate::printable::printable;
-use crate::search::shrink::Headway;
+use crate::report::failure::announcement;
+use crate::search::Event;
 
 /// Number of seconds between two lines. Parallel tests share the terminal, so no line replaces another.
 const INTERVAL: u64 = 3;
@@ -31,7 +33,18 @@ impl Status {
         }
     }
 
-    pub(super) fn show(&self, headway: Headway) {
+    pub(super) fn show(&self, event: &Event<'_>) {
+        match event {
+            Event::NewKind {
+                trial,
+                shrinks: true,
+            } => self.print(&announcement(trial)),
+            Event::Shrinking(headway) => self.show_headway(*headway),
+            _ => {}
+        }
+    }
+
+    fn show_headway(&self, headway: Headway) {
         let due = headway.elapsed.as_secs() / INTERVAL;
         if self.is_terminal && self.shown.fetch_max(due, Ordering::Relaxed) < due {
             self.print(&headway.to_string());
@@ -45,7 +58,7 @@ impl Status {
         }
     }
 
-    pub(super) fn print(&self, text: &str) {
+    fn print(&self, text: &str) {
         if self.is_terminal {
             self.print_now(text);
         } else {

@@ -23,7 +23,7 @@ use serde_json::value::RawValue;
 use super::stored_run;
 use crate::checks::verdicts::{WARNINGS, WHY, with_verdict};
 use crate::explanation::{Explanation, problem_reason};
-use crate::results::Results;
+use crate::report::results::Results;
 use crate::stored::folder::NODE_LOGS;
 use crate::stored::logs::write_records;
 use crate::stored::observations::Observations;

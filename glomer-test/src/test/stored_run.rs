@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use glomer_runtime::sim::command_for;
 
-use super::Tested;
 use super::paths::path_for_test;
+use crate::inquiry::shrink::Shrunk;
 use crate::printable::quoted;
-use crate::search::shrink::Shrunk;
+use crate::report::Report;
 use crate::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use crate::stored::page_input::{PageWriter, ReportInput};
 use crate::stored::summary::RunSummary;
@@ -57,14 +57,14 @@ pub(super) fn smallest_schedule() -> Option<PathBuf> {
 /// Writes a run and the smallest one that fails in the same way to `dir`. Returns the folder of the smaller.
 pub(super) fn write(
     dir: &Path,
-    whole: &Tested,
-    smallest: Option<&Shrunk<Tested>>,
+    whole: &Report,
+    smallest: Option<&Shrunk<Report>>,
 ) -> io::Result<PathBuf> {
     write_run(
         dir,
         whole,
         Some(command_for(whole.seed)),
-        whole.rules().is_shrunk,
+        whole.rules.is_shrunk,
     )?;
     let Some(smallest) = smallest else {
         return Ok(dir.to_owned());
@@ -81,22 +81,22 @@ pub(super) fn write(
 /// Writes the same files as the command, so that `glomer explain` reads them.
 fn write_run(
     dir: &Path,
-    tested: &Tested,
+    report: &Report,
     replay: Option<String>,
     is_shrunk: bool,
 ) -> io::Result<()> {
     folder::make_dir(dir)?;
-    if let Some(records) = &tested.records {
-        logs::write_records(records, &dir.join(NODE_LOGS), tested.run.startup)?;
+    if let Some(records) = &report.logs.records {
+        logs::write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
     }
-    let case = tested.case.to_record(&tested.plan);
-    let plan = &tested.plan;
+    let case = report.case.to_record(&report.plan);
+    let plan = &report.plan;
     let options = case.described(plan);
-    save::schedule(dir, &tested.run.schedule, is_shrunk)?;
+    save::schedule(dir, &report.run.schedule, is_shrunk)?;
     let summary = RunSummary {
         test_command: replay.clone(),
-        ..RunSummary::from_run(tested, options.clone())
+        ..RunSummary::from_run(report, options.clone())
     };
     let command = replay.as_deref().unwrap_or_default();
-    save::run(dir, &ReportInput::of(tested, &options, command), &summary)
+    save::run(dir, &ReportInput::of(report, &options, command), &summary)
 }

@@ -6,14 +6,15 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
-use glomer_engine::faults::Faults;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
-use glomer_engine::internal::drivers::run::{Run, Timing};
+use glomer_engine::internal::drivers::run::Timing;
 use glomer_engine::internal::engine::problem::Problem;
-use glomer_engine::workloads::{Broadcast, Echo, Setting};
+use glomer_engine::workloads::{Broadcast, Echo};
 use glomer_runtime::sim::Latency;
-use glomer_test::internal::results::{Ending, Expectations, check_run};
+use glomer_test::internal::case::Case;
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
 use jiff::Zoned;
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
@@ -120,12 +121,19 @@ fn measure(args: &Args, load: &Load) -> io::Result<(Ending, String)> {
     let interrupt = AtomicBool::new(false);
     // Unlike in a test, the nodes sync, because that is part of their cost.
     let spawn = |disk: &Path, log| NodeProcess::spawn(&launch, disk, log);
-    let run = processes::run_with(plan, &spawn, &dir.logs(), false, &interrupt, &mut progress)?;
+    let run = processes::run_with(
+        plan.clone(),
+        &spawn,
+        &dir.logs(),
+        false,
+        &interrupt,
+        &mut progress,
+    )?;
     progress.clear();
     let wall = start.elapsed().as_secs_f64();
     let workbench = (cpu(UsageWho::RUSAGE_SELF)? - workbench).as_secs_f64() / wall;
     let nodes = (cpu(UsageWho::RUSAGE_CHILDREN)? - nodes).as_secs_f64() / wall;
-    Ok(load.row(&run, workbench, nodes))
+    Ok(load.row(&Trial::new(Case::default(), plan, run), workbench, nodes))
 }
 
 /// Returns the processor time of these processes.
@@ -150,17 +158,10 @@ impl Load {
         }
     }
 
-    fn row(&self, run: &Run, workbench: f64, nodes: f64) -> (Ending, String) {
-        let expected = Expectations {
-            workload: self.workload.clone(),
-            setting: Setting::new(self.nodes),
-            faults: Faults::none(),
-            availability: None,
-            seed: 1,
-            stale_reads_may_hide: false,
-        };
+    fn row(&self, trial: &Trial, workbench: f64, nodes: f64) -> (Ending, String) {
+        let run = &trial.run;
         let problem = run.problem.as_ref();
-        let ending = Ending::of(problem, check_run(run, &expected).validity);
+        let ending = trial.ending();
         let verdict =
             problem.map_or_else(|| format!("{ending:?}").to_lowercase(), Problem::headline);
         let late = |quantile| match &run.timing {

@@ -8,7 +8,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::Workload;
-use glomer_test::internal::results::FAILURE;
+use glomer_test::internal::judge::FAILURE;
 
 use crate::command::options::{program, with_names};
 use crate::command::terminal::layout::print_error;

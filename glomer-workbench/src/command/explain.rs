@@ -9,9 +9,9 @@ use std::process::ExitCode;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::option;
 use glomer_test::internal::checks::finding::Finding;
-use glomer_test::internal::diagram::Diagram;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::diagram::Diagram;
+use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 
 use crate::command::stored::page::PageOf;
@@ -58,7 +58,7 @@ pub struct Args {
 /// If a file of the run cannot be read.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
-    let tested = run.tested;
+    let tested = run.report;
     let ending = tested.ending();
     if args.json {
         terminal::print(&serde_json::to_string(&tested.results.map)?)?;

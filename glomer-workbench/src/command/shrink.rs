@@ -11,12 +11,14 @@ use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::case::{Case, ClockKind};
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::sameness::has_stored_failure;
-use glomer_test::internal::search::shrink::parts;
-use glomer_test::internal::search::shrink::replays::Replays;
-use glomer_test::internal::search::{Nodes, repetition, run_seed};
+use glomer_test::internal::inquiry::sameness::has_stored_failure;
+use glomer_test::internal::inquiry::shrink::parts;
+use glomer_test::internal::inquiry::shrink::replays::Replays;
+use glomer_test::internal::inquiry::{Inquiry, repetition};
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::summary::RunSummary;
 
@@ -132,7 +134,7 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let stored = match summary.verdict {
         Some(_) => {
             let logs = Scratch::new()?;
-            Some(stored::load(dir, None, workloads, Some(logs.path()))?.tested)
+            Some(stored::load(dir, None, workloads, Some(logs.path()))?.report)
         }
         None => None,
     };
@@ -169,20 +171,24 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     if was_virtual && let Some(challenge) = &summary.challenge {
         job.challenge.get_or_init(|| challenge.clone());
     }
-    let (case, plan) = job.input(schedule.seed).map_err(io::Error::other)?;
-    let mut tested = run_seed(&job, case, plan, 0, false)?;
+    let mut inquiry = job.run_seed(schedule.seed)?;
     // Another failure must also fail `glomer test --schedule`, which excuses a short run for having little to examine.
-    if tested.ending() != Ending::Valid
-        && (stored.as_ref()).is_some_and(|stored| !has_stored_failure(stored, &tested))
+    if inquiry.trial.ending() != Ending::Valid
+        && (stored.as_ref()).is_some_and(|stored| !has_stored_failure(stored, &inquiry.trial))
     {
-        tested.case.rules.role = Role::Replay;
-        tested = tested.amended(|_, _| {});
+        let Trial {
+            mut case,
+            plan,
+            run,
+            ..
+        } = inquiry.trial;
+        case.rules.role = Role::Replay;
+        inquiry = Inquiry::new(Trial::new(case, plan, run));
     }
-    job.progress.clear();
     if job.is_interrupted() {
         return Err(io::Error::other("interrupted; the folder stays as it is"));
     }
-    if tested.ending() == Ending::Valid {
+    if inquiry.trial.ending() == Ending::Valid {
         let is_unsettled = stored.is_some_and(|stored| stored.run.unsettled.is_some());
         let unsettled = if is_unsettled {
             summary.reason.as_ref()
@@ -209,26 +215,27 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
             dir.display()
         )));
     }
-    if let Some(stored) = stored.filter(|stored| !has_stored_failure(stored, &tested)) {
+    if let Some(stored) = stored.filter(|stored| !has_stored_failure(stored, &inquiry.trial)) {
+        let report = Report::new(inquiry);
         let then = summary.reason.unwrap_or_else(|| stored.main_failure());
-        let now = RunSummary::from_run(&tested, Vec::new())
+        let now = RunSummary::from_run(&report, Vec::new())
             .reason
             .unwrap_or_default();
         return Err(io::Error::other(format!(
             "{}: the program fails in another way than the stored run, so the folder stays as it is\n  \
              stored: {then}\n  now: {now}\nTo store and shrink the new failure:\n  {}",
             dir.display(),
-            job.command(&tested, dir)
+            job.command(&report, dir)
         )));
     }
-    let tested = repetition::check(&job, tested, 0, false);
-    let smallest = shrink(&job, &tested, dir);
+    let report = Report::new(repetition::check(&job.lab(), inquiry, false));
+    let smallest = shrink(&job, &report, dir);
     job.progress.clear();
     let smallest = smallest?;
     print(smallest.as_deref().unwrap_or(
         "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
     ))?;
-    Ok(tested.ending().exit_code())
+    Ok(report.ending().exit_code())
 }
 
 /// Says which file a recorded relative path means, because the run may have started in another directory.
@@ -246,8 +253,9 @@ fn note_relative_program(case: &Case) -> io::Result<()> {
 
 /// Shrinks the run in `dir`, and describes the result. An earlier smallest run stays if it is smaller, unless it
 /// no longer fails.
-fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String>> {
-    let Some(replays) = Replays::new(whole, job) else {
+fn shrink(job: &Job<'_>, whole: &Report, dir: &Path) -> io::Result<Option<String>> {
+    let lab = job.lab();
+    let Some(replays) = Replays::new(&whole.inquiry, &lab) else {
         return Ok(None);
     };
     // The user may have shrunk the smallest run further.
@@ -262,7 +270,11 @@ fn shrink(job: &Job<'_>, whole: &Tested, dir: &Path) -> io::Result<Option<String
         Ok(stored) if replays.fails(&stored)? || job.is_interrupted() => Some(stored),
         _ => None,
     };
-    let mut found = replays.to_the_end().smallest()?;
+    let show = |headway| drop(job.show(&Event::Shrinking(headway)));
+    let mut found = replays
+        .to_the_end()
+        .smallest(&show)?
+        .map(|found| found.map(Report::new));
     let reached = found
         .as_ref()
         .map_or(&whole.run.schedule, |shrunk| &shrunk.schedule);

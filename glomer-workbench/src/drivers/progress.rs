@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use glomer_engine::internal::drivers::slowness::Observation;
 use glomer_engine::internal::engine::{Engine, Status};
-use glomer_test::internal::search::locked;
+use glomer_test::internal::inquiry::locked;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use super::terminal::print_error;

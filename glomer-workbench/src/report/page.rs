@@ -11,7 +11,7 @@ use glomer_checkers_core::internal::set_full;
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::internal::engine::journal::EventKind;
 use glomer_engine::internal::period::FaultPeriod;
-use glomer_test::internal::diagram::words;
+use glomer_test::internal::report::diagram::words;
 use glomer_test::internal::stored::page_input::ReportInput;
 use maud::{Markup, PreEscaped, html};
 

@@ -5,7 +5,7 @@ use std::fs;
 use glomer_runtime::sim::{Latency, Turn, ms, secs};
 use glomer_test::faults::TailLatency;
 use glomer_test::workloads::{GCounter, GSet, LinKv, UniqueIds};
-use glomer_test::{Test, Tested, Tests};
+use glomer_test::{Test, Tests};
 use glomer_test_support::{Sandbox, has_tracer};
 use serde_json::{Value, json};
 
@@ -184,7 +184,10 @@ fn a_stale_read_is_named_even_if_another_client_of_its_node_gets_the_new_value()
         let mut schedule = schedule("g-counter", &[(1, "add", "2")], json!([]));
         schedule.seed = seed;
         let tests = test.clone().schedule(schedule).run::<plain_read::State>();
-        let Some(reason) = tests.refused().and_then(Tested::decisive_reason) else {
+        let Some(reason) = tests
+            .refused()
+            .and_then(|run| run.results.why.decisive_reason())
+        else {
             continue;
         };
         failures += 1;

@@ -74,7 +74,7 @@ fn assert_has(text: &str, parts: &[&str]) {
 /// Checks that the diagram has each subject that the results name. Returns the text of the failure. Above a
 /// trail or with whole turns, the terminal draws less, so the diagram of `glomer explain` then follows.
 #[track_caller]
-fn with_subjects(tests: Tests) -> String {
+fn with_subjects(mut tests: Tests) -> String {
     let smallest = tests
         .smallest()
         .unwrap_or_else(|| panic!("{tests}: {:?}", tests.refused()));
@@ -83,9 +83,7 @@ fn with_subjects(tests: Tests) -> String {
     let subjects = |key: &str| why.get(key).unwrap().as_seq().unwrap();
     let explanation = &smallest.outcome.results.why;
     let draws_less = !explanation.trails.is_empty() || explanation.turns.is_whole;
-    let explained = draws_less.then(|| {
-        glomer_test::internal::diagram::Diagram::of(&smallest.outcome, 100).in_lines(40, "")
-    });
+    let explained = draws_less.then(|| shown_diagram(&mut tests, 40));
     let text = failure(tests) + "\n" + &explained.unwrap_or_default();
     let (_, diagram) = text.rsplit_once("     seconds ").expect(&text);
     let diagram = diagram.split("\nWhy: ").next().unwrap();
@@ -144,7 +142,7 @@ fn the_first_exchange_after_the_fault_follows_a_dropped_message() {
 #[test]
 fn a_reason_about_states_shows_the_last_message_to_each_node() {
     let never = |nodes: &BTreeMap<&str, &Offering>| assert!(nodes.is_empty());
-    let tests = sets().eventually(never).run::<Offering>();
+    let mut tests = sets().eventually(never).run::<Offering>();
     let run = &tests.smallest().map(|shrunk| &shrunk.outcome);
     let events = run.or(tests.refused()).unwrap().run.journal.events();
     let last = ["n0", "n1"].map(|node| {
@@ -154,9 +152,7 @@ fn a_reason_about_states_shows_the_last_message_to_each_node() {
         });
         format!(" → {node} #{} pulse", pulse.unwrap().id)
     });
-    let diagram =
-        glomer_test::internal::diagram::Diagram::of(run.or(tests.refused()).unwrap(), 100)
-            .in_lines(20, "");
+    let diagram = shown_diagram(&mut tests, 20);
     assert_has(&diagram, &[&last[0], &last[1], " like it until "]);
 }
 
@@ -448,4 +444,15 @@ fn a_line_says_that_the_limit_left_the_run_whole() {
         "To repeat this run: GLOMER_SEED=0 ",
     ];
     assert_has(&failure(test.run::<Offering>()), &parts);
+}
+
+/// Returns the diagram that `glomer explain` draws for the run that a failure shows.
+fn shown_diagram(tests: &mut Tests, lines: usize) -> String {
+    use glomer_test::internal::report::{diagram::Diagram, failure::shown};
+    let diagram = tests.with_failure(|_, whole, smallest| {
+        Diagram::of(shown(whole, smallest), 100)
+            .in_lines(lines, "")
+            .to_string()
+    });
+    diagram.unwrap()
 }

@@ -5,7 +5,7 @@ use glomer_runtime::Rng;
 use glomer_runtime::sim::{Latency, Program, ms, secs};
 use glomer_test::checker::Availability;
 use glomer_test::faults::Partition;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::judge::Trial;
 use glomer_test::{Test, workloads};
 use glomer_test_support::Sandbox;
 
@@ -55,7 +55,7 @@ fn check_lock(seed: u64, rng: &Rng) -> (String, Tally) {
         let mut plan = refused.plan.clone();
         plan.experiment.full_speed_since = Some(secs(0));
         let run = in_process::run(plan.clone(), turn_latency, |_| Program::of::<SpinLock>());
-        Tested::of(refused.case.clone(), plan, run).validity() != refused.validity()
+        Trial::new(refused.case.clone(), plan, run).validity() != refused.validity()
     });
     let mut tally = Tally::default();
     tally.check(Check::DelayKeepsVerdict, blamed.is_none(), || {

@@ -36,12 +36,13 @@ pub(super) mod example {
         let test = test.seeds([1]).shrink(std::time::Duration::ZERO);
         test.clone().run::<State>().assert_valid();
 
-        let tests = test.p_loss(0.9).run::<State>();
-        let mut failures = tests.refused().unwrap().failures();
-        assert!(
-            failures.any(|finding| matches!(finding, Finding::Unsettled(_))),
-            "{tests}"
-        );
+        let mut tests = test.p_loss(0.9).run::<State>();
+        let is_unsettled = tests.with_failure(|_, failed, _| {
+            failed
+                .failures()
+                .any(|finding| matches!(finding, Finding::Unsettled(_)))
+        });
+        assert_eq!(is_unsettled, Some(true), "{tests}");
     }
 
     pub(crate) fn failure() -> String {

@@ -95,7 +95,9 @@ fn each_planted_bug_fails_its_schedule_for_its_own_reason() {
         let failed = tests.refused().unwrap();
         let found = match failed.run.problem.as_ref().map(|problem| &problem.kind) {
             Some(ProblemKind::Invariant { message, .. }) => message.clone(),
-            _ => failed.main_failure(),
+            _ => tests
+                .with_failure(|_, failed, _| failed.main_failure())
+                .unwrap(),
         };
         if !found.contains(reason(name)) {
             others.push(format!("{name}: {found}"));

@@ -26,6 +26,7 @@ pub(crate) fn row(test: &Test, program: impl Fn(usize) -> Program + Sync) -> Opt
         // Only the thread of a `#[test]` remembers smallest runs.
         let run = || test.seeds([whole.seed]).run_programs(&program);
         let tests = thread::scope(|scope| scope.spawn(run).join().unwrap());
+        assert!(tests.refused().is_some());
         (tests, processor_time() - began)
     };
     let (_, without_shrinking) = timed(unshrunk);

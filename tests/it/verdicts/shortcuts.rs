@@ -192,7 +192,7 @@ fn an_error_in_the_repetition_keeps_the_first_verdict() {
     }
     // The node occupies the folder to which the first logs would move.
     let sandbox = Sandbox::new(GLOMER);
-    let taken = sandbox.path("store/latest/node-logs.first/taken");
+    let taken = sandbox.path("store/latest/node-logs.00000000/taken");
     let start = format!("import sys\nos.makedirs({taken:?}, exist_ok=True)");
     sandbox.script(&include_str!("../../nodes/poller.py").replace("import sys", &start));
     let test = "test -w echo --bin node.py --clock virtual --node-count 1 --time-limit 1 --seed 1 --no-shrink";

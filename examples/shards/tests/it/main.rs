@@ -31,7 +31,13 @@ fn search_for(bug: Bug, test: Test) -> Tests {
 /// Returns the first reason of the first failure. It must be about servers, not about the controller.
 fn reason(bug: Bug) -> String {
     let tests = search_for(bug, search().shrink(secs(0)));
-    let reason = tests.refused().unwrap().decisive_reason().unwrap();
+    let reason = tests
+        .refused()
+        .unwrap()
+        .results
+        .why
+        .decisive_reason()
+        .unwrap();
     let text = reason.to_string();
     assert!(
         !text.contains("on n0") && !reason.headline().contains("n0"),

@@ -15,23 +15,28 @@ mod unhandled;
 use glomer_engine::internal::SettingExt;
 
 use super::draft::{Draft, Drafts, MAX_REASONS};
+use super::experiments::Experiments;
 use super::facts::{Evidence, Fact};
 use super::index::Index;
 use crate::checks::answers::{Missing, Probes};
 use crate::checks::finding::{Finding, Kind};
 use crate::checks::follows_power_loss;
-use crate::results::judged::Judged;
+use crate::judge::Trial;
 
-pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a> {
-    let Index { run, plan, .. } = *index;
-    let (reasons, decisive) = order(judged);
+pub(super) fn collect<'a>(
+    trial: &'a Trial,
+    experiments: &'a Experiments,
+    index: &'a Index<'_>,
+) -> Drafts<'a> {
+    let run = index.run;
+    let (reasons, decisive) = trial.ordered_reasons();
     let leading = reasons
         .iter()
         .take_while(|finding| is_of_driver(finding))
         .count();
     let (of_driver, of_checkers) = reasons.split_at(leading);
 
-    let stall = &judged.experiments.stall;
+    let stall = &experiments.stall;
     let draft = |finding: &&'a Finding| findings::draft(finding, index, false);
     let mut all: Vec<Draft<'_>> = of_driver.iter().map(draft).collect();
     let rejections = of_checkers.iter().take(MAX_REASONS).map(draft);
@@ -45,7 +50,7 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
         .and_then(|finding| kill_of_all(finding, index));
     let kills_all = kill.is_some();
     if let Some(draft) = all.get_mut(leading) {
-        let evidence = kill.into_iter().chain(inconclusive(judged, index));
+        let evidence = kill.into_iter().chain(inconclusive(trial, index));
         draft.candidates.extend(evidence.map(Fact::Evidence));
     }
     if let Some(draft) = all.first_mut() {
@@ -55,13 +60,13 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
         focus, candidates, ..
     }) = all.get_mut(decisive)
     {
-        // Shrinking judges many runs without experiments, and need not read their messages.
-        if !judged.experiments.causes.is_empty() {
+        // Only a confirmed cause is worth reading the messages.
+        if !experiments.causes.is_empty() {
             let mut found = crashes::suspects(focus, kills_all, stall, run);
             found.extend(suspects::suspects(focus, kills_all, index));
             candidates.extend(found.into_iter().map(Fact::Suspect));
         }
-        let shortcuts = judged.suspected_shortcuts(run, plan);
+        let shortcuts = trial.suspected_shortcuts();
         candidates.extend(shortcuts.map(Evidence::Shortcuts).map(Fact::Evidence));
     }
     // A node whose replies reach no client only looks stuck.
@@ -79,30 +84,6 @@ pub(super) fn collect<'a>(judged: &'a Judged, index: &'a Index<'_>) -> Drafts<'a
         decisive,
         left_out: of_checkers.len().saturating_sub(MAX_REASONS),
     }
-}
-
-/// Returns the reasons, and the position of the one that gives the run its verdict.
-///
-/// A tolerated panic or error may be harmless, so it follows that reason. But if the only failure is that requests
-/// failed, a handler's error comes first, because the clients got it as their reply.
-fn order(judged: &Judged) -> (Vec<&Finding>, usize) {
-    let judgement = &judged.judgement;
-    let mut reasons: Vec<&Finding> = judged.at(&judgement.reasons).collect();
-    let is_tolerated = |index: &&usize| {
-        let kind = judged.findings[**index].kind();
-        matches!(kind, Kind::NodeError | Kind::Panic) && !judgement.failures.contains(index)
-    };
-    let tolerated = judgement.reasons.iter().take_while(is_tolerated).count();
-    let Some(failure) = reasons.get(tolerated) else {
-        return (reasons, tolerated);
-    };
-
-    let is_violation =
-        failure.kind() == Kind::BrokenPromise && !judged.answers.checked_no_success();
-    let decisive =
-        usize::from(tolerated > 0 && reasons[0].kind() == Kind::NodeError && !is_violation);
-    reasons[decisive..=tolerated].rotate_right(1);
-    (reasons, decisive)
 }
 
 fn is_of_driver(finding: &Finding) -> bool {
@@ -151,9 +132,9 @@ fn kill_of_all<'a>(finding: &Finding, index: &'a Index<'_>) -> Option<Evidence<'
 }
 
 /// Returns why a function that never succeeded does not make the run invalid.
-fn inconclusive<'a>(judged: &'a Judged, index: &Index<'_>) -> Option<Evidence<'a>> {
-    let answers = &judged.answers;
-    if judged.judgement.inconclusive.is_none()
+fn inconclusive<'a>(trial: &'a Trial, index: &Index<'_>) -> Option<Evidence<'a>> {
+    let answers = &trial.answers;
+    if trial.judgement.inconclusive.is_none()
         || answers.failed.is_empty()
         || answers.missing <= Some(Missing::NoData)
     {

@@ -16,9 +16,11 @@ use glomer_engine::faults::TailLatency;
 use glomer_engine::internal::Answer;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::case::{Case, ClockKind, Concurrency, option};
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::results::{Diagnosis, Ending};
-use glomer_test::internal::search::{Nodes, Purpose, run_seed};
+use glomer_test::internal::inquiry::{Detail, Inquiry, Purpose, confirmation};
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::judge::{Diagnosis, Ending};
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::results::messages_per_operation;
 
 use super::outcome::{BROKEN, ChallengeRun};
 use super::seeds::next_split;
@@ -40,25 +42,25 @@ struct ExtraRun {
     case: Case,
     seed: u64,
     /// Returns whether its result counts.
-    is_finding: fn(&Tested) -> bool,
+    is_finding: fn(&Trial) -> bool,
 }
 
 /// Returns whether nodes crashed or violated safety, which no load excuses.
-fn is_unsafe(tested: &Tested) -> bool {
-    match tested.diagnosis() {
+fn is_unsafe(trial: &Trial) -> bool {
+    match trial.diagnosis() {
         Some(Diagnosis::Unsafe | Diagnosis::LostWrite) => true,
         // Any other early end may only mean that the load exceeded a limit.
         Some(Diagnosis::Error) => {
-            (tested.run.problem.as_ref()).is_none_or(Problem::has_ended_by_itself)
+            (trial.run.problem.as_ref()).is_none_or(Problem::has_ended_by_itself)
         }
         _ => false,
     }
 }
 
 /// Returns the same, or whether nodes never served again although neither a shortcut nor the machine slowed them.
-fn is_unsafe_or_stuck(tested: &Tested) -> bool {
-    let has_full_speed = tested.case.is_virtual() && tested.run.epilogue.shortcuts.is_empty();
-    is_unsafe(tested) || has_full_speed && tested.diagnosis() == Some(Diagnosis::Stuck)
+fn is_unsafe_or_stuck(trial: &Trial) -> bool {
+    let has_full_speed = trial.case.is_virtual() && trial.run.epilogue.shortcuts.is_empty();
+    is_unsafe(trial) || has_full_speed && trial.diagnosis() == Some(Diagnosis::Stuck)
 }
 
 pub(super) fn shortened(official: Case) -> Case {
@@ -74,11 +76,8 @@ impl Series<'_> {
     pub(super) fn run_short(&self, seed: u64) -> io::Result<Option<ChallengeRun>> {
         let job = self.silent_job(self.case())?;
         let (case, plan) = job.input(seed).map_err(io::Error::other)?;
-        let purpose = Purpose::Search {
-            thread: 0,
-            with_states: true,
-        };
-        let short = job.run(case, plan, purpose)?;
+        let lab = job.lab();
+        let short = lab.run(case, plan, Purpose::Seed(0, Detail::States))?;
         job.progress.clear();
 
         let diagnosis = short.diagnosis();
@@ -98,37 +97,36 @@ impl Series<'_> {
             && operations
                 .any(|(invoked, completed)| Answer::new(invoked, completed) == Answer::Rejected);
         let waited_in_vain = matches!(diagnosis, Some(Diagnosis::LostWrite | Diagnosis::Stuck));
-        let is_unconfirmed = job.needs_confirmation(&short);
+        let is_unconfirmed = confirmation::is_needed(&lab, &short);
         if is_rejected || waited_in_vain || is_unconfirmed {
             let mut case = self.with_part(Part::Official).case();
             case.rate = Some(5.0);
             case.nemesis.take_if(|_| is_rejected);
             let sparse_job = self.silent_job(case)?;
-            let sparse = run_silently(&sparse_job, seed)?;
-            if sparse.ending() < Ending::Invalid || job.is_interrupted() {
+            let sparse = sparse_job.run_seed(seed)?;
+            if sparse.trial.ending() < Ending::Invalid || job.is_interrupted() {
                 return Ok(None);
             }
             // A repetition at full speed is slow, so only the sparse run has had one.
             if is_unconfirmed {
-                return self
-                    .measured(self.report(&sparse_job, sparse, false)?)
-                    .map(Some);
+                return self.measured(self.report(&sparse_job, sparse)?).map(Some);
             }
         }
-        self.measured(self.report(&job, short, true)?).map(Some)
+        self.measured(self.report(&job, Inquiry::new(short))?)
+            .map(Some)
     }
 
     /// Adds the figures of an official run for `--json`, because programs expect a number for each target.
     fn measured(&self, mut failed: ChallengeRun) -> io::Result<ChallengeRun> {
         if self.args.options.output.json && !self.has_targets() {
             let job = self.silent_job(self.with_part(Part::Official).case())?;
-            let tested = run_silently(&job, failed.seed)?;
+            let trial = job.run_seed(failed.seed)?.trial;
             if job.is_interrupted() {
                 return Ok(failed);
             }
             let targets = self.challenge.targets.iter();
-            failed.outcome.targets = targets.map(|target| target.result(&tested)).collect();
-            failed.outcome.messages_per_operation = tested.results.messages_per_operation;
+            failed.outcome.targets = targets.map(|target| target.result(&trial)).collect();
+            failed.outcome.messages_per_operation = messages_per_operation(&trial.run);
         }
         Ok(failed)
     }
@@ -141,27 +139,27 @@ impl Series<'_> {
         }
         for extra in self.extra_runs(&official) {
             let job = self.silent_job(extra.case)?;
-            let tested = run_silently(&job, extra.seed)?;
+            let report = Report::new(job.run_seed(extra.seed)?);
             if job.is_interrupted() {
                 official.ending = Ending::Broken;
                 official.outcome.done = false;
                 official.outcome.verdict = BROKEN.to_owned();
                 break;
             }
-            let (true, Some(reason)) = ((extra.is_finding)(&tested), tested.decisive_reason())
+            let (true, Some(reason)) = ((extra.is_finding)(&report), report.decisive_reason())
             else {
                 continue;
             };
-            if tested.case.nemesis.is_none() {
+            if report.case.nemesis.is_none() {
                 self.progress.print(&format!(
                     "The official runs passed, but a run {} failed.",
                     extra.name
                 ));
-                return Ok(official.overruled_by(self.report(&job, tested, false)?));
+                return Ok(official.overruled_by(self.report(&job, report.inquiry)?));
             }
 
             let headline = format!("{}, {}", extra.name, reason.headline());
-            let command = self.test_command(&tested.case, extra.seed);
+            let command = self.test_command(&report.case, extra.seed);
             let warning = format!("{headline}. To see that run:\n  {command}");
             official.outcome.warnings.push(warning.clone());
             official.warnings.push(warning);
@@ -243,7 +241,7 @@ impl Series<'_> {
                     name: "under partitions",
                     seed: next_split(&case.unchecked_plan(self.workload, seed), seed),
                     case,
-                    is_finding: Tested::has_failed,
+                    is_finding: Trial::has_failed,
                 });
             }
             // Partitions excuse each missing reply.
@@ -254,7 +252,7 @@ impl Series<'_> {
                     ..self.case()
                 },
                 seed,
-                is_finding: Tested::has_failed,
+                is_finding: Trial::has_failed,
             }),
             _ => {}
         }
@@ -272,11 +270,4 @@ impl Series<'_> {
         job.progress.hold();
         Ok(job)
     }
-}
-
-fn run_silently(job: &Job<'_>, seed: u64) -> io::Result<Tested> {
-    let (case, plan) = job.input(seed).map_err(io::Error::other)?;
-    let tested = run_seed(job, case, plan, 0, false);
-    job.progress.clear();
-    tested
 }

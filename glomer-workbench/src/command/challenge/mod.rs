@@ -5,6 +5,7 @@
 mod extra_runs;
 mod fixed;
 mod outcome;
+mod quota;
 mod seeds;
 mod series;
 mod table;
@@ -22,7 +23,7 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
-use glomer_test::internal::results::Ending;
+use glomer_test::internal::judge::Ending;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use glomer_checkers_core::internal::capital;
 use glomer_checkers_core::verdict::Validity;
-use glomer_test::internal::results::Ending;
+use glomer_test::internal::judge::Ending;
 use serde::{Deserialize, Serialize};
 
 use super::table::Challenge;

@@ -1,8 +1,8 @@
 //! Runs a challenge with one seed after the other, or on all cores, until a run fails or there are enough.
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::verdict::Validity;
@@ -11,15 +11,18 @@ use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::AnyWorkload;
 use glomer_test::internal::case::{Case, ClockKind};
 use glomer_test::internal::explanation::without_backtraces;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Nodes, Observer, Step, Threads, repetition};
+use glomer_test::internal::inquiry::{Inquiry, locked, repetition};
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::summary::Summary;
+use glomer_test::internal::search::{Event, Investigation, Search, Threads};
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
 use super::Args;
 use super::extra_runs::shortened;
 use super::outcome::{BROKEN, ChallengeResult, ChallengeRun};
+use super::quota::Quota;
 use super::seeds::{ends_split, next_split};
 use super::table::Challenge;
 use super::targets::{Target, misses};
@@ -34,20 +37,6 @@ use crate::drivers::NodeKind;
 use crate::drivers::process::Launch;
 use crate::drivers::progress::Progress;
 use crate::drivers::virtual_processes::DetectedClock;
-
-/// Maximum number of runs in virtual time, unless the user gives a number.
-const RUNS: u64 = 20;
-/// Maximum number of messages that nodes handle in all runs of a challenge with faults. The number of runs depends
-/// on this work, and neither on the machine nor on the language of the nodes.
-const MESSAGES: u64 = 40_000;
-/// The maximum without faults, where runs differ less.
-const MESSAGES_WITHOUT_FAULTS: u64 = 10_000;
-/// Under faults, nodes that handle at most this many messages in a run get all runs. A stale read of `seq-kv` shows only
-/// in about every third one.
-const CHEAP_RUN: u64 = 15_000;
-/// Nodes that wake up very often are slow even with few messages. So this many turns count as one message, if that
-/// gives the higher number. Go's runtime needs two to four turns for each.
-const TURNS_PER_MESSAGE: u64 = 5;
 
 /// The options of a series.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -92,7 +81,7 @@ impl Series<'_> {
         let shows_logs = output.log_stderr || output.log_net_send || output.log_net_recv;
         let is_parallel = case.is_virtual() && (!shows_logs || output.jobs.is_some());
         let job = Job {
-            misses_target: &|tested| self.misses_target(tested),
+            misses_target: &|trial| self.misses_target(trial),
             followed_seed: is_parallel.then_some(first),
             ..self.job(case)?
         };
@@ -111,19 +100,35 @@ impl Series<'_> {
             return Ok(failed);
         }
 
-        let mut runs = Runs::new(self, &job);
-        // A command with the user's own seed repeats the runs under partitions, too.
-        runs.short_seed = match self.part {
-            Part::Official => has_short_run.then_some(first),
-            _ if args.no_short_run => None,
-            _ => args.seed,
+        let mut keeper = Keeper {
+            series: self,
+            saver: Saver::new(&job),
+            // A command with the user's own seed repeats the runs under partitions, too.
+            short_seed: match self.part {
+                Part::Official => has_short_run.then_some(first),
+                _ if args.no_short_run => None,
+                _ => args.seed,
+            },
         };
-        // `Runs` ends the search at a failure.
-        let mut search = job.search(Summary::default(), false);
+        let quota = Mutex::new(Quota::new(args, &job));
+        let mut search = Search {
+            ends_with: &|trial| {
+                locked(&quota).is_used_up_by(trial)
+                    || trial.ending() != Ending::Valid
+                    || self.misses_target(trial)
+            },
+            // Of the runs that pass, only the last official one is stored.
+            expects_page: &|index| {
+                !job.case.is_virtual()
+                    || self.part == Part::Official && index + 1 == locked(&quota).end
+            },
+            is_ordered: true,
+            ..job.search(Summary::default(), false)
+        };
+        let inputs = |index: u64| job.input(self.seed(&plan, first, index));
         let last = loop {
-            runs.end = runs.expected();
-            let inputs = |index: u64| job.input(self.seed(&plan, first, index));
-            if let Some(last) = search.run(runs.runs..runs.end, &inputs, &mut runs)? {
+            let indices = locked(&quota).next_indices();
+            if let Some(last) = search.run(indices, &inputs, &mut |event| keeper.follow(event))? {
                 break last;
             }
             if job.is_interrupted() {
@@ -133,61 +138,57 @@ impl Series<'_> {
                 search.threads = Threads::New(output.threads());
             }
         };
-        self.conclude(last, &search.summary(), runs)
+        self.conclude(last, &search, keeper)
     }
 
     /// Shrinks and stores the last run of a job, which has failed before or after the official ones.
-    pub(super) fn report(
-        &self,
-        job: &Job<'_>,
-        tested: Tested,
-        has_states: bool,
-    ) -> io::Result<ChallengeRun> {
+    pub(super) fn report(&self, job: &Job<'_>, failed: Inquiry) -> io::Result<ChallengeRun> {
         job.progress.release();
-        if self.part == Part::Short && !tested.fails_with_any_seed() {
+        if self.part == Part::Short && !failed.trial.fails_with_any_seed() {
             job.progress
                 .print("A first run of one second failed, so the official runs are skipped.");
         }
-        let mut runs = Runs::new(self, job);
-        runs.short_seed = Some(tested.seed);
+        let mut keeper = Keeper {
+            series: self,
+            saver: Saver::new(job),
+            short_seed: Some(failed.trial.seed),
+        };
         let search = job.search(Summary::default(), false);
-        let last = search.adopt(tested, has_states, &mut runs)?;
-        self.conclude(last, &search.summary(), runs)
+        let last = search.adopt(failed, &mut |event| keeper.follow(event))?;
+        self.conclude(last, &search, keeper)
     }
 
     fn conclude(
         &self,
-        mut last: Step,
-        summary: &Summary,
-        mut runs: Runs<'_>,
+        mut last: Investigation,
+        search: &Search<'_>,
+        mut keeper: Keeper<'_>,
     ) -> io::Result<ChallengeRun> {
-        let verdict = match last.tested.ending() {
+        let verdict = match last.report.ending() {
             Ending::Broken => BROKEN.to_owned(),
-            _ if last.tested.misses_only_targets() => Validity::True.to_string(),
-            _ => last.tested.validity().to_string(),
+            _ if last.report.misses_only_targets() => Validity::True.to_string(),
+            _ => last.report.validity().to_string(),
         };
 
         // The official run stays the latest one, unless a later run fails.
-        if last.tested.ending() == Ending::Valid && self.part != Part::Partitions {
-            if !last.has_states {
-                last.tested = repetition::check(runs.saver.job, last.tested, last.thread, true);
+        if last.report.ending() == Ending::Valid && self.part != Part::Partitions {
+            let mut inquiry = last.report.inquiry;
+            if !inquiry.trial.logs.has_states {
+                inquiry = repetition::check(&search.lab, inquiry, true);
             }
-            let missed = misses(self.targets(), &last.tested);
-            if !missed.is_empty() {
-                last.tested = last
-                    .tested
-                    .amended(|_, remarks| remarks.missed_targets = missed);
-            }
-            runs.store(&mut last)?;
-            runs.saver.examined(&mut last)?;
+            let missed = misses(self.targets(), &inquiry.trial);
+            inquiry.trial = inquiry.trial.with_findings(missed);
+            last.report = Report::new(inquiry);
+            keeper.store(&mut last)?;
+            keeper.saver.follow(&mut Event::Investigated(&mut last))?;
         }
 
         let output = &self.args.options.output;
         if output.results && !output.json {
-            runs.saver.job.progress.clear();
-            print(&last.tested.results.map.shown(Edn::RESULTS_WIDTH))?;
+            keeper.saver.job.progress.clear();
+            print(&last.report.results.map.shown(Edn::RESULTS_WIDTH))?;
         }
-        Ok(self.result(&last.tested, verdict, summary, runs.saver))
+        Ok(self.result(&last.report, verdict, &search.summary(), keeper.saver))
     }
 
     pub(super) fn with_part(self, part: Part) -> Self {
@@ -261,15 +262,15 @@ impl Series<'_> {
         }
     }
 
-    pub(super) fn misses_target(&self, tested: &Tested) -> bool {
+    pub(super) fn misses_target(&self, trial: &Trial) -> bool {
         let mut targets = self.targets().iter();
-        targets.any(|target| !target.result(tested).met)
+        targets.any(|target| !target.result(trial).met)
     }
 
     /// `verdict` is that of the last run without its targets.
     fn result(
         &self,
-        last: &Tested,
+        last: &Report,
         verdict: String,
         summary: &Summary,
         saver: Saver<'_>,
@@ -325,109 +326,35 @@ impl Series<'_> {
     }
 }
 
-/// Ends the search when a run fails or there are enough. Stores a run that is not valid before it is shrunk.
-struct Runs<'a> {
+/// Stores a run that is not valid, before it is shrunk.
+struct Keeper<'a> {
     series: &'a Series<'a>,
     saver: Saver<'a>,
-    runs: u64,
-    /// The number of runs after those that have been started.
-    end: u64,
     /// The seed that had a short run.
     short_seed: Option<u64>,
-    /// The work of the runs so far, in messages.
-    work: u64,
-    max_runs: u64,
 }
 
-impl<'a> Runs<'a> {
-    fn new(series: &'a Series<'a>, job: &'a Job<'a>) -> Runs<'a> {
-        let args = series.args;
-        let many = job.case.is_virtual() && args.seed.is_none();
-        Runs {
-            series,
-            saver: Saver::new(job),
-            runs: 0,
-            end: 0,
-            short_seed: None,
-            work: 0,
-            max_runs: args.runs.unwrap_or(if many { RUNS } else { 1 }),
+impl Keeper<'_> {
+    fn follow(&mut self, mut event: Event<'_>) -> io::Result<()> {
+        match event {
+            Event::Judged(run) if run.report.ending() == Ending::Valid => Ok(()),
+            Event::Judged(run) => self.store(run),
+            _ => self.saver.follow(&mut event),
         }
     }
 
-    /// Returns the number of runs that the mean work so far allows.
-    fn affordable(&self) -> u64 {
-        let mean = (self.work / self.runs).max(1);
-        let runs = match (self.series.args.runs, &self.saver.job.case.nemesis) {
-            (Some(runs), _) => runs,
-            (None, Some(_)) if mean <= CHEAP_RUN => RUNS,
-            (None, Some(_)) => MESSAGES / mean,
-            (None, None) => MESSAGES_WITHOUT_FAULTS / mean,
-        };
-        runs.min(self.max_runs)
-    }
-
-    /// Predicts from the work so far how many runs will count. The first run has the machine and the progress line
-    /// to itself.
-    fn expected(&self) -> u64 {
-        if self.runs == 0 {
-            1
-        } else {
-            self.affordable().max(self.runs + 1)
-        }
-    }
-
-    fn store(&mut self, step: &mut Step) -> io::Result<()> {
+    fn store(&mut self, run: &mut Investigation) -> io::Result<()> {
         let job = self.saver.job;
+        let seed = run.report.seed;
         // An extra run has no targets, so `glomer test` repeats it.
         if self.series.part != Part::Extra {
             job.challenge.get_or_init(|| ChallengeSeed {
                 name: self.series.challenge.name.to_owned(),
-                seed: step.tested.seed,
-                no_short_run: job.case.is_virtual() && self.short_seed != Some(step.tested.seed),
+                seed,
+                no_short_run: job.case.is_virtual() && self.short_seed != Some(seed),
             });
         }
-        warn_of_unrepeatable(&step.tested.run.timing, &job.progress);
-        self.saver.ran(step)
-    }
-}
-
-impl Observer for Runs<'_> {
-    fn needs_order(&self) -> bool {
-        true
-    }
-
-    /// Of the runs that pass, only the last official one is stored.
-    fn expects_page(&self, index: u64) -> bool {
-        !self.saver.job.case.is_virtual()
-            || self.series.part == Part::Official && index + 1 == self.end
-    }
-
-    fn ends_with(&mut self, tested: &Tested) -> bool {
-        let run = &tested.run;
-        let job = self.saver.job;
-        self.runs += 1;
-        if job.is_parallel(tested.seed) {
-            job.progress.set_activity(format!("{} runs", self.runs));
-        }
-
-        self.work += (run.timing.turns() / TURNS_PER_MESSAGE).max(run.journal.deliveries());
-        self.runs >= self.affordable()
-            || tested.ending() != Ending::Valid
-            || self.series.misses_target(tested)
-    }
-
-    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
-        if step.tested.ending() == Ending::Valid {
-            return Ok(());
-        }
-        self.store(step)
-    }
-
-    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
-        self.saver.examined(step)
-    }
-
-    fn stopped(&mut self, step: &Step) {
-        self.saver.stopped(step);
+        warn_of_unrepeatable(&run.report, &job.progress);
+        self.saver.follow(&mut Event::Judged(run))
     }
 }

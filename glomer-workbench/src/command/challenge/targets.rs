@@ -8,9 +8,11 @@ use glomer_checkers_core::internal::{capital, counted, set_full, shortened};
 use glomer_engine::internal::drivers::run::{Run, Timing};
 use glomer_engine::internal::engine::journal::{EventKind, involves_client};
 use glomer_test::internal::checks::FailedCheck;
+use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::checks::unserved::unserved;
 use glomer_test::internal::explanation::index::{hops, kind_of};
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::results::messages_per_operation;
 use serde::{Deserialize, Serialize};
 
 /// Maximum number of characters of the list of message types.
@@ -22,9 +24,9 @@ pub(super) struct Target {
     what: &'static str,
     /// The name in a terminal.
     label: &'static str,
-    figure: fn(&Tested) -> Option<f64>,
+    figure: fn(&Trial) -> Option<f64>,
     /// Returns the sentences that say what the figure of a run means.
-    explain: fn(&Tested, &TargetResult) -> String,
+    explain: fn(&Trial, &TargetResult) -> String,
     below: f64,
     unit: &'static str,
     /// Whether the judge checks it, so that a miss is shrunk and explained like any failure.
@@ -49,7 +51,7 @@ pub(super) const fn messages(below: f64) -> Target {
         what: "messages between nodes for an operation",
         label: "messages per operation",
         figure: scaled_messages,
-        explain: |tested, _| explain_messages(tested),
+        explain: |trial, _| explain_messages(trial),
         below,
         unit: "",
         is_replication: false,
@@ -60,7 +62,7 @@ pub(super) const fn median(below: f64) -> Target {
     Target {
         what: "median latency",
         label: "median latency",
-        figure: |tested| latency(tested, 0.5),
+        figure: |trial| latency(trial, 0.5),
         explain: explain_latency,
         below,
         unit: " ms",
@@ -72,7 +74,7 @@ pub(super) const fn maximum(below: f64) -> Target {
     Target {
         what: "maximum latency",
         label: "maximum latency",
-        figure: |tested| latency(tested, 1.0),
+        figure: |trial| latency(trial, 1.0),
         explain: explain_latency,
         below,
         unit: " ms",
@@ -83,8 +85,8 @@ pub(super) const fn maximum(below: f64) -> Target {
 pub(super) const REPLICATION: Target = Target {
     what: "nodes that a probe's write never reaches",
     label: "nodes without the test write",
-    figure: |tested| {
-        let epilogue = &tested.run.epilogue;
+    figure: |trial| {
+        let epilogue = &trial.run.epilogue;
         (epilogue.has_probed && epilogue.stuck.is_empty()).then_some(epilogue.isolated as f64)
     },
     explain: |_, _| {
@@ -96,25 +98,25 @@ pub(super) const REPLICATION: Target = Target {
 };
 
 /// Returns the numbers of acknowledged writes and of all writes.
-fn writes(tested: &Tested) -> (usize, usize) {
-    let mut writes = tested.run.history.pairs();
-    writes.retain(|(invoked, _)| tested.plan.workload.is_write(invoked));
+fn writes(trial: &Trial) -> (usize, usize) {
+    let mut writes = trial.run.history.pairs();
+    writes.retain(|(invoked, _)| trial.plan.workload.is_write(invoked));
     let ends = writes.iter().filter_map(|(_, completed)| *completed);
     let acknowledged = ends.filter(|end| end.kind == OpType::Ok).count();
     (acknowledged, writes.len())
 }
 
 /// Returns the messages per operation as if all writes had succeeded. A refused write needs no message.
-fn scaled_messages(tested: &Tested) -> Option<f64> {
-    let (acknowledged, all) = writes(tested);
-    let each = tested.results.messages_per_operation?;
+fn scaled_messages(trial: &Trial) -> Option<f64> {
+    let (acknowledged, all) = writes(trial);
+    let each = messages_per_operation(&trial.run)?;
     (acknowledged > 0).then(|| each * (all as f64 / acknowledged as f64))
 }
 
-fn explain_messages(tested: &Tested) -> String {
-    let sent = counted(tested.run.journal.servers().sent as usize, "message");
-    let mut text = format!("The nodes sent each other {sent}{}.", by_type(&tested.run));
-    let (acknowledged, all) = writes(tested);
+fn explain_messages(trial: &Trial) -> String {
+    let sent = counted(trial.run.journal.servers().sent as usize, "message");
+    let mut text = format!("The nodes sent each other {sent}{}.", by_type(&trial.run));
+    let (acknowledged, all) = writes(trial);
     if acknowledged < all {
         text += &format!(
             "\nThey acknowledged only {acknowledged} of {all} broadcasts, so the figure is scaled up to all."
@@ -150,13 +152,15 @@ fn by_type(run: &Run) -> String {
 }
 
 /// Describes the path of the value with the highest latency, if messages show it.
-fn slowest_value(tested: &Tested) -> Option<String> {
-    let value = tested
-        .figure("worst-stale")?
+fn slowest_value(trial: &Trial) -> Option<String> {
+    let value = trial
+        .checked
+        .workload
+        .get("worst-stale")?
         .as_seq()?
         .first()?
         .get("element")?;
-    let path = hops(&tested.run, &tested.plan, value)?;
+    let path = hops(&trial.run, &trial.plan, value)?;
     let ((origin, start), later) = path.split_first()?;
     let later = later
         .iter()
@@ -168,29 +172,29 @@ fn slowest_value(tested: &Tested) -> Option<String> {
     ))
 }
 
-fn failed_reads(tested: &Tested) -> usize {
-    let unserved = unserved(&tested.run, &tested.plan).into_iter();
+fn failed_reads(trial: &Trial) -> usize {
+    let unserved = unserved(&trial.run, &trial.plan).into_iter();
     unserved
-        .filter(|op| !tested.plan.workload.is_write(op.invoked))
+        .filter(|op| !trial.plan.workload.is_write(op.invoked))
         .count()
 }
 
-fn latency(tested: &Tested, quantile: f64) -> Option<f64> {
-    if failed_reads(tested) > 0 {
+fn latency(trial: &Trial, quantile: f64) -> Option<f64> {
+    if failed_reads(trial) > 0 {
         return None;
     }
-    set_full::latency(&tested.results.checked.workload, quantile)
+    set_full::latency(&trial.checked.workload, quantile)
 }
 
-fn explain_latency(tested: &Tested, result: &TargetResult) -> String {
+fn explain_latency(trial: &Trial, result: &TargetResult) -> String {
     let mut text = "The latency of a value is the time until every read has it.".to_owned();
-    text.extend(slowest_value(tested).map(|path| format!("\n{path}")));
-    if let count @ 1.. = failed_reads(tested) {
+    text.extend(slowest_value(trial).map(|path| format!("\n{path}")));
+    if let count @ 1.. = failed_reads(trial) {
         let reads = counted(count, "read");
         text += &format!("\n{reads} failed without a fault, and may hide late values.");
     }
-    let link_ms = tested.plan.latency.mean().as_secs_f64() * 1_000.0;
-    if let Some(late) = excusing_lateness(&tested.run.timing, link_ms, result) {
+    let link_ms = trial.plan.latency.mean().as_secs_f64() * 1_000.0;
+    if let Some(late) = excusing_lateness(&trial.run.timing, link_ms, result) {
         text += &format!(
             "\nGlomer itself delivered messages up to {late:.0} ms late, which may explain the miss. \
              Repeat the run on an idle machine, or use --clock virtual."
@@ -212,8 +216,8 @@ fn excusing_lateness(timing: &Timing, link_ms: f64, result: &TargetResult) -> Op
 }
 
 impl Target {
-    pub(super) fn result(&self, tested: &Tested) -> TargetResult {
-        self.with_figure((self.figure)(tested))
+    pub(super) fn result(&self, trial: &Trial) -> TargetResult {
+        self.with_figure((self.figure)(trial))
     }
 
     pub(super) fn with_figure(&self, figure: Option<f64>) -> TargetResult {
@@ -228,12 +232,12 @@ impl Target {
     }
 }
 
-/// Returns a reason for each target that a run misses. Evidence that two of them share appears once.
-pub(super) fn misses(targets: &[Target], tested: &Tested) -> Vec<FailedCheck> {
+/// Returns a finding for each target that a run misses. Evidence that two of them share appears once.
+pub(super) fn misses(targets: &[Target], trial: &Trial) -> Vec<Finding> {
     let mut said = BTreeSet::new();
     let mut misses = Vec::new();
     for target in targets {
-        let result = target.result(tested);
+        let result = target.result(trial);
         if result.met {
             continue;
         }
@@ -247,12 +251,12 @@ pub(super) fn misses(targets: &[Target], tested: &Tested) -> Vec<FailedCheck> {
             target.label,
             result.goal()
         );
-        for line in (target.explain)(tested, &result).lines() {
+        for line in (target.explain)(trial, &result).lines() {
             if said.insert(line.to_owned()) {
                 text += &format!("\n{line}");
             }
         }
-        misses.push(FailedCheck { text, place: None });
+        misses.push(Finding::MissedTarget(FailedCheck { text, place: None }));
     }
     misses
 }

@@ -26,7 +26,7 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
 use glomer_test::internal::checks::verdicts::{Verdicts, WHY};
 use glomer_test::internal::explanation::Explanation;
-use glomer_test::internal::results::Ending;
+use glomer_test::internal::judge::Ending;
 use glomer_test::internal::stored::summary::RunSummary;
 
 use self::checker::Checker;

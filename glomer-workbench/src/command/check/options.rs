@@ -12,7 +12,7 @@ use glomer_checkers_core::objects::{Expected, Object};
 use glomer_engine::internal::Workloads;
 use glomer_engine::workloads::{LinKv, Workload};
 use glomer_test::internal::case::{Case, forms};
-use glomer_test::internal::results::Ending;
+use glomer_test::internal::judge::Ending;
 
 use super::checker::Requirements;
 use crate::command::stored::settings::CheckOptions;

@@ -12,10 +12,10 @@ use glomer_engine::faults::Faults;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_engine::workloads::Setting;
+use glomer_test::Results;
 use glomer_test::internal::checks::verdicts::Verdicts;
 use glomer_test::internal::explanation::Explanation;
-use glomer_test::internal::results::Results;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::report::Report;
 use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::summary::RunSummary;
 use glomer_test::internal::stored::{folder, save, stand_in};
@@ -103,22 +103,22 @@ impl Page<'_> {
 }
 
 /// Writes the operations and the verdict of the run in `dir` to `into`, and returns the path of the page.
-pub(super) fn write_run(into: &Path, dir: &Path, tested: &Tested) -> io::Result<PathBuf> {
-    let workload = tested.plan.workload.name();
-    let history = &tested.run.history;
+pub(super) fn write_run(into: &Path, dir: &Path, report: &Report) -> io::Result<PathBuf> {
+    let workload = report.plan.workload.name();
+    let history = &report.run.history;
     let summary = RunSummary {
         options: vec![(CHECKED.to_owned(), dir.display().to_string())],
         ..RunSummary::from_results(
             workload,
-            &tested.plan.setting.nodes,
+            &report.plan.setting.nodes,
             history,
-            &tested.results,
+            &report.results,
         )
     };
     folder::make_dir(into)?;
     save::run(
         into,
-        &ReportInput::of(tested, &summary.options, ""),
+        &ReportInput::of(report, &summary.options, ""),
         &summary,
     )?;
     Ok(into.join("index.html"))

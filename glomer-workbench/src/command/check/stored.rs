@@ -12,8 +12,8 @@ use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::checks::verdicts::Verdicts;
 use glomer_test::internal::judge::ending::{Ending, Reader};
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::save::HISTORIES;
 
@@ -27,7 +27,7 @@ use crate::drivers::terminal;
 ///
 /// # Errors
 /// If the run is half-written, or one of its files is missing, truncated or damaged.
-pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(PathBuf, Tested)>> {
+pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(PathBuf, Report)>> {
     let folders = [args.history.clone(), args.history.join("latest")];
     let Some(dir) = folders.into_iter().find(|dir| stored::is_run(dir)) else {
         return Ok(None);
@@ -41,9 +41,9 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
     {
         return Ok(None);
     }
-    let tested = stored::recheck(&dir, &args.given(), workloads)?;
-    if args.needs_other_checker(tested.plan.workload.name()) {
-        if tested
+    let report = stored::recheck(&dir, &args.given(), workloads)?;
+    if args.needs_other_checker(report.plan.workload.name()) {
+        if report
             .failures()
             .all(|finding| matches!(finding, Finding::Rejected { .. }))
         {
@@ -54,16 +54,16 @@ pub(super) fn run_of(args: &Args, workloads: &Workloads) -> io::Result<Option<(P
             dir.join(HISTORIES[0]).display()
         ));
     }
-    Ok(Some((dir, tested)))
+    Ok(Some((dir, report)))
 }
 
 /// Prints the verdict that `glomer explain` gives to the run in `dir`, in the form of `glomer check`.
 ///
 /// # Errors
 /// If the results or the page cannot be written.
-pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<ExitCode> {
-    let results = &tested.results;
-    let workload = &tested.plan.workload;
+pub(super) fn check(dir: &Path, report: &Report, args: &Args) -> io::Result<ExitCode> {
+    let results = &report.results;
+    let workload = &report.plan.workload;
     print_error(&format!(
         "Checking {} as a run of {workload}, with its options",
         dir.display()
@@ -78,13 +78,13 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
         }
         print(&map.shown(Edn::RESULTS_WIDTH))?;
     }
-    let why = tested.why();
+    let why = report.why();
     for text in results.warnings.iter().chain([&why]) {
         if !text.is_empty() {
             print_error(text);
         }
     }
-    let summary = Summary::from_run(tested);
+    let summary = Summary::from_run(report);
     if is_for_person {
         Paint::for_stdout().print_closing(&summary)?;
     } else if let (Ending::Valid, Some(caveat)) = (summary.ending(), summary.caveat()) {
@@ -93,10 +93,10 @@ pub(super) fn check(dir: &Path, tested: &Tested, args: &Args) -> io::Result<Exit
     if let Some(into) = &args.report {
         print_error(&format!(
             "Full report: {}",
-            page::write_run(into, dir, tested)?.display()
+            page::write_run(into, dir, report)?.display()
         ));
     }
-    Ok(tested.ending().exit_code())
+    Ok(report.ending().exit_code())
 }
 
 /// Returns whether the file is the history of a run that ended before its final phase was over.

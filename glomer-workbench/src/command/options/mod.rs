@@ -14,7 +14,7 @@ use glomer_engine::internal::Workloads;
 use glomer_engine::internal::limits::MAX_JOBS;
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::forms::positive_up_to;
-use glomer_test::internal::results::Ending;
+use glomer_test::internal::judge::Ending;
 
 pub(super) use self::case::DEFAULT_WORKLOAD;
 pub use self::case::{CaseOptions, TimeOptions};

@@ -137,7 +137,7 @@ impl<'a> Pages<'a> {
         if with_comparison {
             page.write_comparison(&run)?
         } else {
-            page.link_related(&run.tested.case.what_if)?
+            page.link_related(&run.report.case.what_if)?
         }
         Ok(folder)
     }

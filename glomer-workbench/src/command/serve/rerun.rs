@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::Case;
-use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::SCHEDULE;
 use maud::html;
 
@@ -113,7 +113,9 @@ pub(super) fn run(
     };
     let mut saver = Saver::new(&job);
     job.search(Summary::default(), true)
-        .run(0..1, &|_| job.input(seed), &mut saver)?;
+        .run(0..1, &|_| job.input(seed), &mut |mut event| {
+            saver.follow(&mut event)
+        })?;
     Ok(Rerun::Stored(saver.dir))
 }
 

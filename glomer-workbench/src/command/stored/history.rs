@@ -12,7 +12,7 @@ use glomer_checkers_core::verdict::{Validity, Verdict};
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine;
-use glomer_test::internal::results;
+use glomer_test::internal::report::results;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::save::{HISTORIES, JEPSEN_LOG, PROBES};
 use glomer_test::internal::stored::summary::RunSummary;

@@ -12,8 +12,10 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::Engine;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_test::internal::case::Case;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::inquiry::Inquiry;
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
 use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::summary::RunSummary;
 use glomer_test::internal::stored::{folder, save};
@@ -119,21 +121,21 @@ fn write(plan: Plan, case: Case, dir: &Path, history: History, journal: Journal)
         lacks_final_phase: true,
         ..Run::recorded(history, journal)
     };
-    let tested = Tested::of(case, plan, run);
-    let options = tested.case.described(&tested.plan);
+    let report = Report::new(Inquiry::new(Trial::new(case, plan, run)));
+    let options = report.case.described(&report.plan);
     let summary = RunSummary {
         verdict: Some(Validity::Unknown.to_string()),
         case: None,
         is_running: true,
-        ..RunSummary::from_run(&tested, options)
+        ..RunSummary::from_run(&report, options)
     };
     // The reasons so far give no verdict yet.
-    let mut results = tested.results.clone();
+    let mut results = report.results.clone();
     results.map.insert("valid?", Validity::Unknown.into());
     let input = ReportInput {
         results: &results,
         ending: Ending::Unknown,
-        ..ReportInput::of(&tested, &[], "")
+        ..ReportInput::of(&report, &[], "")
     };
     // A reader never sees a part of the data.
     let next = RunDir::within(dir.join(NEXT))?;

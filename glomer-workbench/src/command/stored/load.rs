@@ -14,14 +14,18 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::problem::Problem;
 use glomer_test::internal::case::rules::Rules;
 use glomer_test::internal::case::{Case, Style, numbered_nodes};
-use glomer_test::internal::results::remarks::Remarks;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::what_if::SavingChange;
+use glomer_test::internal::checks::FailedCheck;
+use glomer_test::internal::checks::finding::Finding;
+use glomer_test::internal::explanation::saving_change::SavingChange;
+use glomer_test::internal::inquiry::Inquiry;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
 use glomer_test::internal::stored::folder::{self, SCHEDULE};
 use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::stand_in;
 use glomer_test::internal::stored::summary::RunSummary;
 
+use super::results::StoredResults;
 use super::{history, logs, results, settings, upgrade};
 use crate::command::challenge;
 use crate::command::terminal::shell::shell_command;
@@ -29,7 +33,7 @@ use crate::command::test::saving::command;
 
 /// A stored run, and what its page says of its options.
 pub(in crate::command) struct StoredRun {
-    pub(in crate::command) tested: Tested,
+    pub(in crate::command) report: Report,
     options: Vec<(String, String)>,
     /// The command that reproduces the run; empty if it is not known.
     replay: String,
@@ -43,7 +47,7 @@ impl StoredRun {
         ReportInput {
             challenge: self.challenge.as_deref(),
             is_running: self.is_running,
-            ..ReportInput::of(&self.tested, &self.options, &self.replay)
+            ..ReportInput::of(&self.report, &self.options, &self.replay)
         }
     }
 }
@@ -65,7 +69,9 @@ pub(super) struct Record {
     pub(super) case: Case,
     pub(super) plan: Plan,
     pub(super) run: Run,
-    pub(super) remarks: Remarks,
+    pub(super) stored: StoredResults,
+    /// The failed checks of a test, and its notes.
+    pub(super) of_test: (Vec<FailedCheck>, Vec<String>),
 }
 
 /// Reads the run in `dir`, which any version of Glomer, Maelstrom or another tool wrote, and checks it
@@ -102,7 +108,7 @@ pub(in crate::command) fn recheck(
     dir: &Path,
     given: &Case,
     workloads: &Workloads,
-) -> io::Result<Tested> {
+) -> io::Result<Report> {
     let logs = None;
     Ok(load_folder(
         Folder {
@@ -113,7 +119,7 @@ pub(in crate::command) fn recheck(
         },
         None,
     )?
-    .tested)
+    .report)
 }
 
 fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredRun> {
@@ -127,51 +133,59 @@ fn load_folder(folder: Folder<'_>, workload: Option<&str>) -> io::Result<StoredR
         case,
         plan,
         run,
-        mut remarks,
+        mut stored,
+        of_test: (failed_checks, notes),
     } = record;
     let recorded = plan.workload.name();
     if let Some(given) = workload.filter(|given| *given != recorded) {
         let warning =
             format!("-w {given} has no effect, because the run names its workload: {recorded}.");
-        remarks.warnings.push(warning);
+        stored.warnings.push(warning);
     }
     let listed = RunSummary::read(dir);
     match (listed.verdict, listed.reason) {
         _ if !folder.given.options().is_empty() => {}
-        (Some(verdict), reason) => remarks.earlier = Some((verdict, reason)),
+        (Some(verdict), reason) => stored.earlier = Some((verdict, reason)),
         (None, error) => {
             let warning = error.map(|error| format!("The stored verdict is not known: {error}"));
-            remarks.warnings.extend(warning);
+            stored.warnings.extend(warning);
         }
     }
-    remarks.experiments.causes.clone_from(&summary.causes);
-    remarks
-        .experiments
-        .routine_errors
-        .clone_from(&summary.routine_errors);
-    remarks.experiments.trails.clone_from(&summary.trails);
-    remarks.experiments.stall.clone_from(&summary.stall);
-    remarks.experiments.turns.clone_from(&summary.turns);
-    remarks.remedy = summary
-        .remedy
-        .as_ref()
-        .and_then(|text| SavingChange::named(&run, &plan, text));
-    let tested = Tested::with_remarks(case, plan, run, remarks);
-    let shared = tested.case.shareable();
+
+    let seen = summary.findings.clone().unwrap_or_default();
+    let trial = Trial::new(case, plan, run);
+    let mut inquiry = Inquiry::new(match &stored.verdict {
+        Some(verdict) => trial.with_stored_verdict(verdict.validity(), seen.caveat),
+        None => {
+            let checks = failed_checks.into_iter().map(Finding::FailedCheck);
+            let targets = seen.missed_targets.into_iter().map(Finding::MissedTarget);
+            trial.with_findings(checks.chain(targets))
+        }
+    });
+    inquiry.notes = notes;
+    inquiry.original_passes_maelstrom = seen.original_passes_maelstrom;
+    inquiry.experiments = summary.experiments();
+    let Trial { run, plan, .. } = &inquiry.trial;
+    inquiry.remedy =
+        (summary.remedy.as_ref()).and_then(|text| SavingChange::named(run, plan, text));
+    let mut report = Report::new(inquiry);
+    report.results = stored.complete(report.results);
+
+    let shared = report.case.shareable();
     Ok(StoredRun {
-        options: match tested.case.schedule {
-            Some(_) => tested.case.described(&tested.plan),
+        options: match report.case.schedule {
+            Some(_) => report.case.described(&report.plan),
             None => summary.described(),
         },
-        replay: if tested.case.program.is_empty() {
+        replay: if report.case.program.is_empty() {
             test_command(&summary)
         } else {
-            command(&tested, &shared, dir, &[])
+            command(&report, &shared, dir, &[])
         },
         challenge: (summary.challenge.as_ref())
             .and_then(|run| challenge::command(run, &shared, &[])),
         is_running: summary.is_running,
-        tested,
+        report,
     })
 }
 
@@ -209,7 +223,6 @@ impl Folder<'_> {
 
         let seen = summary.findings.clone().unwrap_or_default();
         plan.setting.choices.extend(seen.unused_options);
-        let (failed_checks, notes) = seen.of_test.unwrap_or_default();
         let mut warnings = results::warnings(&recorded);
         if is_scheduled && !is_known && name != glomer_test::internal::REPLICA_WORKLOAD {
             warnings.push(format!(
@@ -228,22 +241,19 @@ impl Folder<'_> {
         self.given
             .check_effects(&plan, Style::Options)
             .map_err(io::Error::other)?;
-        let remarks = Remarks {
-            failed_checks,
-            missed_targets: seen.missed_targets,
-            notes,
+        let stored = StoredResults {
+            map: recorded,
             verdict: (!is_scheduled || !is_known || is_refuted).then_some(verdict),
-            caveat: seen.caveat,
-            results: recorded,
             warnings,
-            ..Remarks::default()
+            ..StoredResults::default()
         };
         let record = Record {
             summary,
             case,
             plan,
             run,
-            remarks,
+            stored,
+            of_test: seen.of_test.unwrap_or_default(),
         };
         if is_scheduled {
             upgrade::findings(self.dir, record)

@@ -26,7 +26,7 @@ pub(super) fn is_run(dir: &Path) -> bool {
     let files = [
         RunSummary::FILE,
         SCHEDULE,
-        glomer_test::internal::results::FILE,
+        glomer_test::internal::report::results::FILE,
         "history.edn",
         "history.jsonl",
     ];

@@ -66,7 +66,7 @@ impl PageOf<'_> {
             return Ok(());
         }
         let smallest = self.write_within(SMALLEST)?;
-        report::link_smallest(self.into, &smallest.tested.run.schedule.size())
+        report::link_smallest(self.into, &smallest.report.run.schedule.size())
     }
 
     /// Writes the page that compares `run`, which has changed messages, with its original. Does nothing
@@ -80,7 +80,7 @@ impl PageOf<'_> {
         }
         self.write_within(ORIGINAL)?;
         let warning = RunSummary::read(self.dir).comparison_warning;
-        compare::write(self.into, &run.tested.case.what_if, warning.as_deref()).map(drop)
+        compare::write(self.into, &run.report.case.what_if, warning.as_deref()).map(drop)
     }
 
     /// Adds links to the pages of related runs, for a server that builds each page on request.

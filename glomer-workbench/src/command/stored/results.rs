@@ -8,14 +8,78 @@ use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::{Reason, Validity, Verdict};
 use glomer_engine::internal::drivers::run::Timing;
+use glomer_test::Results;
 use glomer_test::internal::checks::verdicts::{WARNINGS, WHY};
-use glomer_test::internal::results;
+use glomer_test::internal::explanation::Explanation;
+use glomer_test::internal::report::results;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::{RunSummary, parse_file};
 use hdrhistogram::Histogram;
 
 use super::upgrade::reworded;
 use crate::command::check::is_of_check;
+
+/// Figures of the original run that do not follow from its files. Logs may lack node errors.
+const MEASURED: [&str; 4] = ["net", "lateness", "clock", "node-errors"];
+
+/// The parts of a run's results that come from its folder, and not from today's checks.
+#[derive(Default)]
+pub(super) struct StoredResults {
+    pub(super) map: Edn,
+    /// The verdict, if today's checks cannot replace it. The run then keeps its whole map.
+    pub(super) verdict: Option<Verdict>,
+    /// The reasons in the terms of a custom log.
+    pub(super) why: Option<Explanation>,
+    pub(super) warnings: Vec<String>,
+    /// The name of the verdict and its reason, for a warning if today's verdict differs.
+    pub(super) earlier: Option<(String, Option<String>)>,
+}
+
+impl StoredResults {
+    /// Returns today's results with the stored words and figures.
+    pub(super) fn complete(self, mut results: Results) -> Results {
+        let mut new = std::mem::take(&mut results.warnings);
+        let mut why = self.why;
+        if let Some(verdict) = &self.verdict {
+            why = Some(Explanation::of_history([("workload", verdict)]));
+            results.map = self.map.clone();
+            results.map.remove("version");
+            new.clear();
+        }
+        if let Some(why) = why {
+            results.why = results.why.replaced_by(why);
+        }
+        for key in MEASURED {
+            if let Some(figures) = self.map.get(key) {
+                results.map.insert(key, figures.clone());
+            }
+        }
+
+        let today = results.validity.to_string();
+        if let Some((then, reason)) = self.earlier.filter(|(then, _)| *then != today) {
+            let reason = reason.map_or(String::new(), |reason| format!(" ({reason})"));
+            new.push(format!(
+                "This run was {then} when it was stored{reason}, and is {today} by today's checkers."
+            ));
+        }
+        // Equal headlines are one warning. The details behind them depend on whether the messages were read.
+        new.retain(|warning| {
+            let mut stored = self.warnings.iter();
+            stored.all(|stored| stored.split("; ").next() != warning.split("; ").next())
+        });
+        results.warnings = [self.warnings, new].concat();
+
+        if self.verdict.is_none() {
+            return results.with_closed_map();
+        }
+        if !results.warnings.is_empty() {
+            results
+                .map
+                .insert(WARNINGS, results.warnings.clone().into());
+        }
+        results
+    }
+}
 
 pub(super) fn read(dir: &Path) -> io::Result<Edn> {
     let parse = |text: &str| results::validity(text).and_then(|_| Edn::from_json(text));

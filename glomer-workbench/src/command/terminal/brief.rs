@@ -9,8 +9,8 @@ use glomer_checkers_core::history::OpType;
 use glomer_checkers_core::internal::set_full;
 use glomer_runtime::driver::is_service;
 use glomer_test::internal::judge::ending::{Ending, Reader};
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::summary::Summary;
 
 use super::layout::{print, print_styled};
 
@@ -67,8 +67,8 @@ impl Paint {
 }
 
 /// Names those whose messages the figure of the servers counts.
-fn servers(tested: &Tested) -> &'static str {
-    let mut events = tested.run.journal.events().iter();
+fn servers(report: &Report) -> &'static str {
+    let mut events = report.run.journal.events().iter();
     if events.any(|event| is_service(&event.dest)) {
         "nodes and services"
     } else {
@@ -78,9 +78,9 @@ fn servers(tested: &Tested) -> &'static str {
 
 /// Returns the main figures of a run: the results of its operations, and the messages between
 /// nodes.
-pub(crate) fn brief(tested: &Tested) -> String {
+pub(crate) fn brief(report: &Report) -> String {
     let mut functions: Vec<(&str, [usize; 3])> = Vec::new();
-    for op in tested.run.history.client_ops() {
+    for op in report.run.history.client_ops() {
         let outcome = match op.kind {
             OpType::Invoke => continue,
             OpType::Ok => 0,
@@ -107,25 +107,25 @@ pub(crate) fn brief(tested: &Tested) -> String {
         text.push('\n');
     }
     let operations: usize = functions.iter().flat_map(|(_, counts)| counts).sum();
-    let sent = tested.run.journal.servers().sent;
+    let sent = report.run.journal.servers().sent;
     let each = sent as f64 / operations.max(1) as f64;
     // A history alone says nothing about messages.
-    if tested.run.journal.total() > 0 {
+    if report.run.journal.total() > 0 {
         let _ = writeln!(
             text,
             "  {:width$}  {sent:>6} between {}, {each:.2} per operation",
             "messages",
-            servers(tested)
+            servers(report)
         );
     }
-    if tested.run.journal.total() > 0 && !tested.plan.has_probes() {
+    if report.run.journal.total() > 0 && !report.plan.has_probes() {
         let _ = writeln!(
             text,
             "  {:width$}  {:>6} so progress was not examined",
             "probes", "none,"
         );
     }
-    let epilogue = &tested.run.epilogue;
+    let epilogue = &report.run.epilogue;
     if epilogue.failovers > 0 {
         let _ = writeln!(
             text,
@@ -147,14 +147,14 @@ pub(crate) fn brief(tested: &Tested) -> String {
             "kill", "1 ×"
         );
     }
-    if let Some(states) = tested.run.checked_states.iter().flatten().max() {
+    if let Some(states) = report.run.checked_states.iter().flatten().max() {
         let _ = writeln!(
             text,
             "  {:width$}  {states:>6} checked by an invariant",
             "states"
         );
     }
-    let stable = |quantile| set_full::latency(&tested.results.checked.workload, quantile);
+    let stable = |quantile| set_full::latency(&report.results.checked.workload, quantile);
     if let (Some(median), Some(max)) = (stable(0.5), stable(1.0)) {
         let _ = writeln!(
             text,

@@ -4,10 +4,9 @@ use std::path::Path;
 
 use glomer_test::internal::case::option;
 use glomer_test::internal::case::rules::Role;
-use glomer_test::internal::layout::{self, Layout};
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::Nodes;
-use glomer_test::internal::search::shrink::{Smallest, is_complete};
+use glomer_test::internal::inquiry::shrink::{Smallest, is_complete};
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::failure::{self, Layout};
 use glomer_test::internal::stored::folder::SMALLEST;
 
 use super::job::Job;
@@ -18,9 +17,14 @@ use crate::command::terminal::shell::{shell_command, this_program};
 
 impl Job<'_> {
     /// Describes the run in `dir`, which is not valid.
-    pub(crate) fn layout(&self, whole: &Tested, smallest: Option<&Smallest>, dir: &Path) -> String {
+    pub(crate) fn layout(
+        &self,
+        whole: &Report,
+        smallest: Option<&Smallest<Report>>,
+        dir: &Path,
+    ) -> String {
         let smallest = smallest.filter(|smallest| smallest.is_ok() || !self.is_interrupted());
-        let shown = layout::shown(whole, smallest);
+        let shown = failure::shown(whole, smallest);
         let mut hints = Vec::new();
         let mut shown_dir = dir.to_owned();
         if let Some(Ok(found)) = smallest {
@@ -62,9 +66,9 @@ impl Job<'_> {
     }
 
     /// Returns the command of the run's challenge if it has one, and else that of the run.
-    pub(crate) fn way_to_repeat(&self, tested: &Tested, dir: &Path) -> String {
-        self.challenge_command(&tested.case)
-            .unwrap_or_else(|| self.command(tested, dir))
+    pub(crate) fn way_to_repeat(&self, report: &Report, dir: &Path) -> String {
+        self.challenge_command(&report.case)
+            .unwrap_or_else(|| self.command(report, dir))
     }
 
     fn way_to_smaller(&self, dir: &Path) -> String {

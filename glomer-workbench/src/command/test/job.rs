@@ -1,17 +1,18 @@
 //! What all runs of a command have in common.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_test::internal::case::Case;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Search, Threads, locked};
+use glomer_test::internal::inquiry::{Detail, Inquiry, Lab, locked};
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::summary::Summary;
+use glomer_test::internal::search::{Search, Threads};
 use glomer_test::internal::stored::folder::NODE_LOGS;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 
@@ -39,7 +40,7 @@ pub(crate) struct Job<'a> {
     /// The challenge of the run that the command stores. A challenge stores only one.
     pub(crate) challenge: OnceLock<ChallengeSeed>,
     /// Returns whether a run misses a target of that challenge.
-    pub(crate) misses_target: &'a (dyn Fn(&Tested) -> bool + Sync),
+    pub(crate) misses_target: &'a (dyn Fn(&Trial) -> bool + Sync),
     /// The file of the case's schedule.
     pub(crate) schedule_file: Option<PathBuf>,
     /// Whether the case comes from a stored run, so that the user may not know its programs.
@@ -50,8 +51,6 @@ pub(crate) struct Job<'a> {
     pub(crate) interrupt: Arc<AtomicBool>,
     /// How the nodes get their time in virtual time.
     pub(crate) clock: Arc<DetectedClock>,
-    /// For each thread, its last run without the changes of `--what-if`.
-    pub(crate) originals: Mutex<BTreeMap<usize, Tested>>,
 }
 
 /// Where nodes write their logs and disks.
@@ -71,27 +70,14 @@ impl Logs {
         Scratch::new().map(Logs::Temporary)
     }
 
-    /// Returns the folder for the last run of a thread.
-    pub(super) fn thread_dir(&self, thread: usize) -> PathBuf {
+    /// Returns the path of a new folder for the logs of a run. All such paths have the same length.
+    pub(super) fn unused_path(&self) -> PathBuf {
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        let number = format!("{:08}", COUNT.fetch_add(1, Ordering::Relaxed));
         match self {
-            Logs::InStore(dir) => locked(dir).join(NODE_LOGS),
-            Logs::Temporary(scratch) => scratch.path().join(thread.to_string()),
+            Logs::InStore(dir) => locked(dir).join(NODE_LOGS).with_extension(number),
+            Logs::Temporary(scratch) => scratch.path().join(number),
         }
-    }
-
-    /// Returns the folder for that run without its changes to messages.
-    pub(super) fn original_dir(&self, thread: usize) -> PathBuf {
-        self.thread_dir(thread).with_extension("original")
-    }
-
-    /// Returns the folder for the last repetition of that run.
-    pub(super) fn repetition_dir(&self, thread: usize) -> PathBuf {
-        self.thread_dir(thread).with_extension("again")
-    }
-
-    /// Returns the folder for the runs of shrinking. In the end, it has the logs of the smallest one.
-    pub(super) fn shrinking_dir(&self) -> PathBuf {
-        self.thread_dir(0).with_extension("shrink")
     }
 }
 
@@ -125,19 +111,58 @@ impl<'a> Job<'a> {
             other_workloads: None,
             interrupt: Arc::default(),
             clock: Arc::default(),
-            originals: Mutex::default(),
+        }
+    }
+
+    /// Returns the lab of these nodes.
+    pub(crate) fn lab(&self) -> Lab<'_> {
+        let shrinks = !self.output.no_shrink && !self.case.rules.is_shrunk;
+        Lab {
+            misses_target: self.misses_target,
+            changes_messages: !self.case.what_if.is_empty(),
+            given: self.schedule_file.is_none().then(|| Case {
+                schedule: None,
+                ..self.case.clone()
+            }),
+            shrink_limit: shrinks.then(|| Duration::from_secs(self.output.shrink_limit)),
+            threads: self.output.threads(),
+            interrupt: &self.interrupt,
+            ..Lab::new(self)
         }
     }
 
     /// Returns a search with these nodes, which adds its runs to a summary.
     pub(crate) fn search(&self, summary: Summary, ends_at_failure: bool) -> Search<'_> {
-        Search {
-            nodes: self,
-            threads: self.jobs.map_or(Threads::This, Threads::New),
-            ends_at_failure,
-            repeats_first: self.jobs.is_some(),
-            summary: Mutex::new(summary),
+        let threads = self.jobs.map_or(Threads::This, Threads::New);
+        let mut search = Search::new(self.lab(), threads, summary);
+        search.repeats_first = self.jobs.is_some();
+        if !ends_at_failure {
+            search.ends_with = &|_| false;
         }
+        search
+    }
+
+    /// Runs a seed outside of a search, without recording states.
+    pub(crate) fn run_seed(&self, seed: u64) -> io::Result<Inquiry> {
+        let input = self.input(seed).map_err(io::Error::other)?;
+        let inquiry = self
+            .lab()
+            .run_seed(input, 0, Detail::Checks, &|event| self.show(&event));
+        self.progress.clear();
+        inquiry
+    }
+
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.interrupt.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_parallel(&self, seed: u64) -> bool {
+        self.jobs.is_some() || self.followed_seed.is_some_and(|followed| followed != seed)
+    }
+
+    pub(super) fn progress_of(&self, seed: u64) -> Progress {
+        self.progress
+            .of_seed(self.is_parallel(seed).then_some(seed))
     }
 
     /// Returns the case and the plan of a seed.

@@ -5,22 +5,21 @@ use std::time::Duration;
 
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::case::{Case, ClockKind};
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::{Nodes, Purpose};
+use glomer_test::internal::inquiry::Purpose;
+use glomer_test::internal::report::Report;
 
 use super::job::Job;
-use crate::command::stored::scratch::Scratch;
 use crate::command::terminal::layout::fitted;
 use crate::drivers::NodeKind;
 
 impl Job<'_> {
     /// Returns whether the user named no workload, and most functions of the default one never succeeded.
-    pub(super) fn may_speak_another_workload(&self, tested: &Tested) -> bool {
+    pub(super) fn may_speak_another_workload(&self, report: &Report) -> bool {
         self.other_workloads.is_some()
             && matches!(self.nodes, NodeKind::Processes(_))
-            && tested.validity() != Validity::True
-            && !tested.hangs()
-            && tested.lacks_most_functions()
+            && report.validity() != Validity::True
+            && !report.hangs()
+            && report.lacks_most_functions()
     }
 
     /// Tries the other workloads with one node, and names those for which it passes.
@@ -35,7 +34,7 @@ impl Job<'_> {
             ..Case::default()
         };
         let taken = self.workload.name();
-        let scratch = Scratch::new()?;
+        let lab = self.lab();
         let others = self
             .other_workloads
             .iter()
@@ -43,13 +42,7 @@ impl Job<'_> {
             .filter(|workload| workload.name() != taken);
         let mut spoken: Vec<&str> = Vec::new();
         for plan in others.filter_map(|workload| short.plan(workload, 0).ok()) {
-            let trial = self.judged(
-                short.clone(),
-                plan,
-                scratch.path(),
-                Purpose::Verdict(0),
-                None,
-            )?;
+            let trial = lab.run(short.clone(), plan, Purpose::Verdict(0))?;
             if !trial.can_run_again() || self.is_interrupted() {
                 break;
             }

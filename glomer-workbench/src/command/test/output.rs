@@ -3,29 +3,59 @@
 use std::io;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_engine::internal::drivers::run::Timing;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::failures::Failures;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::Summary;
+use glomer_test::internal::inquiry::confirmation;
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::failed_operations::Failures;
+use glomer_test::internal::report::failure::announcement;
+use glomer_test::internal::report::summary::Summary;
+use glomer_test::internal::search::Event;
 
+use super::job::Job;
 use crate::command::options::Output;
 use crate::command::terminal::brief::brief;
 use crate::command::terminal::layout::{fitted, print};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
+impl Job<'_> {
+    /// Tells the user what a search does, while that takes its time.
+    pub(crate) fn show(&self, event: &Event<'_>) -> io::Result<()> {
+        match event {
+            Event::Confirming(first) => self
+                .progress_of(first.seed)
+                .print_before_wait(&fitted(confirmation::announcement(first))),
+            Event::Confirmed(trial, known) => {
+                for warning in live_warnings(trial)
+                    .iter()
+                    .filter(|warning| !known.contains(warning))
+                {
+                    self.progress_of(trial.seed).warn(warning);
+                }
+            }
+            Event::NewKind {
+                trial,
+                shrinks: true,
+            } => self.progress.print(&fitted(announcement(trial))),
+            Event::Shrinking(headway) => self.progress.set_activity(headway.to_string()),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
 /// Prints the verdict of a run and its reasons, before an error ends the command.
-pub(super) fn print_verdict(tested: &Tested, progress: &Progress) {
-    let seed = tested.seed;
-    let verdict = tested.validity();
+pub(super) fn print_verdict(report: &Report, progress: &Progress) {
+    let seed = report.seed;
+    let verdict = report.validity();
     progress.print_always(&fitted(format!("The run with seed {seed} is {verdict}.")));
-    progress.print_unless_empty(&fitted(tested.why()));
+    progress.print_unless_empty(&fitted(report.why()));
 }
 
 /// Prints why the seed may not reproduce a run, if there is a reason.
-pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
-    if let Some(why) = timing.unrepeatable() {
+pub(crate) fn warn_of_unrepeatable(report: &Report, progress: &Progress) {
+    if let Some(why) = &report.inquiry.unrepeatable {
         progress.print_always(&fitted(format!(
             "The seed may not reproduce this run: {why}"
         )));
@@ -33,17 +63,17 @@ pub(crate) fn warn_of_unrepeatable(timing: &Timing, progress: &Progress) {
 }
 
 /// Returns the warnings that appear while a run lasts, unless it is one of parallel runs.
-pub(crate) fn live_warnings(tested: &Tested) -> &[String] {
+pub(crate) fn live_warnings(trial: &Trial) -> &[String] {
     // Caught panics are known only from the logs, after the run.
-    let run = &tested.run;
+    let run = &trial.run;
     let caught = run.node_errors.caught_panics.len();
     &run.warnings[..run.warnings.len().saturating_sub(caught)]
 }
 
 /// Returns the warnings of a run that did not appear while it lasted.
-pub(crate) fn later_warnings(tested: &Tested) -> impl Iterator<Item = &String> {
-    let printed = live_warnings(tested);
-    let warnings = tested.own_warnings().iter();
+pub(crate) fn later_warnings(report: &Report) -> impl Iterator<Item = &String> {
+    let printed = live_warnings(report);
+    let warnings = report.own_warnings().iter();
     warnings.filter(|warning| !printed.contains(warning))
 }
 
@@ -51,16 +81,16 @@ pub(crate) fn later_warnings(tested: &Tested) -> impl Iterator<Item = &String> {
 pub(super) fn show(
     options: &Output,
     number: u64,
-    tested: &Tested,
+    report: &Report,
     progress: &Progress,
 ) -> io::Result<()> {
-    let run = &tested.run;
-    let ending = tested.ending();
-    let results = &tested.results.map;
-    for warning in later_warnings(tested) {
+    let run = &report.run;
+    let ending = report.ending();
+    let results = &report.results.map;
+    for warning in later_warnings(report) {
         progress.print_always(&fitted(warning));
     }
-    let summary = Summary::from_run(tested);
+    let summary = Summary::from_run(report);
     if ending == Ending::Valid {
         for warning in summary
             .warnings()
@@ -72,18 +102,18 @@ pub(super) fn show(
     }
     // Other output has the problem in *Why*.
     if options.json
-        && let Some(problem) = tested.detailed_problem()
+        && let Some(problem) = report.detailed_problem()
     {
         progress.print_always(&fitted(format!("\n{problem}")));
     }
     // A failure names the settings of the run that it shows.
-    if !tested.case.drawn.is_empty() && (ending == Ending::Valid || options.json) {
+    if !report.case.drawn.is_empty() && (ending == Ending::Valid || options.json) {
         progress.print(&fitted(format!(
             "Settings: {}",
-            tested.case.drawn.join(", ")
+            report.case.drawn.join(", ")
         )));
     }
-    warn_of_unrepeatable(&run.timing, progress);
+    warn_of_unrepeatable(report, progress);
     if options.json {
         // Print one line for each run.
         return terminal::print(&serde_json::to_string(results)?);
@@ -93,11 +123,11 @@ pub(super) fn show(
         if options.results {
             print(&format!("{}\n\n", results.shown(Edn::RESULTS_WIDTH)))?;
         } else {
-            print(&brief(tested))?;
+            print(&brief(report))?;
         }
     }
     // Such errors are in *Why*.
-    let is_quoted = tested.shows_only_errors() || tested.lacks_most_functions();
+    let is_quoted = report.shows_only_errors() || report.lacks_most_functions();
     if ending != Ending::Valid && !is_quoted {
         progress.print_unless_empty(&fitted(Failures::of(&run.history)));
     }

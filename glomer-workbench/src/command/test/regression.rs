@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use glomer_test::internal::layout::keep::KeptSchedule;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::keep::KeptSchedule;
 use glomer_test::internal::stored::folder::SCHEDULE;
 
 use super::job::Job;
@@ -13,7 +13,7 @@ use crate::drivers::NodeKind;
 
 impl Job<'_> {
     /// Returns the lines that keep the failure in `dir` as a test, if the node is written with Glomer.
-    pub(super) fn way_to_test(&self, tested: &Tested, dir: &Path) -> Option<String> {
+    pub(super) fn way_to_test(&self, report: &Report, dir: &Path) -> Option<String> {
         let NodeKind::Processes(launch) = self.nodes else {
             return None;
         };
@@ -45,7 +45,7 @@ impl Job<'_> {
         }
 
         let state = state.unwrap_or("State");
-        let line = tested
+        let line = report
             .case
             .as_test(&self.workload, state, Path::new(&kept.file))?;
         // With the glob, the state type also resolves inside a module of tests.

@@ -6,10 +6,12 @@ use std::{fs, io};
 use glomer_engine::internal::drivers::states;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::{Case, option};
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::shrink::Smallest;
-use glomer_test::internal::search::{Observer, Step, locked};
+use glomer_test::internal::inquiry::shrink::Smallest;
+use glomer_test::internal::inquiry::{Inquiry, locked};
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::judge::Trial;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::logs::{LOG, TIMES};
 use glomer_test::internal::stored::page_input::ReportInput;
@@ -51,34 +53,37 @@ impl<'a> Saver<'a> {
             is_explained: false,
         }
     }
-}
 
-impl Observer for Saver<'_> {
-    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
-        let progress = &self.job.progress;
-        progress.set_activity("drawing the report");
-        let stored = self.job.store(&mut step.tested, step.thread);
-        (self.dir, self.difference) = stored.inspect_err(|_| self.stopped(step))?;
-        Ok(())
-    }
-
-    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+    /// Stores the run of an event, and describes its failure once the search is done with it.
+    pub(crate) fn follow(&mut self, event: &mut Event<'_>) -> io::Result<()> {
         let job = self.job;
-        let mut stored = job.store_smallest(step.smallest.as_mut(), &self.dir);
-        if step.is_amended {
-            stored = stored.and_then(|()| job.write(&step.tested, &self.dir, false, None));
+        match event {
+            Event::Judged(run) => {
+                job.progress.set_activity("drawing the report");
+                let stored = job.store(&mut run.report);
+                (self.dir, self.difference) = stored.inspect_err(|_| self.stop(&run.report))?;
+            }
+            Event::Explained(report) => job
+                .write(report, &self.dir, None)
+                .inspect_err(|_| self.stop(report))?,
+            Event::Investigated(run) => {
+                let stored = job.store_smallest(run.smallest.as_mut(), &self.dir);
+                job.progress.clear();
+                stored.inspect_err(|_| self.stop(&run.report))?;
+                self.failure = (run.report.ending() != Ending::Valid)
+                    .then(|| job.layout(&run.report, run.smallest.as_ref(), &self.dir));
+            }
+            Event::Stopped(report) => self.stop(report),
+            _ => job.show(event)?,
         }
-        job.progress.clear();
-        stored.inspect_err(|_| self.stopped(step))?;
-        self.failure = (step.tested.ending() != Ending::Valid)
-            .then(|| job.layout(&step.tested, step.smallest.as_ref(), &self.dir));
         Ok(())
     }
 
-    fn stopped(&mut self, step: &Step) {
+    /// Prints the reasons of a run, before an error ends the command.
+    fn stop(&self, report: &Report) {
         self.job.progress.clear();
         if !self.is_explained {
-            print_verdict(&step.tested, &self.job.progress);
+            print_verdict(report, &self.job.progress);
         }
     }
 }
@@ -101,41 +106,40 @@ impl Job<'_> {
         Ok(dir.path().to_owned())
     }
 
-    /// Stores the last run of a thread. Returns its folder, and where it differs from its original run.
-    pub(super) fn store(
-        &self,
-        tested: &mut Tested,
-        thread: usize,
-    ) -> io::Result<(PathBuf, Option<String>)> {
+    /// Stores a run. Returns its folder, and where it differs from its original run.
+    pub(super) fn store(&self, report: &mut Report) -> io::Result<(PathBuf, Option<String>)> {
         let dir = match &self.logs {
             Logs::InStore(dir) => locked(dir).clone(),
-            Logs::Temporary(_) => {
-                let dir = self.create_dir()?;
-                self.adopt_logs(tested, &self.logs.thread_dir(thread), &dir)?;
-                dir
-            }
+            Logs::Temporary(_) => self.create_dir()?,
         };
-        let original = locked(&self.originals).remove(&thread);
-        let is_shrunk = self.case.rules.is_shrunk;
+        self.adopt_logs(report, &dir)?;
+        let original = report.inquiry.trial.original.take();
         let warning = original
             .as_ref()
             .and_then(|original| self.changed_verdict(original));
-        self.write(tested, &dir, is_shrunk, warning.clone())?;
-        let Some(mut original) = original else {
+        self.write(report, &dir, warning.clone())?;
+        let Some(original) = original else {
             return Ok((dir, None));
         };
-        let inner = RunDir::within(dir.join(compare::ORIGINAL))?;
-        let logs = self.logs.original_dir(thread);
-        self.adopt_logs(&mut original, &logs, inner.path())?;
-        self.write(&original, inner.path(), is_shrunk, None)?;
-        remove(&logs)?;
+
+        self.store_within(
+            &mut Report::new(Inquiry::new(*original)),
+            dir.join(compare::ORIGINAL),
+        )?;
         let difference = compare::write(&dir, &self.case.what_if, warning.as_deref())?;
         let lines: Vec<String> = warning.into_iter().chain([difference]).collect();
         Ok((dir, Some(lines.join("\n"))))
     }
 
+    /// Stores a run in a new folder within that of another run.
+    fn store_within(&self, report: &mut Report, dir: PathBuf) -> io::Result<()> {
+        let dir = RunDir::within(dir)?;
+        self.adopt_logs(report, dir.path())?;
+        self.write(report, dir.path(), None)
+    }
+
     /// Returns a warning if the original run has another verdict than the one beside its schedule.
-    fn changed_verdict(&self, original: &Tested) -> Option<String> {
+    fn changed_verdict(&self, original: &Trial) -> Option<String> {
         let now = original.validity().to_string();
         let stored = RunSummary::read(self.schedule_file.as_deref()?.parent()?);
         let then = stored.verdict.filter(|then| *then != now)?;
@@ -148,26 +152,37 @@ impl Job<'_> {
     /// Stores the smallest run in the folder of the whole one, if shrinking has found one.
     pub(crate) fn store_smallest(
         &self,
-        smallest: Option<&mut Smallest>,
+        smallest: Option<&mut Smallest<Report>>,
         dir: &Path,
     ) -> io::Result<()> {
-        let Some(smallest) = smallest else {
+        let Some(Ok(found)) = smallest else {
             return Ok(());
         };
-        if let Ok(found) = smallest {
-            let small = RunDir::within(dir.join(SMALLEST))?;
-            self.adopt_logs(&mut found.outcome, &self.logs.shrinking_dir(), small.path())?;
-            self.write(&found.outcome, small.path(), true, None)?;
-            report::link_smallest(dir, &found.to_string())?;
-        }
-        remove(&self.logs.shrinking_dir())
+        self.store_within(&mut found.outcome, dir.join(SMALLEST))?;
+        report::link_smallest(dir, &found.to_string())
     }
 
-    /// Copies the logs and disks of a run into its folder, and points its problem to the copy.
-    fn adopt_logs(&self, tested: &mut Tested, from: &Path, dir: &Path) -> io::Result<()> {
-        let nodes = node_names(&tested.plan)?;
+    /// Puts the logs of a run into its folder, with the disks unless it is valid, and points its problem there.
+    fn adopt_logs(&self, report: &mut Report, dir: &Path) -> io::Result<()> {
+        let trial = &mut report.inquiry.trial;
+        let Some(logs) = trial.logs.folder.take() else {
+            return Ok(());
+        };
+        let from = &logs.path;
         let to = dir.join(NODE_LOGS);
-        if let Some(problem) = &mut tested.run.problem
+        let nodes = node_names(&trial.plan)?;
+        let disks = Disks::new(from, &nodes)?;
+        disks.remove(trial.ending() == Ending::Valid)?;
+        if logs.seen_by_nodes == to {
+            // A repetition replaces the first run.
+            if *from != to {
+                remove(&to)?;
+                fs::rename(from, &to)?;
+            }
+            return Ok(());
+        }
+
+        if let Some(problem) = &mut trial.run.problem
             && let Some(node) = nodes
                 .iter()
                 .find(|node| problem.node.as_deref() == Some(node.as_str()))
@@ -176,7 +191,6 @@ impl Job<'_> {
         }
         copy_logs(&nodes, from, &to)?;
 
-        let disks = Disks::new(from, &nodes)?;
         for disk in disks.copy(&Disks::new(&to, &nodes)?, &self.interrupt)? {
             self.progress.print_always(&format!(
                 "Interrupted, so the large disk {} is not stored. To get it, replay the run.",
@@ -187,8 +201,8 @@ impl Job<'_> {
     }
 
     /// Returns the command that reproduces the run in `dir`.
-    pub(crate) fn command(&self, tested: &Tested, dir: &Path) -> String {
-        command(tested, &tested.case, dir, &self.kept_options)
+    pub(crate) fn command(&self, report: &Trial, dir: &Path) -> String {
+        command(report, &report.case, dir, &self.kept_options)
     }
 
     /// Returns the command that repeats the challenge of a run, if it has one.
@@ -198,27 +212,26 @@ impl Job<'_> {
 
     fn write(
         &self,
-        tested: &Tested,
+        report: &Report,
         dir: &Path,
-        is_shrunk: bool,
         comparison_warning: Option<String>,
     ) -> io::Result<()> {
-        let shared = tested.case.shareable();
-        let plan = &tested.plan;
+        let shared = report.case.shareable();
+        let plan = &report.plan;
         // The schedule may fill the disk, and the results matter more.
-        save::write_results(dir, &tested.results.map, tested.ending())?;
-        save::schedule(dir, &tested.run.schedule, is_shrunk)?;
+        save::write_results(dir, &report.results.map, report.ending())?;
+        save::schedule(dir, &report.run.schedule, report.case.rules.is_shrunk)?;
         let summary = RunSummary {
             comparison_warning,
             challenge: self.challenge.get().cloned(),
-            ..RunSummary::from_run(tested, tested.case.listed(plan))
+            ..RunSummary::from_run(report, report.case.listed(plan))
         };
         let options = shared.described(plan);
-        let replay = command(tested, &shared, dir, &self.kept_options);
+        let replay = command(report, &shared, dir, &self.kept_options);
         let challenge = self.challenge_command(&shared);
         let page = ReportInput {
             challenge: challenge.as_deref(),
-            ..ReportInput::of(tested, &options, &replay)
+            ..ReportInput::of(report, &options, &replay)
         };
         save::run(dir, &page, &summary)?;
         page_cache::keep(dir);
@@ -228,10 +241,10 @@ impl Job<'_> {
 
 /// Returns the command that reproduces the run in `dir`, from its case or the shareable one, with further options.
 /// A replay needs more than its seed: its schedule, which has everything but the programs.
-pub(crate) fn command(tested: &Tested, case: &Case, dir: &Path, kept: &[String]) -> String {
-    let case = with_drawn_choices(tested, case);
+pub(crate) fn command(report: &Trial, case: &Case, dir: &Path, kept: &[String]) -> String {
+    let case = with_drawn_choices(report, case);
     let (case, source) = match case.schedule {
-        None => (case, option("seed", tested.seed)),
+        None => (case, option("seed", report.seed)),
         Some(_) => {
             let Case {
                 program,
@@ -252,14 +265,14 @@ pub(crate) fn command(tested: &Tested, case: &Case, dir: &Path, kept: &[String])
             (rest, option("schedule", dir.join(SCHEDULE).display()))
         }
     };
-    let arguments = case.arguments(&tested.plan.workload, &[kept, &source].concat());
+    let arguments = case.arguments(&report.plan.workload, &[kept, &source].concat());
     shell_command(&[this_program(), arguments].concat())
 }
 
 /// Returns the case of a run with the options of nodes that its seed drew, which a single run would not draw.
-fn with_drawn_choices(tested: &Tested, case: &Case) -> Case {
+fn with_drawn_choices(report: &Trial, case: &Case) -> Case {
     let mut case = case.clone();
-    for (name, value) in &tested.run.schedule.choices {
+    for (name, value) in &report.run.schedule.choices {
         case.choices
             .entry(name.to_owned())
             .or_insert(value.to_owned());

@@ -4,12 +4,11 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use glomer_checkers_core::internal::capital;
-use glomer_test::internal::judge::Shortfall;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::results::failures::Failures;
-use glomer_test::internal::results::tested::Tested;
-use glomer_test::internal::search::summary::{Repeated, Summary, by_frequency};
-use glomer_test::internal::search::{Observer, Search, Step, run_seed};
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::Report;
+use glomer_test::internal::report::failed_operations::Failures;
+use glomer_test::internal::report::summary::{Repeated, Summary, by_frequency};
+use glomer_test::internal::search::{Event, Investigation, Search};
 
 use super::job::Job;
 use super::saving::Saver;
@@ -32,10 +31,11 @@ const WARNINGS_SHOWN: usize = 5;
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
     let faults = job.case.nemesis.clone().unwrap_or_default();
-    let search = job.search(
+    let mut search = job.search(
         Summary::allowing_unreached(&selection.allow_unreached).drawing(&faults),
         selection.until_failure,
     );
+    search.shown_per_kind = MAX_PER_KIND;
     let is_in_vain =
         |runs: &Summary| runs.total() >= RUNS_WITHOUT_SUCCESS && runs.tally.shortfall().is_some();
     let indices = seeds
@@ -51,26 +51,19 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
         last_failure: None,
     };
     let inputs = |index: u64| job.input(seeds.at(index));
-    let ended = search.run(indices, &inputs, &mut printer);
+    let ended = search.run(indices, &inputs, &mut |event| printer.follow(event));
     let took = printer.began.elapsed();
-    let strength = ended.and_then(|last| match (last, &job.case.schedule) {
-        (Some(last), Some(schedule)) => {
-            search.strength(&last, schedule.seed, seeds.indices(), &inputs)
-        }
-        _ => Ok(None),
-    });
+    let strength =
+        ended.and_then(|last| search.strength(&job.case, last.as_ref(), seeds.indices(), &inputs));
     job.progress.clear();
     let strength = strength.inspect_err(|_| printer.flush())?;
-    let summary = search.summary();
+    let summary = search.summary().clone();
     if summary.tally.is_interrupted {
         job.progress.print_always(&fitted(interruption(&summary)));
     }
     job.progress
         .print_always(&fitted(totals(&summary, took).join("\n")));
-    let (ending, shortfall) = summary.verdict();
-    if let Some(shortfall) = shortfall {
-        printer.explain(&shortfall)?;
-    }
+    printer.explain_shortfall()?;
     if printer.needs_advice {
         job.advise_on_workload()?;
     }
@@ -84,7 +77,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     if !job.output.json {
         Paint::for_stdout().print_closing(&summary)?;
     }
-    Ok(ending)
+    Ok(summary.ending())
 }
 
 struct Printer<'a> {
@@ -101,79 +94,73 @@ struct Printer<'a> {
     last_failure: Option<String>,
 }
 
-fn is_stored(step: &Step) -> bool {
-    (1..=MAX_PER_KIND).contains(&step.of_its_kind)
+fn is_stored(run: &Investigation) -> bool {
+    (1..=MAX_PER_KIND).contains(&run.of_its_kind)
 }
 
-impl Observer for Printer<'_> {
-    fn shows(&self, step: &Step) -> bool {
-        is_stored(step)
-    }
-
-    fn meets_new_kind(&mut self) {
-        self.flush();
-    }
-
-    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
-        if is_stored(step) {
-            self.saver.ran(step)?;
-        }
-        Ok(())
-    }
-
-    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
+impl Printer<'_> {
+    fn follow(&mut self, mut event: Event<'_>) -> io::Result<()> {
         let job = self.saver.job;
-        if job.output.json {
-            terminal::print(&serde_json::to_string(&step.tested.results.map)?)?;
+        let is_for_saver = match &event {
+            Event::NewKind { .. } => {
+                self.flush();
+                true
+            }
+            Event::Judged(run) => is_stored(run),
+            Event::Investigated(run) => {
+                if job.output.json {
+                    terminal::print(&serde_json::to_string(&run.report.results.map)?)?;
+                }
+                run.of_its_kind == 1
+            }
+            _ => true,
+        };
+        if is_for_saver {
+            self.saver.follow(&mut event)?;
         }
-        if step.of_its_kind == 1 {
-            self.saver.examined(step)?;
+
+        let Event::Investigated(run) = event else {
+            return Ok(());
+        };
+        if run.report.has_failed() {
+            self.needs_advice |= job.may_speak_another_workload(&run.report);
+            self.print_failure(run);
         }
-        if step.tested.has_failed() {
-            self.needs_advice |= job.may_speak_another_workload(&step.tested);
-            self.print_failure(step);
-        }
-        if self.shown.elapsed() >= Progress::INTERVAL || step.tested.has_failed() {
+        if self.shown.elapsed() >= Progress::INTERVAL || run.report.has_failed() {
             self.shown = Instant::now();
             job.progress.set_activity(self.progress_line());
         }
         Ok(())
     }
 
-    fn stopped(&mut self, step: &Step) {
-        self.saver.stopped(step);
-    }
-}
-
-impl Printer<'_> {
-    fn print_failure(&mut self, step: &Step) {
+    fn print_failure(&mut self, run: &Investigation) {
         let job = self.saver.job;
-        let tested = &step.tested;
-        let is_first = step.of_its_kind == 1;
+        let report = &run.report;
+        let is_first = run.of_its_kind == 1;
         let print = |text: String| job.progress.print_always(&fitted(text));
-        let problem = match &tested.run.problem {
-            Some(problem) if tested.fails_with_any_seed() => Some(problem),
+        let problem = match &report.run.problem {
+            Some(problem) if report.fails_with_any_seed() => Some(problem),
             _ => None,
         };
         if let Some(problem) = problem {
             print(format!("\n{problem}"));
         }
         if !job.output.quiet {
-            let mut line = format!("{}: {}", seed(tested), tested.main_failure());
-            if is_stored(step) {
+            let mut line = format!("{}: {}", seed(report), report.main_failure());
+            if is_stored(run) {
                 line += &format!(", in {}", self.saver.dir.display());
             }
             print(line);
         }
-        if is_first && let Some(why) = tested.run.timing.unrepeatable() {
-            print(format!("seed {}: {why}", tested.seed));
+        if is_first && let Some(why) = &report.inquiry.unrepeatable {
+            print(format!("seed {}: {why}", report.seed));
         }
 
         if is_first && problem.is_none() && !job.output.json {
             // The lines of other runs may come in between.
             let failure = self.saver.failure.take();
             self.last_failure =
-                failure.map(|failure| format!("The failure of seed {}:\n{failure}", tested.seed));
+                failure.map(|failure| format!("The failure of seed {}:\n{failure}", report.seed));
         }
     }
 
@@ -185,17 +172,21 @@ impl Printer<'_> {
     }
 
     /// Prints why the search fails although no run did, and stores a run that shows it.
-    fn explain(&mut self, shortfall: &Shortfall) -> io::Result<()> {
+    fn explain_shortfall(&mut self) -> io::Result<()> {
         let job = self.saver.job;
+        let shown = self
+            .search
+            .show_shortfall(&|seed| job.input(seed), &|event| job.show(&event));
+        let Some((shortfall, inquiry)) = shown? else {
+            return Ok(());
+        };
         let mut lines = vec![format!("\nThe search fails because {shortfall}.")];
-        if let Some(number) = shortfall.seed() {
-            let (case, plan) = job.input(number).map_err(io::Error::other)?;
-            let mut tested = run_seed(job, case, plan, 0, true)?;
-            let (dir, _) = job.store(&mut tested, 0)?;
-            self.needs_advice |= job.may_speak_another_workload(&tested);
-            lines.push(format!("{}, in {}", seed(&tested), dir.display()));
-            lines.push(Failures::of(&tested.run.history).to_string());
-            self.last_failure = Some(job.layout(&tested, None, &dir));
+        if let Some(mut report) = inquiry.map(Report::new) {
+            let (dir, _) = job.store(&mut report)?;
+            self.needs_advice |= job.may_speak_another_workload(&report);
+            lines.push(format!("{}, in {}", seed(&report), dir.display()));
+            lines.push(Failures::of(&report.run.history).to_string());
+            self.last_failure = Some(job.layout(&report, None, &dir));
         }
         for line in lines {
             job.progress.print_unless_empty(&fitted(line));
@@ -231,11 +222,11 @@ fn interruption(summary: &Summary) -> String {
 }
 
 /// Names the seed of a run, with what it drew.
-fn seed(tested: &Tested) -> String {
-    let drawn = tested.case.drawn.iter().cloned();
-    match Vec::from_iter(drawn.chain(tested.run.described_choices())).join(", ") {
-        drawn if drawn.is_empty() => format!("seed {}", tested.seed),
-        drawn => format!("seed {} ({drawn})", tested.seed),
+fn seed(report: &Report) -> String {
+    let drawn = report.case.drawn.iter().cloned();
+    match Vec::from_iter(drawn.chain(report.run.described_choices())).join(", ") {
+        drawn if drawn.is_empty() => format!("seed {}", report.seed),
+        drawn => format!("seed {} ({drawn})", report.seed),
     }
 }
 

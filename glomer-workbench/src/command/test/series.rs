@@ -3,9 +3,9 @@
 use std::io;
 
 use glomer_test::internal::case::NEIGHBOURS;
-use glomer_test::internal::results::Ending;
-use glomer_test::internal::search::summary::Summary;
-use glomer_test::internal::search::{Observer, Step};
+use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::summary::Summary;
+use glomer_test::internal::search::{Event, Investigation};
 
 use super::job::Job;
 use super::output::show;
@@ -17,10 +17,11 @@ use crate::command::terminal::layout::print_error;
 use crate::drivers::NodeKind;
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
-    let search = job.search(
+    let mut search = job.search(
         Summary::allowing_unreached(&selection.allow_unreached),
         selection.until_failure,
     );
+    search.expects_page = &|_| true;
     let mut series = Series {
         saver: Saver::new(job),
         // A search draws settings that its seed alone does not reproduce, and remote nodes keep the
@@ -33,7 +34,7 @@ pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Re
     search.run(
         seeds.while_wanted(),
         &|index| job.input(seeds.at(index)),
-        &mut series,
+        &mut |event| series.follow(event),
     )?;
     let summary = search.summary();
     if selection.is_series() {
@@ -76,36 +77,42 @@ struct Series<'a> {
     prints_command: bool,
 }
 
-impl Observer for Series<'_> {
-    fn expects_page(&self, _: u64) -> bool {
-        true
+impl Series<'_> {
+    fn follow(&mut self, mut event: Event<'_>) -> io::Result<()> {
+        if let Event::Judged(run) = &event {
+            self.print_results(run)?;
+        }
+        self.saver.follow(&mut event)?;
+        if let Event::Investigated(run) = &event {
+            self.print_end(run)?;
+        }
+        Ok(())
     }
 
-    fn ran(&mut self, step: &mut Step) -> io::Result<()> {
+    fn print_results(&mut self, run: &Investigation) -> io::Result<()> {
         let Job {
             output, progress, ..
         } = self.saver.job;
         progress.clear();
-        show(output, step.place, &step.tested, progress)?;
+        show(output, run.index, &run.report, progress)?;
         // A failure closes after shrinking, since the smallest run has the better explanation.
-        self.saver.is_explained = !output.json && step.tested.ending() == Ending::Valid;
+        self.saver.is_explained = !output.json && run.report.ending() == Ending::Valid;
         if self.saver.is_explained {
-            Paint::for_stdout().print_closing(&Summary::from_run(&step.tested))?;
+            Paint::for_stdout().print_closing(&Summary::from_run(&run.report))?;
         }
-        self.saver.ran(step)
+        Ok(())
     }
 
-    fn examined(&mut self, step: &mut Step) -> io::Result<()> {
-        self.saver.examined(step)?;
+    fn print_end(&self, run: &Investigation) -> io::Result<()> {
         let Saver { job, dir, .. } = &self.saver;
-        let tested = &step.tested;
+        let tested = &run.report;
         if job.output.json {
             return Ok(());
         }
         if let Some(difference) = &self.saver.difference {
             job.progress.print_always(difference);
         }
-        if step.place == 0 && job.may_speak_another_workload(tested) {
+        if run.index == 0 && job.may_speak_another_workload(tested) {
             job.advise_on_workload()?;
         }
         if let Some(failure) = &self.saver.failure {
@@ -133,9 +140,5 @@ impl Observer for Series<'_> {
             print_error(&format!("Delivery was {delivery}."));
         }
         Ok(())
-    }
-
-    fn stopped(&mut self, step: &Step) {
-        self.saver.stopped(step);
     }
 }

@@ -143,10 +143,13 @@ fn a_stale_read_shows_its_votes_and_no_other_key() {
 #[test]
 fn a_large_run_draws_the_votes_of_the_failing_read_and_sums_up_others() {
     let write = json!({"thread": 2, "at": 0, "f": "write", "value": "[7 0]"});
-    let tests = stale_read(vec![write; 10]);
-    let diagram = glomer_test::internal::diagram::Diagram::of(tests.refused().unwrap(), 100);
+    let diagram = stale_read(vec![write; 10]).with_failure(|_, whole, _| {
+        glomer_test::internal::report::diagram::Diagram::of(whole, 100)
+            .in_lines(20, "")
+            .to_string()
+    });
     assert_in_order(
-        &diagram.in_lines(20, ""),
+        &diagram.unwrap(),
         &[
             "(after store_ok from n",
             "query_ok found=",

@@ -153,7 +153,7 @@ fn the_latest_timeout_without_which_the_run_passes_is_named() {
         let tests = test.clone().seeds([seed]).run::<claiming::State>();
         let lines = tests
             .smallest()
-            .and_then(|smallest| smallest.outcome.decisive_reason());
+            .and_then(|smallest| smallest.outcome.results.why.decisive_reason());
         let lines = lines.into_iter().flat_map(|reason| reason.lines());
         named.extend(lines.filter(|line| line.contains(" timed out at ")));
     }

@@ -12,11 +12,11 @@ use std::thread;
 use glomer_engine::internal::AnyWorkload;
 use glomer_engine::internal::drivers::Run;
 use glomer_runtime::sim::{ms, secs};
-use glomer_test::faults::Faults;
 use glomer_test::faults::plan::{HistoryLimits, JournalLimits, Plan};
 use glomer_test::history::History;
-use glomer_test::internal::results::{Ending, Expectations, check_run};
-use glomer_test::workloads::{Broadcast, Setting};
+use glomer_test::internal::checks::verdicts::check_run;
+use glomer_test::internal::judge::Ending;
+use glomer_test::workloads::Broadcast;
 use glomer_test_support::{Process, Sandbox};
 use glomer_workbench::internal::drivers::process::Launch;
 use glomer_workbench::internal::drivers::virtual_processes::{self, RunControl};
@@ -335,19 +335,18 @@ fn a_run_whose_history_exceeds_the_limit_of_its_files_ends_early_and_is_checked(
     // The files have all operations until then.
     let stored = History::open(logs.path()).unwrap();
     assert_eq!(stored.0.len(), run.history.0.len());
-    let expected = Expectations {
-        workload: AnyWorkload::new(Broadcast::default()),
-        setting: Setting::new(2),
-        faults: Faults::none(),
-        availability: None,
-        seed: 3,
-        stale_reads_may_hide: false,
-    };
-    let results = check_run(&run, &expected);
-    let checked = results.checked.workload.figures();
+    let verdicts = check_run(
+        &run,
+        &Plan::of(AnyWorkload::new(Broadcast::default()), 2),
+        None,
+    );
+    let checked = verdicts.workload.figures();
     let attempts = checked.iter().find(|(name, _)| name == "attempt-count");
     assert!(attempts.is_some_and(|(_, count)| *count > 100.into()));
-    assert_eq!(Ending::of(Some(problem), results.validity), Ending::Broken);
+    assert_eq!(
+        Ending::of(Some(problem), verdicts.validity()),
+        Ending::Broken
+    );
 }
 
 #[test]

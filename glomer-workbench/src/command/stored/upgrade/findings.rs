@@ -6,7 +6,7 @@ use std::path::Path;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::checks::FailedCheck;
 use glomer_test::internal::checks::finding::Kind;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::judge::Trial;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::RunSummary;
 
@@ -31,14 +31,14 @@ const FORMER_GARBAGE: &str = "reads returned values that were never written";
 /// rests on.
 pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io::Result<Record> {
     let summary = &record.summary;
-    let remarks = &mut record.remarks;
+    let stored = &mut record.stored;
     let seen = summary.findings.as_ref();
-    let has_garbage = remarks
+    let has_garbage = stored
         .warnings
         .iter()
         .any(|warning| warning.starts_with(FORMER_GARBAGE));
-    if has_garbage && record.case.rules.is_lenient && remarks.verdict.is_none() {
-        remarks.verdict = Some(results::verdict(&remarks.results, summary));
+    if has_garbage && record.case.rules.is_lenient && stored.verdict.is_none() {
+        stored.verdict = Some(results::verdict(&stored.map, summary));
     }
     // Before the shortcuts, a run recorded only its delayed loops.
     let epilogue = &mut record.run.epilogue;
@@ -46,7 +46,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
     if seen.is_some_and(|seen| seen.epilogue.is_some()) {
         return Ok(record);
     }
-    let mut caveats = results::warnings(&remarks.results);
+    let mut caveats = results::warnings(&stored.map);
     caveats.retain(|warning| FORMER_CAVEATS.iter().any(|part| warning.contains(part)));
     // Their remedies follow a semicolon, and remain in the stored warnings.
     let headlines = caveats
@@ -54,8 +54,9 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
         .filter_map(|caveat| caveat.split("; ").next());
     record.run.doubts.extend(headlines.map(str::to_owned));
 
-    let trial = Tested::of(record.case.clone(), record.plan.clone(), record.run);
-    let then = Validity::of(&remarks.results);
+    let (failed_checks, notes) = &mut record.of_test;
+    let trial = Trial::new(record.case.clone(), record.plan.clone(), record.run);
+    let then = Validity::of(&stored.map);
     let today = trial.validity();
     // Only the first versions had no such file. It has a test's failed checks.
     if then > Some(today) && !folder::has_file(dir, RunSummary::FILE)? {
@@ -66,7 +67,7 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
         let sentences = summary.objections.iter().cloned();
         if then == Some(Validity::False) && today != Validity::False {
             let check = |text: String| FailedCheck { text, place: None };
-            remarks.failed_checks = sentences.map(check).collect();
+            *failed_checks = sentences.map(check).collect();
         } else {
             let repeated = usize::from(trial.run.problem.is_some())
                 + usize::from(
@@ -74,17 +75,17 @@ pub(in crate::command::stored) fn findings(dir: &Path, mut record: Record) -> io
                         .failures()
                         .any(|finding| finding.kind() == Kind::NodeError),
                 );
-            remarks.notes = sentences.skip(repeated).collect();
+            *notes = sentences.skip(repeated).collect();
         }
     }
     // If the checker still agrees, another verdict came from the rules of progress of that version.
-    let checker = remarks.results.get("workload").and_then(Validity::of);
+    let checker = stored.map.get("workload").and_then(Validity::of);
     if summary.verdict.is_some()
         && then != Some(today)
-        && remarks.failed_checks.is_empty()
-        && checker == Some(trial.results.checked.workload.validity())
+        && failed_checks.is_empty()
+        && checker == Some(trial.checked.workload.validity())
     {
-        remarks.verdict = Some(results::verdict(&remarks.results, summary));
+        stored.verdict = Some(results::verdict(&stored.map, summary));
     }
     record.run = trial.run;
     Ok(record)

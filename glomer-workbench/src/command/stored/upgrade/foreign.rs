@@ -11,8 +11,7 @@ use glomer_engine::internal::drivers::run::Run;
 use glomer_engine::internal::engine::journal::Journal;
 use glomer_runtime::driver::NodeName;
 use glomer_test::internal::case::Case;
-use glomer_test::internal::results::remarks::Remarks;
-use glomer_test::internal::results::tested::Tested;
+use glomer_test::internal::judge::Trial;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE};
 use glomer_test::internal::stored::logs::LOG;
 use glomer_test::internal::stored::stand_in;
@@ -22,6 +21,7 @@ use super::messages::{self, RecordedMessages};
 use super::page;
 use crate::command::check::checker::confirm_log;
 use crate::command::stored::load::{Folder, Record, plan_of_history};
+use crate::command::stored::results::StoredResults;
 use crate::command::stored::settings::CheckOptions;
 use crate::command::stored::{is_run, logs};
 
@@ -141,17 +141,17 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         .warnings
         .iter()
         .filter(|warning| !run.doubts.contains(warning));
-    let mut remarks = Remarks {
+    let mut results = StoredResults {
         warnings: warnings
             .map(|warning| format!("Warning: {warning}."))
             .collect(),
-        ..Remarks::default()
+        ..StoredResults::default()
     };
     if stored.workload.is_none() {
-        let trial = Tested::of(case.clone(), plan.clone(), run);
+        let trial = Trial::new(case.clone(), plan.clone(), run);
         let why = confirm_log(&file, &recording, name, trial.validity(), folder.workloads)?;
         // Only the reasons of the run cite its messages.
-        remarks.why = if has_messages { None } else { why };
+        results.why = if has_messages { None } else { why };
         run = trial.run;
     }
     Ok(Record {
@@ -159,7 +159,8 @@ pub(super) fn record(folder: Folder<'_>, workload: Option<&str>) -> io::Result<R
         case,
         plan,
         run,
-        remarks,
+        stored: results,
+        of_test: Default::default(),
     })
 }
 

@@ -1,0 +1,104 @@
+//! The nodes of a search, with what the user demands of their runs and allows for further ones.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use glomer_engine::faults::plan::Plan;
+use glomer_engine::internal::drivers::run::CrashedCheck;
+
+use super::limits::Limits;
+use super::nodes::{Nodes, Purpose};
+use crate::case::Case;
+use crate::judge::Trial;
+use crate::judge::recording::Recording;
+
+/// Runs and judges cases.
+#[allow(missing_debug_implementations, reason = "nodes hold closures")]
+pub struct Lab<'a> {
+    /// The nodes.
+    pub nodes: &'a dyn Nodes,
+    /// Adds the findings of the user's own checks.
+    pub check: &'a (dyn Fn(Trial) -> Trial + Sync),
+    /// Returns whether a run misses a target of its challenge. Targets count only for the run that is shown.
+    pub misses_target: &'a (dyn Fn(&Trial) -> bool + Sync),
+    /// Whether the user changes single messages, whose numbers would name others in another run.
+    pub changes_messages: bool,
+    /// The user's case, from which shrinking may draw further runs. `None` if the user chose the operations and faults.
+    pub given: Option<Case>,
+    /// The limit of shrinking, unless it is turned off.
+    pub shrink_limit: Option<Duration>,
+    /// Number of parallel runs of shrinking.
+    pub threads: usize,
+    /// The file that keeps a smallest run for the next search.
+    pub cache: Option<PathBuf>,
+    /// Set when the user wants to stop.
+    pub interrupt: &'a AtomicBool,
+}
+
+impl<'a> Lab<'a> {
+    /// Returns a lab that has no further checks, does not shrink, and is never interrupted.
+    pub fn new(nodes: &'a dyn Nodes) -> Lab<'a> {
+        static NEVER: AtomicBool = AtomicBool::new(false);
+        Lab {
+            nodes,
+            check: &|trial| trial,
+            misses_target: &|_| false,
+            changes_messages: false,
+            given: None,
+            shrink_limit: None,
+            threads: 1,
+            cache: None,
+            interrupt: &NEVER,
+        }
+    }
+
+    /// Runs the plan of a case, and judges the run.
+    ///
+    /// # Errors
+    /// If the run cannot take place.
+    pub fn run(&self, case: Case, plan: Plan, purpose: Purpose<'_>) -> io::Result<Trial> {
+        let recording = self.nodes.run(&case, plan, purpose)?;
+        Ok(self.judge(case, recording))
+    }
+
+    pub(super) fn judge(&self, case: Case, recording: Recording) -> Trial {
+        (self.check)(Trial::from_recording(case, recording))
+    }
+
+    /// Runs a changed case. Returns `None` if the program that checks states crashes, which may only expect more data.
+    pub(crate) fn run_variant(
+        &self,
+        case: Case,
+        mut plan: Plan,
+        purpose: Purpose<'_>,
+    ) -> io::Result<Option<Trial>> {
+        plan.log_net_send = false;
+        plan.log_net_recv = false;
+        match self.run(case, plan, purpose) {
+            Err(error)
+                if error
+                    .get_ref()
+                    .is_some_and(|error| error.is::<CrashedCheck>()) =>
+            {
+                Ok(None)
+            }
+            trial => trial.map(Some),
+        }
+    }
+
+    /// Returns the limits for shrinking a run, unless that is turned off.
+    pub(crate) fn limits(&self, trial: &Trial) -> Option<Limits> {
+        let hosting = self.nodes.hosting(trial);
+        Some(Limits::within(self.shrink_limit?, hosting, self.threads))
+    }
+
+    pub(crate) fn work(&self, trial: &Trial) -> u64 {
+        self.nodes.hosting(trial).work(trial)
+    }
+
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.interrupt.load(Ordering::Relaxed)
+    }
+}

@@ -1,0 +1,249 @@
+//! The layout of a failure in the terminal, for `Test` and for all commands.
+//!
+//! Each failure has the same sections: the size of the run, its faults, what happened, *Why* with its trail, and what to
+//! do next. From the size on, they describe only the [`shown`] run. `glomer explain` prints what they leave out.
+
+use std::fmt;
+
+use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::internal::shortened;
+use glomer_checkers_core::verdict::Validity;
+
+use crate::case::millis;
+use crate::checks::finding::{Finding, Kind};
+use crate::explanation::text::broken;
+use crate::explanation::words::errors::errors_by_cause;
+use crate::inquiry::shrink::Smallest;
+use crate::judge::{Ending, Trial};
+use crate::report::Report;
+use crate::report::diagram::Diagram;
+
+/// Number of rows up to which further messages fill a diagram.
+const DIAGRAM_ROWS: usize = 20;
+/// Maximum number of characters of a line of *Why*, such as that of an assertion on two large values.
+const MAX_LINE: usize = 2_000;
+/// Maximum number of figures of a checker that gives no reason.
+const MAX_FIGURES: usize = 12;
+
+const ONLY_CHECKS: &str = "No client operation is needed: Glomer's final checks show the failure.";
+
+/// A run that is not valid, and the ways to go on from it.
+#[derive(Debug)]
+pub struct Layout<'a> {
+    /// The run.
+    pub whole: &'a Report,
+    /// The result of shrinking it, if any.
+    pub smallest: Option<&'a Smallest<Report>>,
+    /// Further advice, such as how to keep the run as a test.
+    pub hints: Vec<String>,
+    /// The sentence that follows the messages which the diagram leaves out.
+    pub way_to_all: String,
+    /// The line with the report of the [`shown`] run.
+    pub report: String,
+    /// The lines with the command that reproduces the failure.
+    pub command: String,
+    /// Number of columns of the diagram and the trails.
+    pub width: usize,
+    /// Whether longer lines of the diagram and of *Why* break at that width. A command does that for all its output.
+    pub breaks_lines: bool,
+}
+
+/// Says that a run has failed, and is being shrunk. Its reason would name other keys and nodes than the smallest run.
+pub fn announcement(trial: &Trial) -> String {
+    let verdict = match trial.ending() {
+        Ending::Broken => "could not be completed".to_owned(),
+        _ => format!("is {}", trial.validity()),
+    };
+    format!("The run with seed {} {verdict}. Shrinking it.", trial.seed)
+}
+
+/// Returns the run that a failure shows: the smallest one, or else the whole one.
+pub fn shown<'a>(whole: &'a Report, smallest: Option<&'a Smallest<Report>>) -> &'a Report {
+    match smallest {
+        Some(Ok(smallest)) => &smallest.outcome,
+        _ => whole,
+    }
+}
+
+impl Layout<'_> {
+    fn shown(&self) -> &Report {
+        shown(self.whole, self.smallest)
+    }
+
+    /// Returns the paragraphs above *Why*.
+    fn details(&self) -> Vec<String> {
+        let size = self.smallest.map(|smallest| match smallest {
+            Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
+            Err(not_shrunk) => not_shrunk.to_string(),
+        });
+        let run = &self.shown().run;
+        let has_only_checks = size.is_some()
+            && run.schedule.operations.is_empty()
+            && self
+                .shown()
+                .reasons()
+                .any(|reason| !reason.operations().is_empty());
+        let checks = has_only_checks.then(|| ONLY_CHECKS.to_owned());
+        let heading = [self.errors_of_whole_run(), size, checks, self.settings()];
+        let heading = Vec::from_iter(heading.into_iter().flatten()).join("\n");
+
+        let details = [
+            Some(heading),
+            self.faults_and_diagram(),
+            Some(self.turns()),
+            self.end_of_node(),
+            self.figures(),
+            Some(self.shown().inquiry.notes.join("\n")),
+        ];
+        details.into_iter().flatten().collect()
+    }
+
+    /// Names the settings that the user left to the seed. A smallest run has its own clients, keys and faults.
+    fn settings(&self) -> Option<String> {
+        let shown = self.shown();
+        let mut settings = Vec::new();
+        if !matches!(self.smallest, Some(Ok(_))) {
+            settings.extend_from_slice(&shown.case.drawn);
+            settings.extend(shown.run.described_choices());
+        } else if shown.rules.drew_latency {
+            settings.push(format!("latency {} ms", millis(shown.plan.latency.mean())));
+        }
+        if self.whole.case.turn_latency.is_none() && !shown.fails_with_any_seed() {
+            let drawn = shown.case.turn_latency_of(&shown.plan);
+            settings.extend(drawn.map(|max| format!("turn latency up to {} ms", millis(max))));
+        }
+        let needs_no_setting = shown.shows_only_errors() && shown.run.journal.faults().is_empty();
+        (!settings.is_empty() && !needs_no_setting)
+            .then(|| format!("Settings: {}", settings.join(", ")))
+    }
+
+    /// Returns the end of the log of a node with a problem. After a panic, returns only what *Why* lacks: the directory of
+    /// a node that cannot start, or a log that continues after its exception.
+    fn end_of_node(&self) -> Option<String> {
+        if let Some((_, log)) = self.shown().problem_as_why() {
+            return Some(log);
+        }
+        let finding = self.shown().failures().next()?;
+        let problem = self.shown().run.problem.as_ref()?;
+        if !matches!(finding, Finding::EarlyEnd { panic: Some(_), .. }) {
+            return None;
+        }
+        if problem.is_before_start() {
+            return Some(problem.to_string().trim_end().to_owned());
+        }
+
+        let last_line = problem.stderr.last().map_or("", String::as_str);
+        let has_later_lines = finding
+            .exception()
+            .is_some_and(|class| !last_line.contains(class));
+        has_later_lines.then(|| problem.quoted_log().trim_end().to_owned())
+    }
+
+    /// Returns the errors and the panic that the whole run had, and that shrinking has removed.
+    fn errors_of_whole_run(&self) -> Option<String> {
+        let kept = &self.shown().run.node_errors.causes;
+        let causes = self.whole.run.node_errors.causes.iter();
+        let removed = causes.filter(|cause| kept.iter().all(|other| other.cause != cause.cause));
+        let mut lines = Vec::new();
+        if self.whole.has_reason(Kind::NodeError) {
+            lines.push(errors_by_cause(removed));
+        }
+        if self.shown().run.stderr.panics.is_empty() {
+            lines.extend(self.whole.panic());
+        }
+        lines.retain(|line| !line.is_empty());
+        (!lines.is_empty()).then(|| format!("In the whole run, {}", lines.join("\n")))
+    }
+
+    fn faults_and_diagram(&self) -> Option<String> {
+        let shown = self.shown();
+        let has_order = shown.case.is_virtual() && !shown.fails_with_any_seed() && !shown.hangs();
+        if shown.run.explains_itself() || !has_order && shown.run.journal.faults().is_empty() {
+            return None;
+        }
+
+        let diagram = Diagram::of(shown, self.width);
+        let is_drawn = has_order && !shown.results.why.turns_suffice() && diagram.adds_to_reason();
+        Some(self.fitted(&if is_drawn {
+            diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)
+        } else {
+            diagram.fault_listing()
+        }))
+    }
+
+    /// Turns that stand in for the diagram say where the other messages are.
+    fn turns(&self) -> String {
+        let why = &self.shown().results.why;
+        let mut text = why.turns.lines(self.width);
+        if why.turns_suffice() {
+            text += &format!("\nThe run has further messages. {}", self.way_to_all);
+        }
+        self.fitted(text.trim_start())
+    }
+
+    fn fitted(&self, text: &str) -> String {
+        let width = if self.breaks_lines {
+            self.width
+        } else {
+            usize::MAX
+        };
+        let lines = text
+            .lines()
+            .map(|line| broken(&shortened(line, MAX_LINE), width, &[' '], ""));
+        Vec::from_iter(lines).join("\n")
+    }
+
+    /// Returns the figures of a checker that gives no reason.
+    fn figures(&self) -> Option<String> {
+        let shown = self.shown();
+        let workload = &shown.results.checked.workload;
+        if workload.validity() != Validity::False || !workload.reasons().is_empty() {
+            return None;
+        }
+        let Edn::Map(figures) = workload.to_edn(&shown.run.history) else {
+            return None;
+        };
+        let lines = figures
+            .iter()
+            .take(MAX_FIGURES)
+            .filter_map(|(name, value)| {
+                let value = serde_json::to_string(&value.shortened()).ok()?;
+                Some(format!("\n  {}: {value}", name.name()?))
+            });
+        Some(format!(
+            "The checker's figures:{}",
+            String::from_iter(lines)
+        ))
+    }
+}
+
+impl fmt::Display for Layout<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for paragraph in self.details().iter().filter(|text| !text.is_empty()) {
+            write!(f, "{paragraph}\n\n")?;
+        }
+
+        let shown = self.shown();
+        let explanation = &shown.results.why;
+        let mut why = match (shown.problem_as_why(), shown.failures().next()) {
+            (Some((why, _)), _) => why,
+            // One missed target does not follow from another.
+            (None, Some(Finding::MissedTarget(_))) => explanation.to_string(),
+            (None, _) => explanation.for_screen(),
+        };
+        why.extend(
+            explanation
+                .main_trails()
+                .iter()
+                .map(|trail| format!("\n{}", trail.brief(self.width))),
+        );
+        write!(
+            f,
+            "{}\n\n{}\n{}",
+            self.fitted(&why),
+            self.report,
+            self.command
+        )?;
+        self.hints.iter().try_for_each(|hint| write!(f, "\n{hint}"))
+    }
+}
