@@ -201,7 +201,7 @@ impl Case {
 
     /// Returns a warning for each setting that a schedule replaces with another value. `plan` is that of these
     /// settings alone.
-    pub fn replaced(
+    pub(super) fn replaced(
         &self,
         plan: &Plan,
         schedule: &Schedule,
@@ -325,7 +325,7 @@ impl Case {
     ///
     /// # Errors
     /// If the replay lacks a check of the states. A schedule is data, so it cannot supply that program.
-    pub fn lacking(
+    pub(super) fn lacking(
         &self,
         recorded: &Case,
         has_invariant: bool,

@@ -32,6 +32,7 @@ use self::table::{Entry, InReplay, table};
 pub use self::forms::{duration, millis, seconds};
 pub use self::neighbours::NEIGHBOURS;
 pub use self::print::{Style, option};
+pub use self::stored::Replay;
 pub use self::values::*;
 
 table! {

@@ -6,11 +6,23 @@ use std::sync::Arc;
 use glomer_engine::faults::plan::Plan;
 use glomer_engine::faults::schedule::Schedule;
 use glomer_engine::faults::{Duplicate, Fault, Loss, Needs};
-use glomer_engine::internal::options_in;
+use glomer_engine::internal::{AnyWorkload, options_in};
 use serde::{Deserialize, Serialize};
 
 use super::forms::BOOL;
-use super::{Case, DeliveryOrder, NodeProgram};
+use super::rules::Role;
+use super::{Case, DeliveryOrder, NodeProgram, Style};
+
+/// A case that replays a schedule.
+#[derive(Debug)]
+pub struct Replay {
+    /// The case.
+    pub case: Case,
+    /// The settings of the schedule.
+    pub recorded: Case,
+    /// What the replay changes or lacks.
+    pub warnings: Vec<String>,
+}
 
 impl Case {
     /// Returns the settings that a run stores beside the fields of its schedule. They name the turn
@@ -62,6 +74,33 @@ impl Case {
             time_limit: None,
             ..self
         }
+    }
+
+    /// Returns the case that replays a schedule, and warnings about what the replay changes or lacks. `given` has the
+    /// settings of this case that the user chose, and `has_always` says whether an invariant checks each turn.
+    ///
+    /// # Errors
+    /// If the schedule has a wrong setting, or needs what this case lacks.
+    pub fn prepare_replay(
+        mut self,
+        given: &Case,
+        workload: &AnyWorkload,
+        schedule: &Arc<Schedule>,
+        has_always: bool,
+        style: Style,
+    ) -> Result<Replay, String> {
+        let recorded = Case::recorded_in(schedule)?;
+        let plan = self.unchecked_plan(workload, 0);
+        let mut warnings = given.replaced(&plan, schedule, &recorded, style);
+        self.rules.is_shrunk = schedule.is_shrunk;
+        let mut case = self.replaying(Arc::clone(schedule), recorded.clone());
+        case.rules.role = Role::Replay;
+        warnings.extend(case.lacking(&recorded, has_always, style)?);
+        Ok(Replay {
+            case,
+            recorded,
+            warnings,
+        })
     }
 
     /// Reads the case of a schedule.
@@ -130,7 +169,7 @@ impl Case {
     /// Returns the case that replays a schedule. It has the `recorded` value of each setting that the user did not
     /// give, but no recorded program, because the schedule may come from another person.
     #[must_use]
-    pub fn replaying(mut self, schedule: Arc<Schedule>, mut recorded: Case) -> Case {
+    pub(crate) fn replaying(mut self, schedule: Arc<Schedule>, mut recorded: Case) -> Case {
         // The latency of a swarm is only the limit of what the recorded seed drew.
         if self.swarm && !schedule.settings.is_empty() {
             self.latency = None;

@@ -3,19 +3,17 @@
 //! Each failure has the same sections: the size of the run, its faults, what happened, *Why* with its trail, and what to
 //! do next. From the size on, they describe only the [`shown`] run. `glomer explain` prints what they leave out.
 
-use std::fmt;
-
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::internal::shortened;
 use glomer_checkers_core::verdict::Validity;
 
 use crate::case::millis;
 use crate::checks::finding::{Finding, Kind};
-use crate::explanation::text::broken;
 use crate::explanation::words::errors::errors_by_cause;
 use crate::inquiry::shrink::Smallest;
 use crate::judge::{Ending, Trial};
 use crate::report::Report;
+use crate::report::blocks::{Block, Blocks};
 use crate::report::diagram::Diagram;
 
 /// Number of rows up to which further messages fill a diagram.
@@ -27,25 +25,17 @@ const MAX_FIGURES: usize = 12;
 
 const ONLY_CHECKS: &str = "No client operation is needed: Glomer's final checks show the failure.";
 
-/// A run that is not valid, and the ways to go on from it.
+/// A run that is not valid.
 #[derive(Debug)]
 pub struct Layout<'a> {
     /// The run.
     pub whole: &'a Report,
     /// The result of shrinking it, if any.
     pub smallest: Option<&'a Smallest<Report>>,
-    /// Further advice, such as how to keep the run as a test.
-    pub hints: Vec<String>,
     /// The sentence that follows the messages which the diagram leaves out.
-    pub way_to_all: String,
-    /// The line with the report of the [`shown`] run.
-    pub report: String,
-    /// The lines with the command that reproduces the failure.
-    pub command: String,
+    pub way_to_all: Blocks,
     /// Number of columns of the diagram and the trails.
     pub width: usize,
-    /// Whether longer lines of the diagram and of *Why* break at that width. A command does that for all its output.
-    pub breaks_lines: bool,
 }
 
 /// Says that a run has failed, and is being shrunk. Its reason would name other keys and nodes than the smallest run.
@@ -70,8 +60,27 @@ impl Layout<'_> {
         shown(self.whole, self.smallest)
     }
 
-    /// Returns the paragraphs above *Why*.
-    fn details(&self) -> Vec<String> {
+    /// Returns all sections but the last one, which says what to do next.
+    pub fn blocks(&self) -> Blocks {
+        let paragraphs = [
+            Some(self.heading().into()),
+            self.faults_and_diagram().map(with_short_lines),
+            Some(with_short_lines(self.turns())),
+            self.end_of_node().map(Blocks::from),
+            self.figures().map(Blocks::from),
+            Some(self.shown().inquiry.notes.join("\n").into()),
+            Some(with_short_lines(self.why().into())),
+        ];
+        let mut blocks = Blocks::default();
+        for paragraph in paragraphs.into_iter().flatten() {
+            if !paragraph.to_string().is_empty() {
+                blocks.extend([paragraph, "".into()]);
+            }
+        }
+        blocks
+    }
+
+    fn heading(&self) -> String {
         let size = self.smallest.map(|smallest| match smallest {
             Ok(smallest) => format!("Smallest run: {}", smallest.brief()),
             Err(not_shrunk) => not_shrunk.to_string(),
@@ -85,17 +94,7 @@ impl Layout<'_> {
                 .any(|reason| !reason.operations().is_empty());
         let checks = has_only_checks.then(|| ONLY_CHECKS.to_owned());
         let heading = [self.errors_of_whole_run(), size, checks, self.settings()];
-        let heading = Vec::from_iter(heading.into_iter().flatten()).join("\n");
-
-        let details = [
-            Some(heading),
-            self.faults_and_diagram(),
-            Some(self.turns()),
-            self.end_of_node(),
-            self.figures(),
-            Some(self.shown().inquiry.notes.join("\n")),
-        ];
-        details.into_iter().flatten().collect()
+        Vec::from_iter(heading.into_iter().flatten()).join("\n")
     }
 
     /// Names the settings that the user left to the seed. A smallest run has its own clients, keys and faults.
@@ -155,7 +154,7 @@ impl Layout<'_> {
         (!lines.is_empty()).then(|| format!("In the whole run, {}", lines.join("\n")))
     }
 
-    fn faults_and_diagram(&self) -> Option<String> {
+    fn faults_and_diagram(&self) -> Option<Blocks> {
         let shown = self.shown();
         let has_order = shown.case.is_virtual() && !shown.fails_with_any_seed() && !shown.hangs();
         if shown.run.explains_itself() || !has_order && shown.run.journal.faults().is_empty() {
@@ -164,33 +163,22 @@ impl Layout<'_> {
 
         let diagram = Diagram::of(shown, self.width);
         let is_drawn = has_order && !shown.results.why.turns_suffice() && diagram.adds_to_reason();
-        Some(self.fitted(&if is_drawn {
+        Some(if is_drawn {
             diagram.for_screen(DIAGRAM_ROWS, &self.way_to_all)
         } else {
-            diagram.fault_listing()
-        }))
+            diagram.fault_listing().into()
+        })
     }
 
     /// Turns that stand in for the diagram say where the other messages are.
-    fn turns(&self) -> String {
+    fn turns(&self) -> Blocks {
         let why = &self.shown().results.why;
         let mut text = why.turns.lines(self.width);
-        if why.turns_suffice() {
-            text += &format!("\nThe run has further messages. {}", self.way_to_all);
+        if !why.turns_suffice() {
+            return text.trim_start().into();
         }
-        self.fitted(text.trim_start())
-    }
-
-    fn fitted(&self, text: &str) -> String {
-        let width = if self.breaks_lines {
-            self.width
-        } else {
-            usize::MAX
-        };
-        let lines = text
-            .lines()
-            .map(|line| broken(&shortened(line, MAX_LINE), width, &[' '], ""));
-        Vec::from_iter(lines).join("\n")
+        text += "\nThe run has further messages. ";
+        self.way_to_all.clone().after(text.trim_start())
     }
 
     /// Returns the figures of a checker that gives no reason.
@@ -215,14 +203,8 @@ impl Layout<'_> {
             String::from_iter(lines)
         ))
     }
-}
 
-impl fmt::Display for Layout<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for paragraph in self.details().iter().filter(|text| !text.is_empty()) {
-            write!(f, "{paragraph}\n\n")?;
-        }
-
+    fn why(&self) -> String {
         let shown = self.shown();
         let explanation = &shown.results.why;
         let mut why = match (shown.problem_as_why(), shown.failures().next()) {
@@ -237,13 +219,16 @@ impl fmt::Display for Layout<'_> {
                 .iter()
                 .map(|trail| format!("\n{}", trail.brief(self.width))),
         );
-        write!(
-            f,
-            "{}\n\n{}\n{}",
-            self.fitted(&why),
-            self.report,
-            self.command
-        )?;
-        self.hints.iter().try_for_each(|hint| write!(f, "\n{hint}"))
+        why
     }
+}
+
+fn with_short_lines(mut blocks: Blocks) -> Blocks {
+    for block in &mut blocks.0 {
+        if let Block::Prose(text) = block {
+            let lines: Vec<String> = text.lines().map(|line| shortened(line, MAX_LINE)).collect();
+            *text = lines.join("\n");
+        }
+    }
+    blocks
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::blocks::{Block, Blocks};
 use crate::printable::quoted;
 
 /// An unused file in a package. An existing one belongs to an earlier regression test.
@@ -41,9 +42,12 @@ impl KeptSchedule {
         }
     }
 
-    /// Returns the test with this line, indented for a terminal.
-    pub fn test(&self, imports: &str, line: &str) -> String {
+    /// Returns the advice that begins with this sentence: the command, and the test with this line.
+    pub fn advice(&self, sentence: String, imports: &str, line: &str) -> Blocks {
         let name = &self.test_name;
-        format!("  #[test]\n  fn {name}() {{\n      use {imports};\n      {line}\n  }}")
+        let test = format!("  #[test]\n  fn {name}() {{\n      use {imports};\n      {line}\n  }}");
+        let mut advice = Blocks::command(sentence, self.command.clone());
+        advice.0.push(Block::Code(test));
+        advice
     }
 }

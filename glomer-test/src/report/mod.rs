@@ -1,5 +1,6 @@
 //! What the user reads of a run or a search. The terminal and the page only render it.
 
+pub mod blocks;
 pub(crate) mod coverage;
 pub mod diagram;
 pub mod failed_operations;

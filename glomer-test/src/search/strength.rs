@@ -46,8 +46,8 @@ impl Search<'_> {
         let Some((last, recorded)) = last.zip(case.schedule.as_ref()) else {
             return Ok(None);
         };
-        let tested = &last.report;
-        if !tested.rules.tries_neighbours || tested.fails_with_any_seed() {
+        let report = &last.report;
+        if !report.rules.tries_neighbours || report.fails_with_any_seed() {
             return Ok(None);
         }
 

@@ -6,14 +6,13 @@ use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, Op};
-use glomer_engine::faults::schedule::Schedule;
 
-use super::events;
 use super::folder::{self, NODE_LOGS, SCHEDULE};
 use super::page_input::{PageWriter, ReportInput};
 use super::summary::RunSummary;
+use super::{events, logs};
 use crate::judge::Ending;
-use crate::report::results;
+use crate::report::{Report, results};
 
 /// The files with the whole history of a run.
 pub const HISTORIES: [&str; 2] = ["history.edn", "history.jsonl"];
@@ -38,6 +37,36 @@ pub const JEPSEN_LOG: &str = "jepsen.log";
 pub fn files_in(dir: &Path) -> Vec<String> {
     let files = FILES.into_iter().filter(|name| dir.join(name).exists());
     files.map(str::to_owned).collect()
+}
+
+/// Stores a judged run in `dir`, with its schedule and the logs of nodes in this process. `replay` and `challenge` are
+/// the commands for its page.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn report(
+    dir: &Path,
+    report: &Report,
+    summary: &RunSummary,
+    replay: &str,
+    challenge: Option<&str>,
+) -> io::Result<()> {
+    folder::make_dir(dir)?;
+    folder::mark_unfinished(dir)?;
+    // The schedule may fill the disk, and the results matter more.
+    write_results(dir, &report.results.map, report.ending())?;
+    folder::write_with(&dir.join(SCHEDULE), |file| {
+        report.run.schedule.write_json(report.rules.is_shrunk, file)
+    })?;
+    if let Some(records) = &report.logs.records {
+        logs::write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
+    }
+    let options = report.case.described(&report.plan);
+    let page = ReportInput {
+        challenge,
+        ..ReportInput::of(report, &options, replay)
+    };
+    run(dir, &page, summary)
 }
 
 /// Stores a run in `dir`, which has its logs. Also writes its page, if this program can write pages.
@@ -77,19 +106,8 @@ pub fn data(
     folder::mark_finished(dir)
 }
 
-/// Stores the schedule of a run, before the [`run`] itself. The schedule says whether it is that of a smallest run.
-///
-/// # Errors
-/// If a file cannot be written.
-pub fn schedule(dir: &Path, schedule: &Schedule, is_shrunk: bool) -> io::Result<()> {
-    folder::mark_unfinished(dir)?;
-    folder::write_with(&dir.join(SCHEDULE), |file| {
-        schedule.write_json(is_shrunk, file)
-    })
-}
-
 /// Writes the results as EDN, as JSON, and as the end of Maelstrom's log.
-pub fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
+fn write_results(dir: &Path, map: &Edn, ending: Ending) -> io::Result<()> {
     let text = map.pretty(Edn::RESULTS_WIDTH);
     folder::write(&dir.join("results.edn"), &text)?;
     folder::write(&dir.join(results::FILE), &results::json(map)?)?;

@@ -435,7 +435,6 @@ impl Test {
     /// A smallest run passes once its failure is gone, even if it has too few operations for all checks.
     /// It fails if a function works neither in the run nor in its probes.
     pub fn schedule(mut self, schedule: Schedule) -> Test {
-        self.case.rules.is_shrunk = schedule.is_shrunk;
         if self.case.schedule.replace(Arc::new(schedule)).is_some() {
             let warning = "a later schedule replaced an earlier one; write one test for each";
             self.replaced.push(warning.to_owned());

@@ -10,6 +10,7 @@ use glomer_checkers_core::internal::listed;
 use super::Test;
 use crate::case::Style;
 use crate::report::Report;
+use crate::report::blocks::Blocks;
 use crate::report::keep::KeptSchedule;
 
 /// How a regression test differs from the test that failed.
@@ -73,12 +74,9 @@ impl Recipe {
         }
     }
 
-    pub(super) fn advice(&self, failed: &Report, kept: &KeptSchedule) -> String {
-        let command = &kept.command;
-        if let Some(test) = self.whole_test(failed, kept) {
-            return format!(
-                "To keep it as a test, run this command, and add the test beside this one:\n  {command}\n{test}"
-            );
+    pub(super) fn advice(&self, failed: &Report, kept: &KeptSchedule) -> Blocks {
+        if let Some(advice) = self.whole_test(failed, kept) {
+            return advice;
         }
 
         // Only a copy has the nodes, the invariants and the custom faults.
@@ -91,13 +89,14 @@ impl Recipe {
             [] => String::new(),
             names => format!(" without {}", listed(names)),
         };
-        format!(
-            "To keep it as a test, run this command, and call .regression({:?}) in a copy of this test{without}:\n  {command}",
+        let sentence = format!(
+            "To keep it as a test, run this command, and call .regression({:?}) in a copy of this test{without}:",
             kept.file
-        )
+        );
+        Blocks::command(sentence, kept.command.clone())
     }
 
-    fn whole_test(&self, failed: &Report, kept: &KeptSchedule) -> Option<String> {
+    fn whole_test(&self, failed: &Report, kept: &KeptSchedule) -> Option<Blocks> {
         if !self.is_plain {
             return None;
         }
@@ -116,6 +115,11 @@ impl Recipe {
             state.as_written(&code)?,
             Path::new(&kept.file),
         )?;
-        Some(kept.test(&format!("{library}::{{Test, workloads}}"), &line))
+        let sentence = "To keep it as a test, run this command, and add the test beside this one:";
+        Some(kept.advice(
+            sentence.to_owned(),
+            &format!("{library}::{{Test, workloads}}"),
+            &line,
+        ))
     }
 }

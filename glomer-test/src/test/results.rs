@@ -20,6 +20,7 @@ use crate::explanation::without_backtraces;
 use crate::inquiry::shrink::{Shrunk, Smallest, is_complete};
 use crate::judge::Shortfall;
 use crate::printable::printable;
+use crate::report::blocks::{Block, Blocks};
 use crate::report::diagram::Diagram;
 use crate::report::failure::{self, Layout};
 use crate::report::keep::KeptSchedule;
@@ -192,34 +193,34 @@ impl Tests {
             .as_ref()
             .and_then(|smallest| smallest.as_ref().ok());
         let report = stored_run::store(|dir| stored_run::write(dir, whole, found));
-        let describe = |terminal| self.failure(whole, smallest, &report, terminal);
-        let fitted = terminal_size_of(io::stderr())
-            .map(|(Width(columns), _)| describe(Some(columns.into())));
-        (describe(None), fitted)
+        let terminal = terminal_size_of(io::stderr()).map(|(Width(columns), _)| columns.into());
+        let describe = |width| self.failure(whole, smallest, &report, width);
+        let fitted = terminal.map(|width| describe(width).within(Some(width)));
+        (describe(WIDTH).to_string(), fitted)
     }
 
-    /// Describes the failure of the test, for a terminal with this number of columns if there is one.
+    /// Describes the failure of the test, with diagrams of this width.
     fn failure(
         &self,
         whole: &Report,
         smallest: Option<&Smallest<Report>>,
         report: &str,
-        terminal: Option<usize>,
-    ) -> String {
+        width: usize,
+    ) -> Blocks {
         let shown = failure::shown(whole, smallest);
-        let width = terminal.unwrap_or(WIDTH);
+        let mut text = Blocks::default();
 
         // The user who reproduces a single seed wants all of it.
         let shows_all =
             chosen_seed().is_some() && smallest.is_some() && !shown.run.explains_itself();
-        let all = shows_all.then(|| {
+        if shows_all {
             let run = if smallest.is_some_and(Result::is_ok) {
                 "the smallest run"
             } else {
                 "the run"
             };
-            format!("All of {run}:\n{}\n\n", Diagram::whole(shown, width))
-        });
+            text.push(format!("All of {run}:\n{}\n", Diagram::whole(shown, width)));
+        }
         let way_to_all = match (smallest, shows_all) {
             (_, true) => "The first diagram has all.",
             (Some(_), false) => "To see all, repeat this run.",
@@ -228,14 +229,18 @@ impl Tests {
         let layout = Layout {
             whole,
             smallest,
-            hints: self.hints(whole, smallest),
-            way_to_all: way_to_all.to_owned(),
-            report: report.to_owned(),
-            command: format!("To repeat this run: {}", command_for(whole.seed)),
+            way_to_all: way_to_all.into(),
             width,
-            breaks_lines: terminal.is_some(),
         };
-        format!("{}{}{layout}", all.unwrap_or_default(), self.heading(whole))
+
+        text.push(self.heading(whole).trim_end_matches('\n'));
+        text.push(layout.blocks());
+        let command = command_for(whole.seed);
+        text.0.push(Block::Whole(format!(
+            "{report}\nTo repeat this run: {command}"
+        )));
+        text.push(self.hints(whole, smallest));
+        text
     }
 
     /// Returns the lines with the verdict and the warnings.
@@ -257,28 +262,28 @@ impl Tests {
         text
     }
 
-    fn hints(&self, whole: &Report, smallest: Option<&Smallest<Report>>) -> Vec<String> {
+    fn hints(&self, whole: &Report, smallest: Option<&Smallest<Report>>) -> Blocks {
         let shown = failure::shown(whole, smallest);
-        let mut hints = Vec::new();
+        let mut hints = Blocks::default();
         if !smallest.is_none_or(is_complete) {
-            hints.push("To shrink it further, raise the limit with `Test::shrink`.".to_owned());
+            hints.push("To shrink it further, raise the limit with `Test::shrink`.");
         }
         hints.extend(self.way_to_keep(whole));
         hints.extend(self.strength.as_ref().map(Strength::to_string));
 
         if whole.may_tolerate_errors() {
-            hints.push("To accept errors of nodes, call `.tolerate_panics()`.".to_owned());
+            hints.push("To accept errors of nodes, call `.tolerate_panics()`.");
         }
         if shown.has_reason(Kind::Unreadable) && shown.plan.workload.is_custom() {
             let hint =
                 "If a run only shows too little, let the checker return `Verdict::inconclusive`.";
-            hints.push(hint.to_owned());
+            hints.push(hint);
         }
         hints
     }
 
     /// Says how to keep the smallest run.
-    fn way_to_keep(&self, whole: &Report) -> Option<String> {
+    fn way_to_keep(&self, whole: &Report) -> Option<Blocks> {
         if whole.rules.tries_neighbours || !whole.is_worth_keeping() {
             return None;
         }

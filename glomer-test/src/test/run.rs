@@ -14,7 +14,6 @@ use super::keep::{Recipe, StateType};
 use super::nodes::{InProcess, NewPrograms, cores};
 use super::status::Status;
 use super::{Test, Tests};
-use crate::case::rules::Role;
 use crate::case::{Case, DeliveryOrder, NEIGHBOURS, Style, numbered_nodes};
 use crate::inquiry::Lab;
 use crate::report::Report;
@@ -142,17 +141,19 @@ impl Test {
         let mut case = self.case.clone().or(self.defaults.clone());
         let mut warnings: Vec<String> = Vec::new();
         if let Some(schedule) = &self.case.schedule {
-            let recorded = Case::recorded_in(schedule)?;
-            let plan = case.unchecked_plan(&self.workload, 0);
-            case = case.replaying(Arc::clone(schedule), recorded.clone());
-            case.rules.role = Role::Replay;
+            check_schedule(schedule)?;
+            let replay = case.prepare_replay(
+                &self.case,
+                &self.workload,
+                schedule,
+                self.has_always,
+                Style::Calls,
+            )?;
+            (case, warnings) = (replay.case, replay.warnings);
             // The command records no disk latency if its disks took no time.
-            if schedule.has_common_defaults() || !recorded.program.is_empty() {
+            if schedule.has_common_defaults() || !replay.recorded.program.is_empty() {
                 case.disk_latency.get_or_insert(Latency::default());
             }
-            check_schedule(schedule)?;
-            warnings = self.case.replaced(&plan, schedule, &recorded, Style::Calls);
-            warnings.extend(case.lacking(&recorded, self.has_always, Style::Calls)?);
             let (source, has_seed): (&str, bool) = match (chosen_seed(), &self.seeds) {
                 (None, Some(seeds)) => (
                     "`seeds`",

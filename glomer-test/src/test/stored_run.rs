@@ -10,10 +10,10 @@ use super::paths::path_for_test;
 use crate::inquiry::shrink::Shrunk;
 use crate::printable::quoted;
 use crate::report::Report;
-use crate::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
-use crate::stored::page_input::{PageWriter, ReportInput};
+use crate::stored::folder::{self, SCHEDULE, SMALLEST};
+use crate::stored::page_input::PageWriter;
+use crate::stored::save;
 use crate::stored::summary::RunSummary;
-use crate::stored::{logs, save};
 
 const FOLDER: &str = "glomer-reports";
 
@@ -60,43 +60,22 @@ pub(super) fn write(
     whole: &Report,
     smallest: Option<&Shrunk<Report>>,
 ) -> io::Result<PathBuf> {
-    write_run(
-        dir,
-        whole,
-        Some(command_for(whole.seed)),
-        whole.rules.is_shrunk,
-    )?;
+    let write = |dir: &Path, report: &Report, replay: Option<String>| {
+        let summary = RunSummary {
+            test_command: replay.clone(),
+            ..RunSummary::from_run(report, report.case.described(&report.plan))
+        };
+        save::report(dir, report, &summary, &replay.unwrap_or_default(), None)
+    };
+    write(dir, whole, Some(command_for(whole.seed)))?;
     let Some(smallest) = smallest else {
         return Ok(dir.to_owned());
     };
     // The seed reproduces the whole run, whose messages have other numbers.
     let small = dir.join(SMALLEST);
-    write_run(&small, &smallest.outcome, None, true)?;
+    write(&small, &smallest.outcome, None)?;
     if let Some(pages) = PageWriter::registered() {
         (pages.link_smallest)(dir, &smallest.to_string())?;
     }
     Ok(small)
-}
-
-/// Writes the same files as the command, so that `glomer explain` reads them.
-fn write_run(
-    dir: &Path,
-    report: &Report,
-    replay: Option<String>,
-    is_shrunk: bool,
-) -> io::Result<()> {
-    folder::make_dir(dir)?;
-    if let Some(records) = &report.logs.records {
-        logs::write_records(records, &dir.join(NODE_LOGS), report.run.startup)?;
-    }
-    let case = report.case.to_record(&report.plan);
-    let plan = &report.plan;
-    let options = case.described(plan);
-    save::schedule(dir, &report.run.schedule, is_shrunk)?;
-    let summary = RunSummary {
-        test_command: replay.clone(),
-        ..RunSummary::from_run(report, options.clone())
-    };
-    let command = replay.as_deref().unwrap_or_default();
-    save::run(dir, &ReportInput::of(report, &options, command), &summary)
 }

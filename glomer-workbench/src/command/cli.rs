@@ -9,9 +9,10 @@ use clap_complete::Shell;
 use glomer_engine::internal::{AnyWorkload, Workloads};
 use glomer_engine::workloads::Workload;
 use glomer_test::internal::judge::FAILURE;
+use glomer_test::internal::report::blocks::Blocks;
 
 use crate::command::options::{program, with_names};
-use crate::command::terminal::layout::print_error;
+use crate::command::terminal::layout::{print_error, print_error_blocks};
 use crate::command::{self, usage};
 use crate::drivers::terminal::print;
 
@@ -190,7 +191,7 @@ fn run(workloads: &Workloads) -> ExitCode {
             if let Some(right) = usage::bare_program(&error)
                 .or_else(|| command::challenge::fixed_options(self::grammar(workloads), &mut error))
             {
-                print_error(&format!("error: {right}"));
+                print_error_blocks(&right.after("error: "));
                 return ExitCode::from(FAILURE);
             }
             // For an unknown option, clap suggests that it may be an argument of the node.
@@ -224,7 +225,10 @@ fn run(workloads: &Workloads) -> ExitCode {
         Command::Man { command } => manual(command.as_deref(), workloads),
     };
     done.unwrap_or_else(|error| {
-        print_error(&format_args!("error: {error}"));
+        let text = error
+            .downcast()
+            .unwrap_or_else(|error| Blocks::from(error.to_string()));
+        print_error_blocks(&text.after("error: "));
         ExitCode::from(FAILURE)
     })
 }

@@ -10,6 +10,7 @@ use glomer_engine::internal::Workloads;
 use glomer_test::internal::case::option;
 use glomer_test::internal::checks::finding::Finding;
 use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::diagram::Diagram;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
@@ -58,65 +59,76 @@ pub struct Args {
 /// If a file of the run cannot be read.
 pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
     let (run, page) = read(&args.dir, args.workload.as_deref(), workloads)?;
-    let tested = run.report;
-    let ending = tested.ending();
+    let report = run.report;
+    let ending = report.ending();
     if args.json {
-        terminal::print(&serde_json::to_string(&tested.results.map)?)?;
+        terminal::print(&serde_json::to_string(&report.results.map)?)?;
         return Ok(ending.exit_code());
     }
-    for warning in &tested.results.warnings {
+    for warning in &report.results.warnings {
         print_error(warning);
     }
-    print(&brief(&tested))?;
+    print(brief(&report))?;
     let paint = Paint::for_stdout();
-    let why = &tested.results.why;
-    if let Some(problems) = tested.problems() {
+    let why = &report.results.why;
+    if let Some(problems) = report.problems() {
         print(&problems)?;
     }
     if args.all {
-        print(&format!("\n{}\n", Diagram::whole(&tested, layout::width())))?;
+        print(format!("\n{}\n", Diagram::whole(&report, layout::width())))?;
     }
     if !why.is_empty() {
         // A target is about the whole run, and cites no message.
-        let misses_target = matches!(tested.failures().next(), Some(Finding::MissedTarget(_)));
-        let diagram = if args.all || misses_target {
-            String::new()
-        } else {
-            Diagram::of(&tested, layout::width()).in_lines(DIAGRAM_LINES, &way_to_all(&args.dir))
-        };
-        let details = [&diagram, &why.turns.lines(layout::width())];
-        for text in details.into_iter().filter(|text| !text.is_empty()) {
-            print(&format!("{}\n", text.trim_start_matches('\n')))?;
+        let misses_target = matches!(report.failures().next(), Some(Finding::MissedTarget(_)));
+        if !args.all && !misses_target {
+            let diagram = Diagram::of(&report, layout::width());
+            print_paragraph(diagram.in_lines(DIAGRAM_LINES, &way_to_all(&args.dir)))?;
         }
+        print_paragraph(
+            why.turns
+                .lines(layout::width())
+                .trim_start_matches('\n')
+                .into(),
+        )?;
         paint.print_why(&why.brief())?;
         for trail in &why.trails {
             paint.print_why(&trail.to_string())?;
         }
-        if let Some(way) = tested.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
+        if let Some(way) = report.way_to_remedy(&std::path::absolute(args.dir.join(SCHEDULE))?) {
             print(&way)?;
         } else if let Some(change) = &why.remedy {
             let command =
-                saving::command(&tested, &tested.case, &args.dir, &option("what_if", change));
-            print(&format!("Try it:\n  {command}"))?;
+                saving::command(&report, &report.case, &args.dir, &option("what_if", change));
+            print(Blocks::command("Try it:", command))?;
         }
         print("")?;
     }
     if has_related(&args.dir, SMALLEST) {
         let command = command(&args.dir.join(SMALLEST), &[]);
-        print(&format!(
-            "To see the smallest run that fails in the same way:\n  {command}\n"
+        print_paragraph(Blocks::command(
+            "To see the smallest run that fails in the same way:",
+            command,
         ))?;
     }
-    paint.print_closing(&Summary::from_run(&tested))?;
+    paint.print_closing(&Summary::from_run(&report))?;
     if let Some(page) = page {
         print_error(&format!("Full report: {}", page.display()));
     }
     Ok(ending.exit_code())
 }
 
+/// Prints text and an empty line, unless the text is empty.
+fn print_paragraph(mut text: Blocks) -> io::Result<()> {
+    if text.to_string().is_empty() {
+        return Ok(());
+    }
+    text.push("");
+    print(text)
+}
+
 /// Says how to see all messages of the run in `dir`.
-pub(super) fn way_to_all(dir: &Path) -> String {
-    format!("To see all:\n  {}", command(dir, &["--all"]))
+pub(super) fn way_to_all(dir: &Path) -> Blocks {
+    Blocks::command("To see all:", command(dir, &["--all"]))
 }
 
 /// Returns the command that explains the run in `dir`.

@@ -18,6 +18,7 @@ use glomer_test::internal::inquiry::{Inquiry, repetition};
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::{self, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::summary::RunSummary;
@@ -221,19 +222,22 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         let now = RunSummary::from_run(&report, Vec::new())
             .reason
             .unwrap_or_default();
-        return Err(io::Error::other(format!(
+        let text = format!(
             "{}: the program fails in another way than the stored run, so the folder stays as it is\n  \
-             stored: {then}\n  now: {now}\nTo store and shrink the new failure:\n  {}",
-            dir.display(),
-            job.command(&report, dir)
+             stored: {then}\n  now: {now}\nTo store and shrink the new failure:",
+            dir.display()
+        );
+        return Err(io::Error::other(Blocks::command(
+            text,
+            job.command(&report, dir),
         )));
     }
     let report = Report::new(repetition::check(&job.lab(), inquiry, false));
     let smallest = shrink(&job, &report, dir);
     job.progress.clear();
     let smallest = smallest?;
-    print(smallest.as_deref().unwrap_or(
-        "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.",
+    print(smallest.unwrap_or(
+        "Not shrunk: the search was interrupted, or the failure does not depend on the schedule.".into(),
     ))?;
     Ok(report.ending().exit_code())
 }
@@ -253,7 +257,7 @@ fn note_relative_program(case: &Case) -> io::Result<()> {
 
 /// Shrinks the run in `dir`, and describes the result. An earlier smallest run stays if it is smaller, unless it
 /// no longer fails.
-fn shrink(job: &Job<'_>, whole: &Report, dir: &Path) -> io::Result<Option<String>> {
+fn shrink(job: &Job<'_>, whole: &Report, dir: &Path) -> io::Result<Option<Blocks>> {
     let lab = job.lab();
     let Some(replays) = Replays::new(&whole.inquiry, &lab) else {
         return Ok(None);
@@ -294,17 +298,20 @@ fn shrink(job: &Job<'_>, whole: &Report, dir: &Path) -> io::Result<Option<String
             let has_result = found.is_ok() || !job.is_interrupted();
             Ok(has_result.then(|| job.layout(whole, Some(&found), dir)))
         }
-        Some(earlier) => Ok(Some(format!(
-            "The stored smallest run stays ({}), because this search {} ({}).\nReport: {}",
-            earlier.size(),
-            if job.is_interrupted() {
-                "was interrupted"
-            } else {
-                "found no smaller one"
-            },
-            reached.size(),
-            small.join("index.html").display()
-        ))),
+        Some(earlier) => Ok(Some(
+            format!(
+                "The stored smallest run stays ({}), because this search {} ({}).\nReport: {}",
+                earlier.size(),
+                if job.is_interrupted() {
+                    "was interrupted"
+                } else {
+                    "found no smaller one"
+                },
+                reached.size(),
+                small.join("index.html").display()
+            )
+            .into(),
+        )),
     }
 }
 

@@ -4,6 +4,7 @@ use std::env;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use glomer_engine::internal::Workloads;
+use glomer_test::internal::report::blocks::Blocks;
 
 use crate::command::challenge;
 use crate::command::terminal::shell::{shell_command, this_program};
@@ -71,7 +72,7 @@ fn selects_program(word: &str) -> bool {
 
 /// Returns the command that the user meant by a program without `--bin`, as in `glomer challenge 3c
 /// ./node`.
-pub(super) fn bare_program(error: &clap::Error) -> Option<String> {
+pub(super) fn bare_program(error: &clap::Error) -> Option<Blocks> {
     let Some(ContextValue::String(program)) = error.get(ContextKind::InvalidArg) else {
         return None;
     };
@@ -82,15 +83,15 @@ pub(super) fn bare_program(error: &clap::Error) -> Option<String> {
 }
 
 /// Says how to test a program that the command line has without `--bin`.
-pub(super) fn with_bin(program: &str) -> String {
+pub(super) fn with_bin(program: &str) -> Blocks {
     let mut words: Vec<String> = env::args().skip(1).collect();
     if let Some(index) = words.iter().rposition(|word| word == program) {
         words.insert(index, "--bin".to_owned());
     }
     let command = shell_command(&[this_program(), words].concat());
-    format!(
-        "unexpected argument {program}. To test this program, type --bin before it:\n  {command}"
-    )
+    let text =
+        format!("unexpected argument {program}. To test this program, type --bin before it:");
+    Blocks::command(text, command)
 }
 
 /// Returns a hint for an unknown workload: the workload of a challenge with that name, or how to

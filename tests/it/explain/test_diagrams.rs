@@ -451,7 +451,7 @@ fn shown_diagram(tests: &mut Tests, lines: usize) -> String {
     use glomer_test::internal::report::{diagram::Diagram, failure::shown};
     let diagram = tests.with_failure(|_, whole, smallest| {
         Diagram::of(shown(whole, smallest), 100)
-            .in_lines(lines, "")
+            .in_lines(lines, &"".into())
             .to_string()
     });
     diagram.unwrap()

@@ -24,6 +24,7 @@ use crate::explanation::index::{MAX_EVENTS, is_small};
 use crate::explanation::text::seconds;
 use crate::explanation::trail::{Row, Sight};
 use crate::report::Report;
+use crate::report::blocks::Blocks;
 
 /// Maximum number of faults in a drawing, unless the whole run is shown.
 const MAX_FAULTS: usize = 8;
@@ -99,7 +100,7 @@ impl<'a> Diagram<'a> {
     ///
     /// If a trail shows the states, the drawing has only the subjects of the first reason, the messages of the trail's
     /// turns, and the faults between them. Otherwise, the text is that of [`in_lines`](Diagram::in_lines).
-    pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &str) -> String {
+    pub(crate) fn for_screen(mut self, lines: usize, way_to_all: &Blocks) -> Blocks {
         let trail = self.report.results.why.trails.first();
         if trail.is_none_or(|trail| trail.sight == Sight::Messages) {
             return self.in_lines(lines, way_to_all);
@@ -111,14 +112,14 @@ impl<'a> Diagram<'a> {
     /// Returns the text with the subjects of the first reason, the messages that faults affected,
     /// and the slices of its operations. Further messages fill it up to this number of lines.
     /// `way_to_all` is the sentence that follows the messages that are left out.
-    pub fn in_lines(&self, lines: usize, way_to_all: &str) -> String {
+    pub fn in_lines(&self, lines: usize, way_to_all: &Blocks) -> Blocks {
         let Selection {
             mut shown,
             mut spare,
             further,
         } = Selection::new(self);
         let with_note = |shown: &BTreeSet<usize>| self.text_with_note(shown, way_to_all);
-        let rows = |text: &str| crate::explanation::text::rows(text, self.width);
+        let rows = |text: &Blocks| crate::explanation::text::rows(&text.to_string(), self.width);
         let all = self.traffic.select(|message| !message.sets_up());
         if all.len() <= lines {
             let text = with_note(&shown.iter().copied().chain(all).collect());
@@ -189,10 +190,12 @@ impl<'a> Diagram<'a> {
             .max()
     }
 
-    fn text_with_note(&self, shown: &BTreeSet<usize>, way_to_all: &str) -> String {
+    fn text_with_note(&self, shown: &BTreeSet<usize>, way_to_all: &Blocks) -> Blocks {
         match self.left_out(shown) {
-            Some(note) => format!("{}\n{note} {way_to_all}", self.text(shown)),
-            None => self.text(shown),
+            Some(note) => way_to_all
+                .clone()
+                .after(&format!("{}\n{note} ", self.text(shown))),
+            None => self.text(shown).into(),
         }
     }
 

@@ -20,6 +20,7 @@ use glomer_test::internal::inquiry::{Detail, Inquiry, Purpose, confirmation};
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::judge::{Diagnosis, Ending};
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::results::messages_per_operation;
 
 use super::outcome::{BROKEN, ChallengeRun};
@@ -160,8 +161,8 @@ impl Series<'_> {
 
             let headline = format!("{}, {}", extra.name, reason.headline());
             let command = self.test_command(&report.case, extra.seed);
-            let warning = format!("{headline}. To see that run:\n  {command}");
-            official.outcome.warnings.push(warning.clone());
+            let warning = Blocks::command(format!("{headline}. To see that run:"), command);
+            official.outcome.warnings.push(warning.to_string());
             official.warnings.push(warning);
             official.outcome.caveat = Some(headline);
         }

@@ -5,6 +5,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use glomer_checkers_core::internal::listed;
 use glomer_test::internal::case::{NodeProgram, option};
+use glomer_test::internal::report::blocks::Blocks;
 
 use super::table::CHALLENGES;
 use super::{Args, candidates};
@@ -17,7 +18,7 @@ use crate::command::terminal::shell::{shell_command, this_program};
 pub(in crate::command) fn fixed_options(
     grammar: Command,
     refusal: &mut clap::Error,
-) -> Option<String> {
+) -> Option<Blocks> {
     let own = grammar.find_subcommand("challenge")?;
     let is_fixed = |arg: &&Arg| {
         !arg.is_positional() && own.get_arguments().all(|own| own.get_id() != arg.get_id())
@@ -54,7 +55,7 @@ pub(in crate::command) fn fixed_options(
     let Some(challenge) =
         challenges.find(|challenge| args.challenge.as_deref() == Some(challenge.name))
     else {
-        return Some(error);
+        return Some(error.into());
     };
 
     let program = args.program.clone().or_else(|| {
@@ -80,7 +81,7 @@ pub(in crate::command) fn fixed_options(
     words.extend(args.runs.into_iter().flat_map(|runs| option("runs", runs)));
     words.extend(fixed.iter().flat_map(|arg| typed(arg, matches)));
     words.extend(given.node_arguments());
-    Some(format!("{error}:\n  {}", shell_command(&words)))
+    Some(Blocks::command(error + ":", shell_command(&words)))
 }
 
 fn typed(arg: &Arg, matches: &ArgMatches) -> Vec<String> {

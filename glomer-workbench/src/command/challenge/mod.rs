@@ -24,6 +24,7 @@ use glomer_engine::workloads::{Broadcast, Topology, Workload};
 use glomer_test::internal::case::forms::positive;
 use glomer_test::internal::case::{Case, ClockKind, NodeProgram, option};
 use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::stored::folder;
 use glomer_test::internal::stored::summary::ChallengeSeed;
 use serde::{Deserialize, Serialize};
@@ -243,19 +244,19 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         worst = worst.max(ending);
         if has_failed_start && let Some(warning) = passed_over(args, challenge) {
             outcome.warnings.push(warning.clone());
-            warnings.push(warning);
+            warnings.push(warning.into());
         }
 
         if !output.json {
-            print(&if wanted.len() == 1 {
+            print(if wanted.len() == 1 {
                 let more = if outcome.done {
                     challenge.advice(args, program.program)
                 } else {
                     None
                 };
-                outcome.in_full(&warnings, failure, more)
+                outcome.in_full(warnings, failure, more)
             } else {
-                outcome.in_a_line(challenge)
+                outcome.in_a_line(challenge).into()
             })?;
         }
 
@@ -328,7 +329,7 @@ impl Challenge {
     }
 
     /// Returns how to try more runs, if one run says little.
-    fn advice(&self, args: &Args, program: NodeProgram) -> Option<String> {
+    fn advice(&self, args: &Args, program: NodeProgram) -> Option<Blocks> {
         let is_one_by_default = !args.is_virtual() || args.seed.is_some();
         let is_one = args.runs.map_or(is_one_by_default, |runs| runs == 1);
         if !is_one || !self.has_faults() {
@@ -338,9 +339,9 @@ impl Challenge {
             clock: Some(ClockKind::Virtual),
             ..args.given(self, program)
         };
-        Some(format!(
-            "Each seed has different faults, so one run proves little. To try more:\n  {}",
-            command_line(self.name, &case, &args.options.kept)
+        Some(Blocks::command(
+            "Each seed has different faults, so one run proves little. To try more:",
+            command_line(self.name, &case, &args.options.kept),
         ))
     }
 
@@ -488,7 +489,9 @@ mod tests {
                 .iter()
                 .find(|challenge| challenge.name == name)
                 .unwrap();
-            challenge.advice(&args, args.program.as_ref().unwrap().into())
+            challenge
+                .advice(&args, args.program.as_ref().unwrap().into())
+                .map(|advice| advice.to_string())
         };
         let text = advice("3c", "--bin node -- --fast").unwrap();
         let command = "challenge 3c --bin node --clock virtual -- --fast";

@@ -3,6 +3,7 @@
 use glomer_checkers_core::internal::capital;
 use glomer_checkers_core::verdict::Validity;
 use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::blocks::Blocks;
 use serde::{Deserialize, Serialize};
 
 use super::table::Challenge;
@@ -15,9 +16,9 @@ pub(super) const BROKEN: &str = "broken";
 pub(super) struct ChallengeRun {
     pub(super) outcome: ChallengeResult,
     /// The text of the last run, unless it is valid.
-    pub(super) failure: Option<String>,
+    pub(super) failure: Option<Blocks>,
     /// The warnings for the terminal.
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Blocks>,
     pub(super) ending: Ending,
     /// Whether a node ended the last run before its first operation.
     pub(super) has_failed_start: bool,
@@ -90,11 +91,12 @@ impl ChallengeRun {
         let new = later
             .warnings
             .iter()
-            .filter(|warning| !self.warnings.contains(warning));
-        outcome.warnings.extend(new.map(marked));
+            .filter(|warning| !outcome.warnings.contains(warning));
+        let new: Vec<String> = new.map(marked).collect();
+        self.warnings.extend(new.iter().map(Blocks::from));
+        outcome.warnings.extend(new);
         outcome.caveat = outcome.caveat.take().or(later.caveat.as_ref().map(marked));
         outcome.under_partitions = under_partitions;
-        self.warnings.clone_from(&outcome.warnings);
         self
     }
 }
@@ -103,12 +105,16 @@ impl ChallengeResult {
     /// Describes the result for a terminal.
     pub(super) fn in_full(
         &self,
-        warnings: &[String],
-        failure: Option<String>,
-        advice: Option<String>,
-    ) -> String {
-        let warnings = warnings.iter().map(|warning| format!("Warning: {warning}"));
-        let mut lines: Vec<String> = warnings.collect();
+        warnings: Vec<Blocks>,
+        failure: Option<Blocks>,
+        advice: Option<Blocks>,
+    ) -> Blocks {
+        let mut lines = Blocks::default();
+        lines.extend(
+            warnings
+                .into_iter()
+                .map(|warning| warning.after("Warning: ")),
+        );
         lines.push(match &*self.verdict {
             BROKEN => format!("The run of {} could not be completed.", self.challenge),
             _ if self.only_misses_targets() => format!("{} misses a target.", self.challenge),
@@ -136,10 +142,11 @@ impl ChallengeResult {
         }
         lines.extend(self.cost().map(|cost| format!("  {cost}")));
         lines.push(failure.unwrap_or_else(|| {
-            format!(
-                "Full report of this run: {}\nTo repeat this run:\n  {}",
-                self.results, self.command
-            )
+            let text = format!(
+                "Full report of this run: {}\nTo repeat this run:",
+                self.results
+            );
+            Blocks::command(text, self.command.clone())
         }));
         lines.extend(advice);
         let state = if self.done { "done" } else { "not done yet" };
@@ -149,7 +156,7 @@ impl ChallengeResult {
             }
             _ => format!("Challenge {} is {state}.", self.challenge),
         });
-        lines.join("\n")
+        lines
     }
 
     fn only_misses_targets(&self) -> bool {

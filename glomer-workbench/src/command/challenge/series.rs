@@ -15,6 +15,7 @@ use glomer_test::internal::inquiry::{Inquiry, locked, repetition};
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Event, Investigation, Search, Threads};
 use glomer_test::internal::stored::summary::ChallengeSeed;
@@ -309,12 +310,13 @@ impl Series<'_> {
             command: saver.job.way_to_repeat(last, &saver.dir),
             results: saver.dir.join("index.html").display().to_string(),
         };
+        let shown = if done {
+            &outcome.warnings
+        } else {
+            last.own_warnings()
+        };
         ChallengeRun {
-            warnings: if done {
-                outcome.warnings.clone()
-            } else {
-                last.own_warnings().to_vec()
-            },
+            warnings: shown.iter().map(Blocks::from).collect(),
             outcome,
             failure: saver.failure,
             ending: last.ending(),

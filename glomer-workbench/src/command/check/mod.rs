@@ -58,8 +58,8 @@ pub fn run(args: &Args, workloads: &Workloads) -> io::Result<ExitCode> {
         note_if_unoptimised();
     }
 
-    if let Some((dir, tested)) = stored::run_of(args, workloads)? {
-        return stored::check(&dir, &tested, args);
+    if let Some((dir, report)) = stored::run_of(args, workloads)? {
+        return stored::check(&dir, &report, args);
     }
     let file = history_in(&args.history)?;
     if file != args.history {

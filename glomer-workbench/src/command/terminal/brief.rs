@@ -10,6 +10,7 @@ use glomer_checkers_core::internal::set_full;
 use glomer_runtime::driver::is_service;
 use glomer_test::internal::judge::ending::{Ending, Reader};
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::{Block, Blocks};
 use glomer_test::internal::report::summary::Summary;
 
 use super::layout::{print, print_styled};
@@ -39,13 +40,18 @@ impl Paint {
     }
 
     /// Prints reasons, with the headline of each in bold.
-    pub(crate) fn print_why(self, text: &str) -> io::Result<()> {
-        text.lines().try_for_each(|line| {
-            if line.starts_with(' ') {
-                print(line)
-            } else {
-                self.print(Style::new().bold(), line)
-            }
+    pub(crate) fn print_why(self, why: impl Into<Blocks>) -> io::Result<()> {
+        why.into().0.into_iter().try_for_each(|block| {
+            let Block::Prose(text) = block else {
+                return print(Blocks(vec![block]));
+            };
+            text.split('\n').try_for_each(|line| {
+                if line.starts_with(' ') {
+                    print(line)
+                } else {
+                    self.print(Style::new().bold(), line)
+                }
+            })
         })
     }
 

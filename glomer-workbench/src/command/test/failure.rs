@@ -6,6 +6,7 @@ use glomer_test::internal::case::option;
 use glomer_test::internal::case::rules::Role;
 use glomer_test::internal::inquiry::shrink::{Smallest, is_complete};
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::failure::{self, Layout};
 use glomer_test::internal::stored::folder::SMALLEST;
 
@@ -22,10 +23,10 @@ impl Job<'_> {
         whole: &Report,
         smallest: Option<&Smallest<Report>>,
         dir: &Path,
-    ) -> String {
+    ) -> Blocks {
         let smallest = smallest.filter(|smallest| smallest.is_ok() || !self.is_interrupted());
         let shown = failure::shown(whole, smallest);
-        let mut hints = Vec::new();
+        let mut hints = Blocks::default();
         let mut shown_dir = dir.to_owned();
         if let Some(Ok(found)) = smallest {
             shown_dir.push(SMALLEST);
@@ -37,7 +38,7 @@ impl Job<'_> {
             }
         }
         if whole.may_tolerate_errors() && !self.case.rules.requires_replies {
-            hints.push("To accept errors of nodes, add --tolerate-panics.".to_owned());
+            hints.push("To accept errors of nodes, add --tolerate-panics.");
         }
         if !smallest.is_none_or(is_complete) && !self.is_interrupted() {
             hints.push(self.way_to_smaller(dir));
@@ -47,22 +48,21 @@ impl Job<'_> {
         let command = if shown.case.rules.role == Role::Search && !shown.has_failed() {
             explain::way_to_all(&shown_dir)
         } else {
-            format!(
-                "To repeat this run:\n  {}",
-                self.way_to_repeat(shown, &shown_dir)
-            )
+            Blocks::command("To repeat this run:", self.way_to_repeat(shown, &shown_dir))
         };
         let layout = Layout {
             whole,
             smallest,
-            hints,
             way_to_all: explain::way_to_all(&shown_dir),
-            report: format!("Report: {}", shown_dir.join("index.html").display()),
-            command,
             width: width(),
-            breaks_lines: false,
         };
-        layout.to_string()
+        let mut text = layout.blocks();
+        text.push(format!(
+            "Report: {}",
+            shown_dir.join("index.html").display()
+        ));
+        text.extend([command, hints]);
+        text
     }
 
     /// Returns the command of the run's challenge if it has one, and else that of the run.
@@ -71,10 +71,10 @@ impl Job<'_> {
             .unwrap_or_else(|| self.command(report, dir))
     }
 
-    fn way_to_smaller(&self, dir: &Path) -> String {
+    fn way_to_smaller(&self, dir: &Path) -> Blocks {
         let limit = self.output.shrink_limit.saturating_mul(4).max(SHRINK_LIMIT);
         let words = vec!["shrink".to_owned(), dir.display().to_string()];
         let command = shell_command(&[this_program(), words, option("limit", limit)].concat());
-        format!("To shrink it with a higher limit:\n  {command}")
+        Blocks::command("To shrink it with a higher limit:", command)
     }
 }

@@ -67,7 +67,7 @@ pub fn run(args: Args, workloads: &Workloads) -> io::Result<ExitCode> {
             let lists = MissingCommas::find(&case, &given.bare);
             // A program may have a name that suits a node, but its file exists.
             return Err(io::Error::other(match lists.first() {
-                Some(list) if !Path::new(word).is_file() => list.error(),
+                Some(list) if !Path::new(word).is_file() => list.error().into(),
                 _ => usage::with_bin(word),
             }));
         }
@@ -140,23 +140,21 @@ fn prepare(options: &TestOptions, workloads: &Workloads) -> io::Result<(AnyWorkl
     let workload = workloads
         .get(name.map_or(DEFAULT_WORKLOAD, |name| name))
         .map_err(in_file)?;
-    given.rules.is_shrunk = stored.as_ref().is_some_and(|stored| stored.is_shrunk);
     let mut case = given.clone();
     let mut notes = Vec::<String>::new();
-    if let Some(schedule) = stored {
-        let recorded = Case::recorded_in(&schedule).map_err(in_file)?;
-        notes = given.replaced(
-            &given.unchecked_plan(workload, 0),
-            &schedule,
-            &recorded,
-            Style::Options,
-        );
+    if let Some(schedule) = stored.map(Arc::new) {
+        let replay = case
+            .prepare_replay(
+                &given,
+                workload,
+                &schedule,
+                given.always.is_some(),
+                Style::Options,
+            )
+            .map_err(in_file)?;
+        let recorded = replay.recorded;
+        (case, notes) = (replay.case, replay.warnings);
         notes.extend(options.unknown_in(&schedule.typed_command).map(|option| format!("{option:?} in \"arguments\" of the schedule has no effect, because it is not an option of a run")));
-        case = case.replaying(Arc::new(schedule), recorded.clone());
-        notes.extend(
-            case.lacking(&recorded, case.always.is_some(), Style::Options)
-                .map_err(in_file)?,
-        );
         if case.args.is_empty() && !recorded.args.is_empty() {
             notes.push(format!(
                 "the recorded nodes had arguments; if this program needs them, add: {}",

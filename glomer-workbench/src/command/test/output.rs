@@ -121,9 +121,9 @@ pub(super) fn show(
     // Print valid runs after the first in one line.
     if number == 0 || ending != Ending::Valid {
         if options.results {
-            print(&format!("{}\n\n", results.shown(Edn::RESULTS_WIDTH)))?;
+            print(format!("{}\n\n", results.shown(Edn::RESULTS_WIDTH)))?;
         } else {
-            print(&brief(report))?;
+            print(brief(report))?;
         }
     }
     // Such errors are in *Why*.

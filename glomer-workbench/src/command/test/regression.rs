@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::keep::KeptSchedule;
 use glomer_test::internal::stored::folder::SCHEDULE;
 
@@ -13,7 +14,7 @@ use crate::drivers::NodeKind;
 
 impl Job<'_> {
     /// Returns the lines that keep the failure in `dir` as a test, if the node is written with Glomer.
-    pub(super) fn way_to_test(&self, report: &Report, dir: &Path) -> Option<String> {
+    pub(super) fn way_to_test(&self, report: &Report, dir: &Path) -> Option<Blocks> {
         let NodeKind::Processes(launch) = self.nodes else {
             return None;
         };
@@ -53,11 +54,8 @@ impl Job<'_> {
             "()" => "glomer_test::{Test, workloads}",
             _ => "{crate::*, glomer_test::{Test, workloads}}",
         };
-        Some(format!(
-            "To keep it as a test, run this command, and {step}:\n  {}\n{}",
-            kept.command,
-            kept.test(imports, &line)
-        ))
+        let sentence = format!("To keep it as a test, run this command, and {step}:");
+        Some(kept.advice(sentence, imports, &line))
     }
 }
 

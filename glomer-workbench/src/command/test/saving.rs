@@ -11,10 +11,10 @@ use glomer_test::internal::inquiry::{Inquiry, locked};
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::judge::Trial;
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::search::Event;
 use glomer_test::internal::stored::folder::{self, NODE_LOGS, SCHEDULE, SMALLEST};
 use glomer_test::internal::stored::logs::{LOG, TIMES};
-use glomer_test::internal::stored::page_input::ReportInput;
 use glomer_test::internal::stored::save;
 use glomer_test::internal::stored::summary::RunSummary;
 use jiff::Zoned;
@@ -36,7 +36,7 @@ pub(crate) struct Saver<'a> {
     /// The folder of the run.
     pub(crate) dir: PathBuf,
     /// The text of the run, unless it is valid.
-    pub(crate) failure: Option<String>,
+    pub(crate) failure: Option<Blocks>,
     /// Where the run differs from the original one, if it has changed messages.
     pub(super) difference: Option<String>,
     /// Whether the user has seen the reasons of the run, so that an error need not print them.
@@ -217,23 +217,14 @@ impl Job<'_> {
         comparison_warning: Option<String>,
     ) -> io::Result<()> {
         let shared = report.case.shareable();
-        let plan = &report.plan;
-        // The schedule may fill the disk, and the results matter more.
-        save::write_results(dir, &report.results.map, report.ending())?;
-        save::schedule(dir, &report.run.schedule, report.case.rules.is_shrunk)?;
         let summary = RunSummary {
             comparison_warning,
             challenge: self.challenge.get().cloned(),
-            ..RunSummary::from_run(report, report.case.listed(plan))
+            ..RunSummary::from_run(report, report.case.listed(&report.plan))
         };
-        let options = shared.described(plan);
         let replay = command(report, &shared, dir, &self.kept_options);
         let challenge = self.challenge_command(&shared);
-        let page = ReportInput {
-            challenge: challenge.as_deref(),
-            ..ReportInput::of(report, &options, &replay)
-        };
-        save::run(dir, &page, &summary)?;
+        save::report(dir, report, &summary, &replay, challenge.as_deref())?;
         page_cache::keep(dir);
         Ok(())
     }

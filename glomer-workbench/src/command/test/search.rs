@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use glomer_checkers_core::internal::capital;
 use glomer_test::internal::judge::Ending;
 use glomer_test::internal::report::Report;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::failed_operations::Failures;
 use glomer_test::internal::report::summary::{Repeated, Summary, by_frequency};
 use glomer_test::internal::search::{Event, Investigation, Search};
@@ -15,7 +16,7 @@ use super::saving::Saver;
 use super::seeds::Seeds;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
-use crate::command::terminal::layout::fitted;
+use crate::command::terminal::layout::{fitted, fitted_blocks};
 use crate::drivers::progress::Progress;
 use crate::drivers::terminal;
 
@@ -91,7 +92,7 @@ struct Printer<'a> {
     /// Whether the nodes may speak another workload.
     needs_advice: bool,
     /// The text of the last kind of failure. It waits for the next kind, so that the search can end with it.
-    last_failure: Option<String>,
+    last_failure: Option<Blocks>,
 }
 
 fn is_stored(run: &Investigation) -> bool {
@@ -159,15 +160,15 @@ impl Printer<'_> {
         if is_first && problem.is_none() && !job.output.json {
             // The lines of other runs may come in between.
             let failure = self.saver.failure.take();
-            self.last_failure =
-                failure.map(|failure| format!("The failure of seed {}:\n{failure}", report.seed));
+            self.last_failure = failure
+                .map(|failure| failure.after(&format!("The failure of seed {}:\n", report.seed)));
         }
     }
 
     fn flush(&mut self) {
         if let Some(failure) = self.last_failure.take() {
             let progress = &self.saver.job.progress;
-            progress.print_always(&fitted(format!("\n{failure}")));
+            progress.print_always(&fitted_blocks(&failure.after("\n")));
         }
     }
 

@@ -4,6 +4,7 @@ use std::io;
 
 use glomer_test::internal::case::NEIGHBOURS;
 use glomer_test::internal::judge::Ending;
+use glomer_test::internal::report::blocks::Blocks;
 use glomer_test::internal::report::summary::Summary;
 use glomer_test::internal::search::{Event, Investigation};
 
@@ -13,7 +14,7 @@ use super::saving::Saver;
 use super::seeds::Seeds;
 use crate::command::options::Selection;
 use crate::command::terminal::brief::Paint;
-use crate::command::terminal::layout::print_error;
+use crate::command::terminal::layout::{print_error, print_error_blocks};
 use crate::drivers::NodeKind;
 
 pub(super) fn run(job: &Job<'_>, selection: &Selection, seeds: &Seeds) -> io::Result<Ending> {
@@ -105,38 +106,35 @@ impl Series<'_> {
 
     fn print_end(&self, run: &Investigation) -> io::Result<()> {
         let Saver { job, dir, .. } = &self.saver;
-        let tested = &run.report;
+        let report = &run.report;
         if job.output.json {
             return Ok(());
         }
         if let Some(difference) = &self.saver.difference {
             job.progress.print_always(difference);
         }
-        if run.index == 0 && job.may_speak_another_workload(tested) {
+        if run.index == 0 && job.may_speak_another_workload(report) {
             job.advise_on_workload()?;
         }
         if let Some(failure) = &self.saver.failure {
             let paint = Paint::for_stdout();
-            if tested.ending() == Ending::Broken {
-                print_error(failure);
+            if report.ending() == Ending::Broken {
+                print_error_blocks(failure);
             } else {
-                paint.print_why(failure)?;
+                paint.print_why(failure.clone())?;
             }
-            return paint.print_closing(&Summary::from_run(tested));
+            return paint.print_closing(&Summary::from_run(report));
         }
 
         let repeat = if self.prints_command {
-            format!("\nTo repeat the whole run:\n  {}", job.command(tested, dir))
+            Blocks::command("\nTo repeat the whole run:", job.command(report, dir))
         } else {
-            format!(
-                ". To repeat the run, add --seed {}{}",
-                tested.seed,
-                before_arguments(job)
-            )
+            let before = before_arguments(job);
+            format!(". To repeat the run, add --seed {}{before}", report.seed).into()
         };
-        let report = dir.join("index.html");
-        print_error(&format!("Full report: {}{repeat}", report.display()));
-        if let Some(delivery) = tested.results.delivery {
+        let page = dir.join("index.html");
+        print_error_blocks(&repeat.after(&format!("Full report: {}", page.display())));
+        if let Some(delivery) = report.results.delivery {
             print_error(&format!("Delivery was {delivery}."));
         }
         Ok(())

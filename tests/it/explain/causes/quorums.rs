@@ -145,7 +145,7 @@ fn a_large_run_draws_the_votes_of_the_failing_read_and_sums_up_others() {
     let write = json!({"thread": 2, "at": 0, "f": "write", "value": "[7 0]"});
     let diagram = stale_read(vec![write; 10]).with_failure(|_, whole, _| {
         glomer_test::internal::report::diagram::Diagram::of(whole, 100)
-            .in_lines(20, "")
+            .in_lines(20, &"".into())
             .to_string()
     });
     assert_in_order(
