@@ -1,5 +1,6 @@
 //! The verdict of a checker on a history.
 
+mod free_text;
 pub(crate) mod internal;
 pub(crate) mod phrase;
 
@@ -12,7 +13,7 @@ use std::time::Duration;
 use self::internal::{Prominence, ReasonExt, Subject};
 use crate::edn::Edn;
 use crate::history::History;
-use crate::verdict::phrase::{Part, Phrase};
+use crate::verdict::phrase::{Part, Phrase, aside, phrase};
 use crate::words::{ENTRY, without_numbers};
 
 /// Whether a history is correct, from best to worst.
@@ -93,7 +94,6 @@ pub struct Reason {
     /// A more general kind, of which this reason is a case.
     general_kind: Option<&'static str>,
     lines: Vec<Line>,
-    phrases: Phrases,
     others: Option<String>,
     operations: Vec<usize>,
     messages: Vec<u64>,
@@ -123,21 +123,11 @@ impl PartialEq for Source {
 /// The last line of a reason that exists only here.
 const MAELSTROM_ACCEPTS: &str = "Maelstrom would accept this.";
 
-/// The phrases that some lines of a reason were written from. They do not make equal reasons differ.
-#[derive(Clone, Debug, Default, Eq)]
-struct Phrases(Vec<Phrase>);
-
-impl PartialEq for Phrases {
-    fn eq(&self, _: &Phrases) -> bool {
-        true
-    }
-}
-
 /// A line of a [`Reason`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Line {
     /// Sentences, and what they are about.
-    Said(String, Vec<Subject>, Prominence),
+    Said(Phrase, Vec<Subject>, Prominence),
     /// A value whose messages explain the error. Only the journal of a run shows them.
     Carried(Carried),
 }
@@ -165,7 +155,6 @@ impl Reason {
             kind: None,
             general_kind: None,
             lines: Vec::new(),
-            phrases: Phrases::default(),
             others: None,
             operations: Vec::new(),
             messages: Vec::new(),
@@ -187,34 +176,41 @@ impl Reason {
     /// operation, its end does.
     #[must_use]
     pub fn because(
-        mut self,
+        self,
         sentences: impl Into<String>,
         operations: impl IntoIterator<Item = usize>,
     ) -> Reason {
         let mut sentences = sentences.into();
         begin_sentence(&mut sentences);
         let cited: Vec<usize> = operations.into_iter().collect();
-        let unnamed = cited.iter().filter(|index| !names(&sentences, **index));
-        let unnamed: Vec<String> = unnamed.map(|index| format!("operation {index}")).collect();
+        let end = sentences.trim_end_matches('.').len();
+        let mut phrase = Phrase::parse(&sentences[..end]);
+        let unnamed = cited
+            .iter()
+            .filter(|index| phrase.operations().all(|named| named != **index));
+        let unnamed: Vec<Phrase> = unnamed.map(|index| aside(*index).into()).collect();
         if !unnamed.is_empty() {
-            let end = sentences.trim_end_matches('.').len();
-            sentences.insert_str(end, &format!(" ({})", unnamed.join(", ")));
+            phrase = phrase!("{} ({})", phrase, Phrase::join(unnamed, ", ", ", "));
         }
-        let subjects = cited.iter().copied().map(Subject::Operation).collect();
-        self.lines
-            .push(Line::Said(sentences, subjects, Prominence::Main));
-        self.operations.extend(cited);
-        self
+        self.with_line(phrase!("{}{}", phrase, &sentences[end..]), cited)
     }
 
     /// Adds a line of evidence, and cites the operations that it names.
     #[must_use]
-    pub(crate) fn says(mut self, mut phrase: Phrase) -> Reason {
+    pub(crate) fn says(self, mut phrase: Phrase) -> Reason {
         if let Some(Part::Text(first)) = phrase.0.first_mut() {
             begin_sentence(first);
         }
-        self.phrases.0.push(phrase.clone());
-        self.because(phrase.to_string(), phrase.operations())
+        let cited = phrase.operations().collect();
+        self.with_line(phrase, cited)
+    }
+
+    fn with_line(mut self, phrase: Phrase, cited: Vec<usize>) -> Reason {
+        let subjects = cited.iter().copied().map(Subject::Operation).collect();
+        self.lines
+            .push(Line::Said(phrase, subjects, Prominence::Main));
+        self.operations.extend(cited);
+        self
     }
 
     /// Adds a line on the messages that carried a value to a node that lacks it.
@@ -315,7 +311,7 @@ impl Reason {
     /// Returns the lines of evidence.
     pub fn lines(&self) -> Vec<String> {
         let lines = self.lines_with_subjects().into_iter();
-        lines.map(|(text, _)| text).collect()
+        lines.map(|(phrase, _)| phrase.to_string()).collect()
     }
 
     /// Returns the operations that the reason cites, by the indices of their invocations.
@@ -361,15 +357,6 @@ fn begin_sentence(text: &mut String) {
     if text.starts_with("the ") {
         text.replace_range(..1, "T");
     }
-}
-
-/// Returns whether `text` names an operation, as in `operation 75`.
-fn names(text: &str, index: usize) -> bool {
-    let mut numbers = text.split("peration ").skip(1);
-    numbers.any(|rest| {
-        let digits = rest.split(|c: char| !c.is_ascii_digit()).next();
-        digits.is_some_and(|digits| digits == index.to_string())
-    })
 }
 
 /// The verdict of a checker: the validity of a history, figures, and the reasons if it is invalid.

@@ -10,7 +10,6 @@ mod custom;
 mod dates;
 mod entry;
 mod etcd;
-mod free_text;
 mod jepsen_log;
 mod lines;
 mod missing_results;

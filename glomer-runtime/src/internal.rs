@@ -6,7 +6,7 @@ pub use crate::hooks::{
     WHOLE_STATE, log_to_running_node, message_key, occurrences,
 };
 pub use crate::line_limit::room_for_fields;
-pub use crate::log::self_waking::is_self_waking;
+pub use crate::log::line::LogLine;
 pub use crate::message::error_fields::with_fields_of_body;
 pub use crate::rng::RandomStream;
 pub use crate::sim::changes::{LONGEST, up_to_a_year};
@@ -22,4 +22,3 @@ pub use crate::sim::program::ProgramExt;
 pub use crate::sim::search::{find_first, find_first_on};
 pub use crate::sim::warning::warn;
 pub use crate::sim::world::World;
-pub use crate::watch::BLOCKS;

@@ -1,5 +1,6 @@
 //! The log of a node, which the runtime writes to standard error.
 
+pub(crate) mod line;
 pub(crate) mod self_waking;
 mod unhandled;
 
@@ -83,10 +84,7 @@ pub struct CaughtPanic {
 impl CaughtPanic {
     const START: &str = "caught a panic at ";
 
-    /// Reads a line that a node in another process wrote to its standard error.
-    #[doc(hidden)]
-    pub fn of_line(line: &str) -> Option<CaughtPanic> {
-        let text = line.strip_prefix("glomer warn: ")?;
+    fn from_warning(text: &str) -> Option<CaughtPanic> {
         let (place, message) = text.strip_prefix(Self::START)?.split_once(": ")?;
         Some(CaughtPanic {
             place: place.to_owned(),

@@ -29,7 +29,7 @@ const TICK: Duration = Duration::from_millis(10);
 /// The number of checks that find a function blocked before the watchdog reports it.
 const BLOCKED: u32 = 5;
 /// The end of that report.
-pub const BLOCKS: &str = " blocks its thread, and virtual time stands still meanwhile. Use `cx.sleep`, \
+pub(crate) const BLOCKS: &str = " blocks its thread, and virtual time stands still meanwhile. Use `cx.sleep`, \
     `cx.rpc` and `cx.disk`, not `std::thread::sleep`, locks, files or the network.";
 /// The environment variable with the time limit of a simulation, in seconds; 0 for no limit.
 const TIMEOUT_VARIABLE: &str = "GLOMER_PATIENCE";

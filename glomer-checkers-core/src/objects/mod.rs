@@ -81,7 +81,58 @@ pub struct Object {
     about: &'static str,
     check: fn(&History, &Expected) -> Verdict,
     meaning: fn(&str) -> Option<&'static str>,
+    keys: Keys,
+    models: Models,
+    start: Start,
 }
+
+/// Where a history has the keys of an object. The values of all but registers may also be pairs of a key and a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Keys {
+    Nowhere,
+    /// The checker gets one history for each key.
+    Split,
+    /// The checker reads the keys of the operations.
+    Read,
+    /// The checker also reads the pairs.
+    OfRegisters,
+}
+
+/// What [`Expected::consistency_models`] means for an object.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Models {
+    Ignored,
+    Given,
+    OfRegisters,
+    OfLongFork,
+    /// Only `linearizable` has an effect: it checks the order.
+    OfQueue,
+}
+
+/// With what an object begins.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Start {
+    Empty,
+    Zero,
+    /// With [`Expected::bank`].
+    Balances,
+    /// With [`Expected::initial_value`].
+    Given,
+    /// The same, or with [unknown values](Expected::unknown_initial_values).
+    GivenOrUnknown,
+}
+
+/// The defaults of [`OBJECTS`].
+const PLAIN: Object = Object {
+    name: "",
+    others: &[],
+    about: "",
+    check: |_, _| nothing(),
+    meaning: |_| None,
+    keys: Keys::Nowhere,
+    models: Models::Ignored,
+    start: Start::Empty,
+};
 
 impl fmt::Debug for Object {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -127,7 +178,10 @@ const OBJECTS: [Object; 16] = [
                 registers::foreign_registers(history, record, expected)
             })
         },
-        meaning: |_| None,
+        keys: Keys::OfRegisters,
+        models: Models::OfRegisters,
+        start: Start::GivenOrUnknown,
+        ..PLAIN
     },
     Object {
         name: "txn-list-append",
@@ -145,6 +199,8 @@ const OBJECTS: [Object; 16] = [
             )
         },
         meaning: checker::txn::meaning,
+        models: Models::Given,
+        ..PLAIN
     },
     Object {
         name: "txn-rw-register",
@@ -152,24 +208,29 @@ const OBJECTS: [Object; 16] = [
         about: "Transactions over registers",
         check: |record, expected| rw_register(record, expected, &expected.consistency_models),
         meaning: checker::txn::meaning,
+        models: Models::Given,
+        start: Start::GivenOrUnknown,
+        ..PLAIN
     },
     Object {
         name: "long-fork",
-        others: &[],
         about: "Transactions over registers; no two reads disagree about the order of writes",
         check: |record, expected| rw_register(record, expected, &expected.long_fork_models()),
         meaning: checker::txn::meaning,
+        models: Models::OfLongFork,
+        start: Start::GivenOrUnknown,
+        ..PLAIN
     },
     Object {
         name: "multi-register",
-        others: &[],
         about: "Transactions over registers, whose values may repeat; linearizable",
         check: |record, expected| {
             typed(record, |history| {
                 multi_register::with_nulls(history, &expected.initial_value, record.is_literal())
             })
         },
-        meaning: |_| None,
+        start: Start::Given,
+        ..PLAIN
     },
     Object {
         name: "g-set",
@@ -177,6 +238,8 @@ const OBJECTS: [Object; 16] = [
         about: "A set that only grows; no element is lost",
         check: |record, _| each_key(record, |record| typed(record, set)),
         meaning: checker::set_full::meaning,
+        keys: Keys::Split,
+        ..PLAIN
     },
     Object {
         name: "g-counter",
@@ -184,45 +247,49 @@ const OBJECTS: [Object; 16] = [
         about: "A counter that grows",
         check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
+        keys: Keys::Split,
+        start: Start::Zero,
+        ..PLAIN
     },
     Object {
         name: "pn-counter",
-        others: &[],
         about: "A counter that grows and shrinks",
         check: |record, _| each_key(record, |record| typed(record, counter)),
         meaning: checker::counter::meaning,
+        keys: Keys::Split,
+        start: Start::Zero,
+        ..PLAIN
     },
     Object {
         name: "broadcast",
-        others: &[],
         about: "Values spread to every node; none is lost",
         check: |record, _| typed(record, broadcast),
         meaning: checker::set_full::meaning,
+        ..PLAIN
     },
     Object {
         name: "unique-ids",
-        others: &[],
         about: "Identifiers; no two are the same",
         check: |record, _| typed(record, unique_ids),
-        meaning: |_| None,
+        ..PLAIN
     },
     Object {
         name: "kafka",
-        others: &[],
         about: "Append-only logs; nothing is lost or out of order",
         check: |record, _| typed(record, logs),
         meaning: checker::kafka::meaning,
+        ..PLAIN
     },
     Object {
         name: "bank",
-        others: &[],
         about: "Transfers between accounts; the total stays the same",
         check: |record, expected| typed(record, |history| transfers(history, expected.bank)),
         meaning: checker::bank::meaning,
+        start: Start::Balances,
+        ..PLAIN
     },
     Object {
         name: "queue",
-        others: &[],
         about: "A queue; each element comes out once, in any order",
         check: |record, expected| {
             each_key(record, |record| {
@@ -234,10 +301,12 @@ const OBJECTS: [Object; 16] = [
             })
         },
         meaning: checker::queue::meaning,
+        keys: Keys::Split,
+        models: Models::OfQueue,
+        ..PLAIN
     },
     Object {
         name: "total-queue",
-        others: &[],
         about: "A queue; each element comes out at least once, in any order",
         check: |record, _| {
             each_key(record, |record| {
@@ -245,20 +314,24 @@ const OBJECTS: [Object; 16] = [
             })
         },
         meaning: checker::queue::meaning,
+        keys: Keys::Split,
+        ..PLAIN
     },
     Object {
         name: "mutex",
         others: &["lock"],
         about: "Locks with one holder at a time",
         check: |record, _| typed(record, mutex),
-        meaning: |_| None,
+        keys: Keys::Read,
+        ..PLAIN
     },
     Object {
         name: "fenced-lock",
         others: &["fenced-mutex"],
         about: "Locks that give each holder a greater token",
         check: |record, _| typed(record, fenced_lock),
-        meaning: |_| None,
+        keys: Keys::Read,
+        ..PLAIN
     },
 ];
 
@@ -306,8 +379,7 @@ impl Object {
             return nothing();
         }
         let check = |history: &History| (self.check)(history, expected);
-        // Registers read their pairs themselves.
-        let split = (self.name != "lin-kv").then(|| independent::split(history));
+        let split = (self.keys != Keys::OfRegisters).then(|| independent::split(history));
         let verdict = match split.flatten() {
             Some(split) => each_key(&split, check),
             None => check(history),
@@ -317,45 +389,58 @@ impl Object {
 
     /// Returns whether the check depends on [`Expected::consistency_models`].
     pub fn has_models(&self) -> bool {
-        [
-            "lin-kv",
-            "txn-list-append",
-            "txn-rw-register",
-            "long-fork",
-            "queue",
-        ]
-        .contains(&self.name)
+        self.models != Models::Ignored
     }
 
     /// Returns whether the check depends on [`Expected::initial_value`].
     pub fn has_initial_value(&self) -> bool {
-        self.has_unknown_initial_values() || self.name == "multi-register"
+        matches!(self.start, Start::Given | Start::GivenOrUnknown)
     }
 
     /// Returns whether the check depends on [`Expected::unknown_initial_values`].
     pub fn has_unknown_initial_values(&self) -> bool {
-        ["lin-kv", "txn-rw-register", "long-fork"].contains(&self.name)
+        self.start == Start::GivenOrUnknown
+    }
+
+    #[doc(hidden)]
+    pub fn is_counter(&self) -> bool {
+        self.start == Start::Zero
+    }
+
+    #[doc(hidden)]
+    pub fn is_bank(&self) -> bool {
+        self.start == Start::Balances
+    }
+
+    #[doc(hidden)]
+    pub fn is_queue_with_order(&self) -> bool {
+        self.models == Models::OfQueue
+    }
+
+    #[doc(hidden)]
+    pub fn is_register(&self) -> bool {
+        self.keys == Keys::OfRegisters
     }
 
     /// Returns whether a history has one such object for each key.
     pub fn has_keys(&self, history: &History) -> bool {
-        match self.name {
-            name if name != "lin-kv" && independent::has_pairs(history) => true,
-            "g-set" | "g-counter" | "pn-counter" | "queue" | "total-queue" => {
-                keyed::has_keys(history)
-            }
-            "lin-kv" | "mutex" | "fenced-lock" => history
+        if !self.is_register() && independent::has_pairs(history) {
+            return true;
+        }
+        match self.keys {
+            Keys::Nowhere => false,
+            Keys::Split => keyed::has_keys(history),
+            Keys::Read | Keys::OfRegisters => history
                 .client_ops()
                 .any(|op| op.key().is_some_and(|key| !key.is_nil())),
-            _ => false,
         }
     }
 
     /// Counts the keys of which a read returned a value that no operation wrote. Such registers may not
     /// have been empty at the start.
     pub fn keys_with_unwritten_reads(&self, history: &History) -> usize {
-        match self.name {
-            "lin-kv" => TypedHistory::read(history)
+        match self.keys {
+            Keys::OfRegisters => TypedHistory::read(history)
                 .map_or(0, |history| registers::keys_with_unwritten_reads(&history)),
             _ if self.has_unknown_initial_values() => initial_values::unwritten(history).len(),
             _ => 0,
@@ -368,18 +453,18 @@ impl Object {
             let names: Vec<&str> = models.iter().map(|model| model.name()).collect();
             names.join(", ")
         };
-        let mut model = match self.name {
-            "lin-kv" if expected.needs_linearizability() => "linearizable".to_owned(),
-            "long-fork" => names(&expected.long_fork_models()),
-            "queue" if expected.needs_queue_order() => {
+        let mut model = match self.models {
+            Models::OfRegisters if expected.needs_linearizability() => "linearizable".to_owned(),
+            Models::OfLongFork => names(&expected.long_fork_models()),
+            Models::OfQueue if expected.needs_queue_order() => {
                 "a linearizable queue; each element comes out once, first in, first out".to_owned()
             }
-            name if self.has_models() && name != "queue" => names(&expected.consistency_models),
-            _ => self.about[..1].to_lowercase() + &self.about[1..],
+            Models::Given | Models::OfRegisters => names(&expected.consistency_models),
+            Models::Ignored | Models::OfQueue => self.about[..1].to_lowercase() + &self.about[1..],
         };
         if self.has_keys(history) {
             model += "; one object for each key";
-        } else if self.name != "lin-kv" && history.client_ops().any(|op| op.key().is_some()) {
+        } else if !self.is_register() && history.client_ops().any(|op| op.key().is_some()) {
             model += "; one object for all keys";
         }
         match &expected.initial_value {

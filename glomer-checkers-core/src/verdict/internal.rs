@@ -4,7 +4,7 @@ use std::panic::Location;
 
 use serde::{Deserialize, Serialize};
 
-use super::phrase::Phrase;
+use super::phrase::{Phrase, phrase};
 use super::{Carried, ERROR, Lack, Line, MAELSTROM_ACCEPTS, Reason, Validity, Verdict};
 use crate::edn::Edn;
 
@@ -78,16 +78,16 @@ pub trait ReasonExt {
     fn retain_lines(&mut self, keep: impl Fn(Prominence, &[Subject]) -> bool);
 
     /// Returns the [`lines`](Reason::lines), each with its subjects. The main subject comes first.
-    fn lines_with_subjects(&self) -> Vec<(String, &[Subject])>;
+    fn lines_with_subjects(&self) -> Vec<(Phrase, &[Subject])>;
 
     /// Adds the number of further things with the same error: `18 other` and the plural, or
     /// `another` and the singular. Adds nothing if `count` is 0.
     #[must_use]
     fn and_others(self, count: usize, singular: &str) -> Reason;
 
-    /// Rewrites the headline and the lines. `write` gets each text, and its phrase if it has one.
+    /// Rewrites the headline and the lines.
     #[must_use]
-    fn rewritten(self, write: impl Fn(&str, Option<&Phrase>) -> String) -> Reason;
+    fn rewritten(self, write: impl Fn(&Phrase) -> Phrase) -> Reason;
 
     /// Returns whether the last line says that Maelstrom would accept this.
     fn is_accepted_by_maelstrom(&self) -> bool;
@@ -137,8 +137,8 @@ impl Reason {
             return;
         };
         let (text, subjects) = match self.lines.pop() {
-            Some(Line::Said(last, subjects, _)) => (format!("{last} {others}"), subjects),
-            _ => (others, Vec::new()),
+            Some(Line::Said(last, subjects, _)) => (phrase!("{} {}", last, others), subjects),
+            _ => (others.into(), Vec::new()),
         };
         self.lines
             .push(Line::Said(text, subjects, Prominence::Main));
@@ -159,12 +159,7 @@ impl ReasonExt for Reason {
 
     fn conclude(mut self, sentence: &str) -> Reason {
         self.end_evidence();
-        self.lines.push(Line::Said(
-            sentence.to_owned(),
-            Vec::new(),
-            Prominence::Main,
-        ));
-        self
+        self.with_line(Phrase::parse(sentence), Vec::new())
     }
 
     fn about(mut self, subjects: impl IntoIterator<Item = Subject>) -> Reason {
@@ -188,20 +183,20 @@ impl ReasonExt for Reason {
         );
     }
 
-    fn lines_with_subjects(&self) -> Vec<(String, &[Subject])> {
+    fn lines_with_subjects(&self) -> Vec<(Phrase, &[Subject])> {
         let said = self.lines.iter().filter_map(|line| match line {
             Line::Said(text, subjects, _) => Some((text.clone(), subjects.as_slice())),
             Line::Carried(_) => None,
         });
-        let mut lines: Vec<(String, &[Subject])> = said.collect();
+        let mut lines: Vec<(Phrase, &[Subject])> = said.collect();
         if let Some(others) = &self.others {
             match lines.last_mut() {
-                Some((last, _)) => *last = format!("{last} {others}"),
-                None => lines.push((others.clone(), &[])),
+                Some((last, _)) => last.0.extend(phrase!(" {}", &**others).0),
+                None => lines.push((others.clone().into(), &[])),
             }
         }
         if self.is_accepted_by_maelstrom {
-            lines.push((MAELSTROM_ACCEPTS.to_owned(), &[]));
+            lines.push((MAELSTROM_ACCEPTS.into(), &[]));
         }
         lines
     }
@@ -214,13 +209,11 @@ impl ReasonExt for Reason {
         }
     }
 
-    fn rewritten(mut self, write: impl Fn(&str, Option<&Phrase>) -> String) -> Reason {
-        self.headline = write(&self.headline, None);
-        let mut phrases = std::mem::take(&mut self.phrases.0).into_iter().peekable();
+    fn rewritten(mut self, write: impl Fn(&Phrase) -> Phrase) -> Reason {
+        self.headline = write(&Phrase::parse(&self.headline)).to_string();
         for line in &mut self.lines {
-            if let Line::Said(text, ..) = line {
-                let phrase = phrases.next_if(|phrase| phrase.to_string() == *text);
-                *text = write(text, phrase.as_ref());
+            if let Line::Said(phrase, ..) = line {
+                *phrase = write(phrase);
             }
         }
         self
@@ -283,8 +276,9 @@ impl ReasonExt for Reason {
                     let (text, messages) = describe(&what);
                     let index = text.as_ref().map(|_| self.lines.len());
                     self.missing.get_or_insert((what, index));
-                    let line =
-                        text.map(|(text, subjects)| Line::Said(text, subjects, Prominence::Main));
+                    let line = text.map(|(text, subjects)| {
+                        Line::Said(Phrase::parse(&text), subjects, Prominence::Main)
+                    });
                     self.lines.extend(line);
                     self.messages.extend(messages);
                 }

@@ -20,6 +20,8 @@ pub enum Part {
     Process(u64),
     /// The time of an invocation or of a completion.
     Moment(Moment),
+    /// A time that a string had. It may be a moment of an operation in the same phrase.
+    Time(String),
 }
 
 /// The position of an operation in its sentence.
@@ -114,7 +116,7 @@ impl From<&str> for Phrase {
 impl fmt::Display for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Part::Text(text) => f.write_str(text),
+            Part::Text(text) | Part::Time(text) => f.write_str(text),
             Part::Operation(index, Form::Start) => write!(f, "Operation {index}"),
             Part::Operation(index, _) => write!(f, "operation {index}"),
             Part::Process(process) => write!(f, "process {process}"),

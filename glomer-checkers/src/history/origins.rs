@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use std::time::Duration;
+
 use glomer_checkers_core::edn::Edn;
+use glomer_checkers_core::history::typed::Moment;
 use glomer_checkers_core::history::{History, HistoryError};
 use glomer_checkers_core::internal::{Form, Part, Phrase};
 
 use super::entry::{Op, Process};
-use super::free_text;
 
 /// The location of an entry in its file, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -129,24 +131,18 @@ impl<'a> Terms<'a> {
         }
     }
 
-    /// Rewrites a checker's message, from its phrase, if it has one.
-    pub(super) fn rewrite(&self, text: &str, phrase: Option<&Phrase>) -> String {
+    /// Rewrites a checker's message.
+    pub(super) fn rewrite(&self, phrase: &Phrase) -> Phrase {
         if self.origins.locations.is_empty() {
-            return text.to_owned();
+            return phrase.clone();
         }
-        if let Some(phrase) = phrase {
-            // The words of a model are plain text, and those of locks name processes.
-            let has_locks = self.ops.iter().any(|op| op.f == "acquire");
-            let parts = phrase.0.iter().flat_map(|part| match part {
-                Part::Text(text) if has_locks => free_text::phrase(text, |_| None).0,
-                part => vec![part.clone()],
-            });
-            return self.write(&Phrase(parts.collect()));
-        }
-        let entries = |index: usize| Some(self.entries(index)?.map(|entry| &self.ops[entry]));
-        let lines = text.split('\n');
-        let lines = lines.map(|line| self.write(&free_text::phrase(line, entries)));
-        lines.collect::<Vec<String>>().join("\n")
+        // The words of a model are plain text, and those of locks name processes.
+        let has_locks = self.ops.iter().any(|op| op.f == "acquire");
+        let parts = phrase.0.iter().flat_map(|part| match part {
+            Part::Text(text) if has_locks => Phrase::parse(text).0,
+            part => vec![part.clone()],
+        });
+        self.write(&parts.collect::<Vec<Part>>())
     }
 
     /// Gives each entry in a checker's results the time that the file has for it.
@@ -175,11 +171,11 @@ impl<'a> Terms<'a> {
         }
     }
 
-    fn write(&self, phrase: &Phrase) -> String {
-        let mut written = String::new();
+    fn write(&self, parts: &[Part]) -> Phrase {
+        let mut written = Vec::new();
         // The words since the last operation are about the next one.
-        let mut since = 0;
-        for part in &phrase.0 {
+        let mut since = String::new();
+        for (number, part) in parts.iter().enumerate() {
             let as_written = match part {
                 Part::Text(_) => None,
                 Part::Process(process) => {
@@ -187,28 +183,65 @@ impl<'a> Terms<'a> {
                     let first = ops.find(|op| op.process == Process::Client(*process));
                     first.and_then(|op| self.client(op))
                 }
-                Part::Moment(moment) => {
-                    let position = self.position(moment.index);
-                    position.map(|position| self.origins.time(self.ops, position))
+                Part::Moment(moment) => self
+                    .position(moment.index)
+                    .map(|at| self.origins.time(self.ops, at)),
+                Part::Time(time) => self
+                    .entry_at(time, parts, number)
+                    .map(|at| self.origins.time(self.ops, at)),
+                Part::Operation(index, form) => {
+                    let words = self.operation(*index, *form, &std::mem::take(&mut since));
+                    if self.style.keeps_numbers || words.is_none() {
+                        written.push(part.clone());
+                    }
+                    written.extend(words.map(Part::Text));
+                    continue;
                 }
-                Part::Operation(index, form) => self.operation(*index, *form, &written[since..]),
             };
-            written += &as_written.unwrap_or_else(|| part.to_string());
-            if matches!(part, Part::Operation(..)) {
-                since = written.len();
-            }
+            let part = as_written.map_or_else(|| part.clone(), Part::Text);
+            since += &part.to_string();
+            written.push(part);
         }
-        written
+        Phrase(written)
     }
 
-    /// Names an operation by its locations, and by its client unless the words `before` it do.
+    /// Returns the position of the entry that has the time in part `number`. A time belongs to the next operation of
+    /// its sentence.
+    fn entry_at(&self, time: &str, parts: &[Part], number: usize) -> Option<usize> {
+        let (earlier, later) = parts.split_at(number);
+        let before = earlier.last().map(Part::to_string).unwrap_or_default();
+        let prefers_start = before.ends_with("from ") || before.ends_with("began at ");
+        later.iter().chain(earlier.iter().rev()).find_map(|part| {
+            let Part::Operation(index, _) = part else {
+                return None;
+            };
+            let [start, end] = self.entries(*index)?;
+            let order = if prefers_start {
+                [start, end]
+            } else {
+                [end, start]
+            };
+            order.into_iter().find(|entry| {
+                let op = &self.ops[*entry];
+                let since_start = Duration::from_nanos(op.time.max(0).unsigned_abs());
+                Moment {
+                    index: op.index,
+                    time: since_start,
+                }
+                .to_string()
+                    == time
+            })
+        })
+    }
+
+    /// Names an operation by its locations, and by its client unless the words `before` it do. These words follow its
+    /// number if that stays.
     fn operation(&self, index: usize, form: Form, before: &str) -> Option<String> {
         let [start, end] = self.entries(index)?;
         let mut locations = self.origins.locations_of(start, end);
-        let number = Part::Operation(index, form);
         match (self.style.keeps_numbers, form) {
-            (true, Form::Aside) => locations = format!("{number}, {locations}"),
-            (true, _) => return Some(format!("{number} ({locations})")),
+            (true, Form::Aside) => locations = format!(", {locations}"),
+            (true, _) => return Some(format!(" ({locations})")),
             (false, _) => {}
         }
         Some(match (form, self.client(&self.ops[start])) {

@@ -12,6 +12,7 @@ use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
 use glomer_checkers_core::history::{History, HistoryError};
+use glomer_checkers_core::internal::Phrase;
 use glomer_checkers_core::internal::ReasonExt;
 use glomer_checkers_core::verdict::{Reason, Validity};
 use rustc_hash::FxHashSet;
@@ -194,7 +195,7 @@ impl Recording {
 
     fn rewrite_reason(&self, reason: &Reason, keeps_numbers: bool) -> Reason {
         let terms = self.terms(keeps_numbers);
-        let mut reason = (reason.clone()).rewritten(|text, phrase| terms.rewrite(text, phrase));
+        let mut reason = (reason.clone()).rewritten(|phrase| terms.rewrite(phrase));
         reason.forget_maelstrom();
         reason
     }
@@ -209,13 +210,13 @@ impl Recording {
     /// `operation 4`, `process 1` and `0.118 s` by their words.
     #[doc(hidden)]
     pub fn cite(&self, text: &str) -> String {
-        self.terms(false).rewrite(text, None)
+        self.terms(false).rewrite(&Phrase::parse(text)).to_string()
     }
 
     /// Rewrites a message like [`cite`](Self::cite), but keeps the numbers of its operations.
     #[doc(hidden)]
     pub fn annotate(&self, text: &str) -> String {
-        self.terms(true).rewrite(text, None)
+        self.terms(true).rewrite(&Phrase::parse(text)).to_string()
     }
 
     fn terms(&self, keeps_numbers: bool) -> Terms<'_> {

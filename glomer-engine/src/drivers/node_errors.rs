@@ -19,14 +19,10 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
 use glomer_checkers_core::edn::Edn;
-use glomer_runtime::internal::{BLOCKS, is_self_waking};
+use glomer_runtime::internal::LogLine;
 use glomer_runtime::log::CaughtPanic;
 use memchr::{memchr, memchr_iter, memmem, memrchr_iter};
 
-/// Start of a line that reports an error.
-const MARK: &str = "glomer error: ";
-/// Start of a warning of a Glomer node.
-const WARNING: &str = "glomer warn: ";
 /// Maximum number of causes of a node. Further ones are counted together.
 const MAX_CAUSES: usize = 20;
 /// Maximum number of bytes that are read of a line.
@@ -124,11 +120,10 @@ impl NodeErrors {
     /// Adds a line of a node's standard error. The lines of a node stay together.
     #[doc(hidden)]
     pub fn add_line(&mut self, node: &str, line: &str) {
-        if let Some(error) = line.trim_end().strip_prefix(MARK) {
-            return self.report(node, error);
-        }
-        if let Some(panic) = CaughtPanic::of_line(line) {
-            self.add_caught(node, &panic);
+        match LogLine::read(line) {
+            LogLine::Error(error) => return self.report(node, error),
+            LogLine::CaughtPanic(panic) => self.add_caught(node, &panic),
+            _ => {}
         }
         self.note(node, line.trim_end());
     }
@@ -145,9 +140,7 @@ impl NodeErrors {
     /// Adds a line that reports no error.
     #[doc(hidden)]
     pub fn note(&mut self, node: &str, line: &str) {
-        if let Some(warning) = line
-            .strip_prefix(WARNING)
-            .filter(|text| is_self_waking(text) || text.ends_with(BLOCKS))
+        if let LogLine::SelfWaking(warning) | LogLine::Blocks(warning) = LogLine::read(line)
             && self.wasteful.len() < MAX_CAUSES
             && !self.wasteful.iter().any(|known| known == warning)
         {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read};
 use std::time::Duration;
 
+use glomer_runtime::internal::LogLine;
 use glomer_runtime::log::UnhandledError;
 use serde::{Deserialize, Serialize};
 
@@ -75,7 +76,7 @@ impl UnhandledErrors {
         let mut end = 0;
         while log.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line)? > 0 {
             end += line.len() as u64;
-            if let Some(error) = UnhandledError::of_line(&String::from_utf8_lossy(&line)) {
+            if let LogLine::Unhandled(error) = LogLine::read(&String::from_utf8_lossy(&line)) {
                 let mark = marks.get(marks.partition_point(|(_, length)| *length < end));
                 self.add(mark.map(|(time, _)| *time), node, error);
             }

@@ -81,6 +81,16 @@ impl Answer {
         super::request_error::code_of(name)
     }
 
+    /// Says what is wrong with the reply to an operation, if it was malformed.
+    pub fn fault_of_reply(completed: &Op) -> Option<&str> {
+        let error = completed.error.as_ref()?;
+        if error_name(completed.extra(ERROR_NAME).unwrap_or(error))? != MALFORMED_REPLY {
+            return None;
+        }
+        // The text begins with the outcome and the kind of the error.
+        error.name()?.splitn(3, ": ").nth(2)
+    }
+
     /// Returns whether a node gave a result that a checker can examine.
     pub fn is_result(self) -> bool {
         matches!(self, Answer::Success | Answer::NoData)

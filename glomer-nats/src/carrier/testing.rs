@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use glomer_runtime::internal::LogLine;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
@@ -17,10 +18,6 @@ use crate::control::{Drop, Life};
 
 /// The header of a reply that the carrier writes in place of its node, during a test.
 pub(crate) const BY_CARRIER: &str = "Glomer-By-Carrier";
-
-/// The starts of the lines on standard error that matter for a verdict.
-const ERROR: &str = "glomer error: ";
-const WARNING: &str = "glomer warn: ";
 
 /// Maximum number of different errors, of different warnings, and of dropped lines. With the following
 /// length, all fit into one message.
@@ -104,7 +101,7 @@ impl SharedDiagnostics {
 
     /// Notes a line of standard error, if it is an error or a warning.
     pub(crate) fn add_logged(&self, line: &[u8]) {
-        let mut marks = [ERROR, WARNING].into_iter();
+        let mut marks = [LogLine::ERROR, LogLine::WARNING].into_iter();
         let Some(mark) = marks.find(|mark| line.starts_with(mark.as_bytes())) else {
             return;
         };

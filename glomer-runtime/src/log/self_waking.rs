@@ -13,7 +13,7 @@ use super::{Level, Record};
 /// at one moment that end a run in virtual time.
 pub(crate) const SELF_WAKES: u64 = 1_000;
 
-const START: &str = "a task keeps waking itself: ";
+pub(super) const START: &str = "a task keeps waking itself: ";
 
 pub(crate) fn record(task: &str) -> Record {
     let text = format!(
@@ -22,9 +22,4 @@ pub(crate) fn record(task: &str) -> Record {
          `cx.sleep(Duration::ZERO).await`"
     );
     Record::new(Level::Warn, text)
-}
-
-/// Returns whether a warning in a node's log is this one.
-pub fn is_self_waking(warning: &str) -> bool {
-    warning.starts_with(START)
 }

@@ -23,17 +23,15 @@ pub struct UnhandledError {
 }
 
 impl UnhandledError {
-    /// Reads a line that a node in another process wrote to its standard error.
-    #[doc(hidden)]
-    pub fn of_line(line: &str) -> Option<UnhandledError> {
-        let (head, text) = line.strip_prefix("glomer warn: error ")?.split_once(": ")?;
+    pub(super) fn from_warning(text: &str) -> Option<UnhandledError> {
+        let (head, text) = text.strip_prefix("error ")?.split_once(": ")?;
         let (head, sender) = split_off(head, SENDER);
         let (code, function) = split_off(head, FUNCTION);
         Some(UnhandledError {
             code: code.parse().ok()?,
             function,
             sender,
-            text: text.trim_end_matches('\n').to_owned(),
+            text: text.to_owned(),
         })
     }
 }

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 
-use glomer_runtime::internal::is_self_waking;
+use glomer_runtime::internal::LogLine;
 
 /// Returns the last lines of a file, at most 16 KiB.
 pub fn last_lines(path: &Path, count: usize) -> Vec<String> {
@@ -45,13 +45,16 @@ fn drain_complete_lines(text: &mut Vec<u8>) -> Vec<u8> {
 /// Drains the complete lines from a buffer, and returns their first warning about a task that keeps
 /// waking itself.
 pub(super) fn take_self_waking(text: &mut Vec<u8>) -> Option<String> {
-    const MARK: &str = "glomer warn: ";
     let whole = drain_complete_lines(text);
     // Splitting a busy log into lines would delay messages in real time.
-    memchr::memmem::find_iter(&whole, MARK).find_map(|start| {
-        let rest = &whole[start + MARK.len()..];
-        let warning = String::from_utf8_lossy(&rest[..memchr::memchr(b'\n', rest)?]);
-        is_self_waking(&warning).then(|| warning.into_owned())
+    memchr::memmem::find_iter(&whole, LogLine::WARNING).find_map(|start| {
+        let rest = &whole[start..];
+        match LogLine::read(&String::from_utf8_lossy(
+            &rest[..memchr::memchr(b'\n', rest)?],
+        )) {
+            LogLine::SelfWaking(warning) => Some(warning.to_owned()),
+            _ => None,
+        }
     })
 }
 

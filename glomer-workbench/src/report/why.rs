@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use glomer_checkers_core::checker::Validity;
 use glomer_checkers_core::edn::Edn;
-use glomer_checkers_core::internal::{ReasonExt, Subject, counted};
+use glomer_checkers_core::internal::{Part, Phrase, ReasonExt, Subject, counted};
 use glomer_checkers_core::verdict::Reason;
 use glomer_engine::faults::MessageChange;
 use glomer_engine::internal::AnyWorkload;
@@ -168,10 +168,10 @@ fn trail_view(trail: &Trail, shown: &PageParts<'_>) -> Markup {
         div.trail {
             p { b { (linked(&trail.heading(), None)) } }
             @for row in &trail.rows {
-                @let [time, event, cause, location] = row.cells();
+                @let [time, _, cause, location] = row.cells();
                 @let moment = shown.diagram.step_of_row(row).map(|(step, _)| format!("#moment-{step}"));
                 p.because {
-                    (linked(&format!("{time}: {event}"), moment.as_deref()))
+                    (linked(&Phrase([vec![Part::Text(time + ": ")], row.phrase().0].concat()), moment.as_deref()))
                     " " span.note { (printable(&cause)) " " (printable(&location)) }
                 }
             }
@@ -190,7 +190,7 @@ fn turns_view(turns: &Turns, shown: &PageParts<'_>) -> Markup {
                 @let step = turn.cause().and_then(|cause| shown.diagram.step_of(Subject::Ended(cause.id, turn.time)));
                 @let moment = step.map(|(step, _)| format!("#moment-{step}"));
                 p.because {
-                    (linked(&format!("{time}: {node}"), moment.as_deref()))
+                    (linked(&format!("{time}: {node}").into(), moment.as_deref()))
                     " " (printable(&call)) ": " (printable(&effect)) " " span.note { (printable(&location)) }
                 }
             }
@@ -199,33 +199,20 @@ fn turns_view(turns: &Turns, shown: &PageParts<'_>) -> Markup {
     }
 }
 
-/// Stands before the index of an operation in a sentence, after `o` or `O`.
-const OPERATION: &str = "peration ";
-
-/// Returns a sentence in which `operation 75` is a link to that operation, and the text before it one
-/// to `moment`.
-fn linked(text: &str, moment: Option<&str>) -> Markup {
-    let mut parts: Vec<(&str, Option<&str>)> = Vec::new();
-    let mut done = 0;
-    for (at, _) in text.match_indices(OPERATION) {
-        let number = at + OPERATION.len();
-        let digits = text[number..]
-            .bytes()
-            .take_while(u8::is_ascii_digit)
-            .count();
-        if digits > 0 && text[..at].ends_with(['o', 'O']) {
-            parts.push((&text[done..at - 1], Some(&text[at - 1..number + digits])));
-            done = number + digits;
-        }
-    }
-    parts.push((&text[done..], None));
+/// Returns a sentence whose operations are links, and whose words before the first one lead to `moment`.
+fn linked(phrase: &Phrase, moment: Option<&str>) -> Markup {
+    let is_operation = |part: &Part| matches!(part, Part::Operation(..));
+    let pieces = phrase
+        .0
+        .chunk_by(|one, next| !is_operation(one) && !is_operation(next));
     html! {
-        @for (position, (text, operation)) in parts.into_iter().enumerate() {
-            @match moment {
-                Some(moment) if position == 0 && !text.is_empty() => a.moment href=(moment) title="Show this moment" { (prose(text)) },
-                _ => { (prose(text)) }
+        @for (position, piece) in pieces.enumerate() {
+            @let text = Phrase(piece.to_vec()).to_string();
+            @match (&piece[0], moment) {
+                (Part::Operation(index, _), _) => a href={ "#op-" (index) } { (text) },
+                (_, Some(moment)) if position == 0 => a.moment href=(moment) title="Show this moment" { (prose(&text)) },
+                _ => { (prose(&text)) }
             }
-            @if let Some(operation) = operation { a href={ "#op-" (operation[1 + OPERATION.len()..]) } { (operation) } }
         }
     }
 }

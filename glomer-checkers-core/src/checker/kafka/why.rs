@@ -35,8 +35,34 @@ const ORDER: [&str; 18] = [
     UNCOMMITTED,
     EMPTY,
 ];
+/// The errors between two consecutive polls or sends of a key.
+const GAPS: [(&str, Side, Jump); 6] = [
+    ("int-nonmonotonic-poll", Side::Polls, Jump::Back),
+    ("nonmonotonic-poll", Side::Polls, Jump::Back),
+    ("int-poll-skip", Side::Polls, Jump::Ahead),
+    ("poll-skip", Side::Polls, Jump::Ahead),
+    ("int-nonmonotonic-send", Side::Sends, Jump::Back),
+    ("nonmonotonic-send", Side::Sends, Jump::Back),
+];
 /// The maximum number of messages of a kind in a description.
 const SHOWN: usize = 4;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    Polls,
+    Sends,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Jump {
+    Back,
+    Ahead,
+}
+
+fn gap_of(kind: &str) -> Option<(Side, Jump)> {
+    let (_, side, jump) = GAPS.iter().find(|(name, ..)| *name == kind)?;
+    Some((*side, *jump))
+}
 
 /// Returns the reasons why logs are invalid. `errors` are in the form of the results. `who` returns
 /// the node of a process. `beyond_jepsen` has the types of which Maelstrom's checker finds no error.
@@ -57,7 +83,7 @@ pub(super) fn reasons(
     // If messages have no unique position, skips, backward steps and undelivered messages are mere consequences.
     let has_order =
         !errors.contains_key("duplicate") && !errors.contains_key("inconsistent-offsets");
-    let is_gap = |kind: &str| kind.ends_with("-skip") || kind.contains("nonmonotonic");
+    let is_gap = |kind: &str| gap_of(kind).is_some();
     let mut types = errors.keys();
     let maelstrom_accepts =
         types.all(|kind| beyond_jepsen.contains(kind) || ALLOWED.contains(kind));
@@ -79,7 +105,7 @@ pub(super) fn reasons(
             let count = found.get("count").and_then(Edn::as_int).unwrap_or(1);
             let cases = found.get("errs")?.as_seq()?;
             // The results show the widest gap last.
-            let case = if kind.ends_with("-skip") {
+            let case = if matches!(gap_of(kind), Some((_, Jump::Ahead))) {
                 cases.last()
             } else {
                 cases.first()
@@ -285,15 +311,15 @@ impl Words<'_> {
 
     /// Describes two consecutive polls or sends of a key.
     fn gap(&self, kind: &str, case: &Edn) -> Option<Reason> {
-        let polls = kind.ends_with("poll") || kind.ends_with("poll-skip");
+        let (side, jump) = gap_of(kind)?;
+        let polls = side == Side::Polls;
         let (did, done) = if polls {
             ("polled", "polls")
         } else {
             ("sent", "sends")
         };
         let key = Excerpt(case.get("key")?).to_string();
-        let skips = kind.ends_with("-skip");
-        let headline = if skips {
+        let headline = if jump == Jump::Ahead {
             format!("{done} of key {key} skipped messages ({kind})")
         } else {
             format!("{done} of key {key} went back ({kind})")

@@ -21,7 +21,10 @@ fn error_of(src: &str, body: Value) -> Option<UnhandledError> {
     node.set_log_level(Level::Error);
     feed(node, src, body);
     let record = node.take_log().pop()?;
-    let read = UnhandledError::of_line(&format!("{record}\n"));
+    let read = match glomer_runtime::internal::LogLine::read(&format!("{record}\n")) {
+        glomer_runtime::internal::LogLine::Unhandled(error) => Some(error),
+        _ => None,
+    };
     assert_eq!(read.as_ref(), record.unhandled.as_deref());
     read
 }

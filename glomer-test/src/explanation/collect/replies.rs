@@ -3,13 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use glomer_checkers_core::history::{History, Op, OpType};
+use glomer_checkers_core::history::{History, OpType};
 use glomer_checkers_core::internal::{Cast, capital};
 use glomer_checkers_core::verdict::Reason;
+use glomer_engine::internal::Answer;
 use glomer_engine::internal::drivers::run::Run;
-
-/// The start of the error of an operation whose reply lacks a field or has a wrong one.
-const MALFORMED: &str = "indeterminate: Malformed RPC response: ";
 
 /// Returns the reasons for requests to which nodes wrote something other than a reply.
 pub(super) fn missing(run: &Run, is_unavailable: bool) -> Vec<Reason> {
@@ -31,7 +29,7 @@ pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) ->
     let mut functions = BTreeSet::new();
     let mut reasons = Vec::new();
     for (invoked, completed) in history.pairs() {
-        if let Some(problem) = completed.and_then(problem_of_reply)
+        if let Some(problem) = completed.and_then(Answer::fault_of_reply)
             && functions.insert(&invoked.f)
             && (is_unavailable || !any_succeeded(history, &invoked.f))
         {
@@ -48,10 +46,6 @@ pub(super) fn malformed(history: &History, cast: &Cast, is_unavailable: bool) ->
         }
     }
     reasons
-}
-
-fn problem_of_reply(completed: &Op) -> Option<&str> {
-    completed.error.as_ref()?.name()?.strip_prefix(MALFORMED)
 }
 
 fn any_succeeded(history: &History, f: &str) -> bool {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use glomer_checkers_core::internal::{Form, Part, Phrase};
 use glomer_checkers_core::internal::{counted, listed};
 use glomer_runtime::driver::is_client;
 use glomer_runtime::internal::Holdings;
@@ -22,14 +23,10 @@ const EQUAL: &str = "an equal value";
 
 impl Trail {
     /// Names the write.
-    pub fn heading(&self) -> String {
+    pub fn heading(&self) -> Phrase {
         let key = self.key.as_ref().map(|key| format!(" to key {key}"));
-        format!(
-            "The write of {}{} (operation {})",
-            self.value,
-            key.unwrap_or_default(),
-            self.operation
-        )
+        let write = format!("The write of {}{} (", self.value, key.unwrap_or_default());
+        citing(write, self.operation, ")".to_owned())
     }
 
     /// Says what the rows do not show, if anything.
@@ -147,29 +144,37 @@ impl Row {
             .map(|function| function.location.clone());
         let cells = [
             seconds(self.turn.time),
-            self.words(self.turns(), "it"),
+            self.phrase().to_string(),
             self.cause(),
             location.unwrap_or_default(),
         ];
         cells.map(|cell| cell.replace(char::is_control, " "))
     }
 
+    /// Says what its nodes did.
+    pub fn phrase(&self) -> Phrase {
+        self.words(self.turns(), "it")
+    }
+
     /// Says what these of its nodes did. `it` stands for the value.
-    pub(crate) fn words<'t>(&self, turns: impl Iterator<Item = &'t Turn>, it: &str) -> String {
+    pub(crate) fn words<'t>(&self, turns: impl Iterator<Item = &'t Turn>, it: &str) -> Phrase {
         let nodes: Vec<String> = turns.map(|turn| turn.node.clone()).collect();
         let is_request = self
             .turn
             .message
             .as_ref()
             .is_some_and(|message| is_client(&message.src));
-        let event = match self.lookalike {
+        let mut event = match self.lookalike {
             None => self.event.words(it, &format!("a copy of {it}")),
-            Some(index) if is_request => {
-                format!("{}, for operation {index}", self.event.words(EQUAL, EQUAL))
-            }
             Some(_) => self.event.words(EQUAL, EQUAL),
         };
-        format!("{} {event}", names(&nodes))
+        event.0.insert(0, Part::Text(names(&nodes) + " "));
+        if let Some(index) = self.lookalike.filter(|_| is_request) {
+            event
+                .0
+                .extend(citing(", for ".to_owned(), index, String::new()).0);
+        }
+        event
     }
 
     fn function_name(&self) -> Option<&str> {
@@ -199,8 +204,8 @@ impl Row {
 
 impl Event {
     /// `it` stands for the value, and `copy` for one of several in a field.
-    fn words(&self, it: &str, copy: &str) -> String {
-        match self {
+    fn words(&self, it: &str, copy: &str) -> Phrase {
+        let text = match self {
             Event::Changed {
                 before,
                 after,
@@ -242,13 +247,23 @@ impl Event {
                     .as_ref()
                     .filter(|held| !held.is_empty() && *reply != Reply::With);
                 let held = held.map(|held| format!("; has it in {}", all_places(held)));
-                format!(
-                    "answered operation {operation}{how}{}",
-                    held.unwrap_or_default()
-                )
+                return citing(
+                    "answered ".to_owned(),
+                    *operation,
+                    how + &held.unwrap_or_default(),
+                );
             }
-        }
+        };
+        text.into()
     }
+}
+
+fn citing(before: String, operation: usize, after: String) -> Phrase {
+    Phrase(vec![
+        Part::Text(before),
+        Part::Operation(operation, Form::Within),
+        Part::Text(after),
+    ])
 }
 
 fn change(before: &Holdings, after: &Holdings, it: &str, copy: &str) -> String {

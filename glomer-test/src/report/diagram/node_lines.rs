@@ -94,7 +94,7 @@ impl Diagram<'_> {
                 Vec::from_iter(changes.flat_map(|row| row.turns().map(move |turn| (row, turn))));
             turns.sort_by_key(|(_, turn)| turn.time);
             for (change, turn) in turns {
-                let text = change.words([turn].into_iter(), &trail.value);
+                let text = change.words([turn].into_iter(), &trail.value).to_string();
                 let mut row = row(turn.time, &turn.node, CHANGE, text);
                 // A turn may handle several messages. The changes still keep their order.
                 let order = self.order_of_cause(turn, shown).unwrap_or(row.order);

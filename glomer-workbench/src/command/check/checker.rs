@@ -100,9 +100,7 @@ impl<'a> Checker<'a> {
             ));
         }
         let initial = &given.expected.initial_value;
-        if has(|object| object.name().ends_with("-counter"))
-            && !matches!(initial, Edn::Nil | Edn::Int(0))
-        {
+        if has(Object::is_counter) && !matches!(initial, Edn::Nil | Edn::Int(0)) {
             return Err(format!(
                 "a counter begins with 0, so `--initial-value` does not apply: begin the history \
                  with an `add` of {initial}"
@@ -117,18 +115,14 @@ impl<'a> Checker<'a> {
                 given.expected.is_initial_value_given,
                 has(Object::has_initial_value),
             ),
-            (
-                "an option for banks",
-                given.has_bank,
-                has(|object| object.name() == "bank"),
-            ),
+            ("an option for banks", given.has_bank, has(Object::is_bank)),
         ];
         let mut ignored = ignored.into_iter();
         if let Some((option, ..)) = ignored.find(|(_, is_given, is_used)| *is_given && !is_used) {
             return Err(format!("{option} has no effect on {name}; remove it"));
         }
         let mut models = given.expected.consistency_models.iter();
-        if name == "queue"
+        if has(Object::is_queue_with_order)
             && given.has_models
             && !models.any(|model| model.name() == "linearizable")
         {
@@ -146,8 +140,8 @@ impl<'a> Checker<'a> {
         let has_values = given.expected.unknown_initial_values
             || object.has_initial_value() && !given.expected.initial_value.is_nil();
         has_values
-            || match object.name() {
-                LinKv::NAME => given.has_models || !given.is_run,
+            || match object {
+                _ if object.is_register() => given.has_models || !given.is_run,
                 _ if object.has_initial_value() && given.expected.is_initial_value_given => true,
                 _ => !given.is_run && object.has_keys(history),
             }
@@ -159,7 +153,7 @@ impl<'a> Checker<'a> {
         match self.subject {
             Subject::Workload(workload) => workload.about().to_owned(),
             Subject::Both(workload, object) if !self.needs(object, history) => {
-                if object.name() == LinKv::NAME {
+                if object.is_register() {
                     expected = Expected::default();
                 }
                 // A workload of another crate may have the name of an object.

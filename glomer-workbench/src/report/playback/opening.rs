@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use glomer_checkers_core::internal::{ReasonExt, Subject};
+use glomer_checkers_core::internal::{Phrase, ReasonExt, Subject};
 use glomer_checkers_core::verdict::Reason;
 use glomer_test::internal::stored::page_input::ReportInput;
 
@@ -37,7 +37,7 @@ impl<'a> Opening<'a> {
             return at(run.problem.as_ref().and(last));
         };
         let lines = reason.lines_with_subjects();
-        let event_of = |(_, subjects): &(String, &[Subject])| diagram.step_of(*subjects.first()?);
+        let event_of = |(_, subjects): &(Phrase, &[Subject])| diagram.step_of(*subjects.first()?);
         let on_value = (reason.missing()).and_then(|(_, line)| event_of(lines.get(line?)?));
         let race = run
             .results
